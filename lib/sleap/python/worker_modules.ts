@@ -6,6 +6,7 @@ import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" 
   type: "text",
 };
 import EXACT_FRAMES from "./sleap_rtc_worker/exact_frames.py" with { type: "text" };
+import EXPORT_MEMORY from "./sleap_rtc_worker/export_memory.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "./sleap_rtc_worker/export_predictions.py" with { type: "text" };
 import FORK_SAFETY from "./sleap_rtc_worker/fork_safety.py" with { type: "text" };
 import FRAME_CACHE from "./sleap_rtc_worker/frame_cache.py" with { type: "text" };
@@ -46,6 +47,7 @@ export const WORKER_MODULES = {
   compile_package: COMPILE_PACKAGE,
   convert_legacy_config: CONVERT_LEGACY_CONFIG,
   exact_frames: EXACT_FRAMES,
+  export_memory: EXPORT_MEMORY,
   export_predictions: EXPORT_PREDICTIONS,
   fork_safety: FORK_SAFETY,
   frame_cache: FRAME_CACHE,

@@ -9,6 +9,8 @@
 export const GRANTS_VARIABLE = "SLEAP_RTC_MEMORY_GRANTS";
 /** The variable that is set for a stage that runs again after it was killed. */
 export const ALONE_VARIABLE = "SLEAP_RTC_ALONE";
+/** The variable with the bytes that the worker can have at most. An export that needs more is refused. */
+export const LIMIT_VARIABLE = "SLEAP_RTC_MEMORY_LIMIT";
 
 /** What a stage asks for. */
 export interface MemoryRequest {

@@ -7,6 +7,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
@@ -18,6 +19,7 @@ import { LabelsDamaged } from "../../sleap/labels/training_package/refusal.ts";
 import { CPU_FALLBACK } from "../../sleap/runner/job_device.ts";
 import {
   GRANTS_VARIABLE,
+  LIMIT_VARIABLE,
   type MemoryRequest,
   memoryRequestIn,
 } from "../../sleap/runner/memory_request.ts";
@@ -220,6 +222,7 @@ export class JobRun {
           [LIVE_VARIABLE]: folder.live,
           // The sandbox of a warm process does not show the run's own folder.
           [GRANTS_VARIABLE]: shared?.folder ?? folder.run.requestsFolder,
+          [LIMIT_VARIABLE]: String(readMemory().limitBytes),
         },
         ...(takeover &&
           { takeover: { executable: takeover.executable, args: [...takeover.args] } }),

@@ -2,7 +2,9 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
+import { failedExports } from "../../../lib/protocol/compat/sentences.ts";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
+import { LIMIT_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
 import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
 import { lacks } from "../../requirements.ts";
@@ -294,4 +296,33 @@ test("an mp4 that cannot be rendered is named, and costs no other export", async
   const { written, warnings } = await exported(folder, "a.mp4=1", ["csv", "mp4"]);
   deepEqual(written, ["csv"]);
   match(warnings.join(), /^No mp4 file was written, because writing it failed/);
+});
+
+/** Two videos have 1,000 frames with one animal of 10 body parts. Arguments: the file, and the tracks. */
+const WRITE_TRACKS = `
+import sys, numpy, sleap_io as sio
+skeleton, tracks = sio.Skeleton(list("abcdefghij")), [sio.Track(str(at)) for at in range(int(sys.argv[2]))]
+def frame(video, at):
+    pose = sio.PredictedInstance.from_numpy(numpy.ones((10, 2)), skeleton, track=tracks[at % len(tracks)])
+    return sio.LabeledFrame(video, at, [pose])
+videos = [sio.Video(name, backend_metadata={"shape": (3000, 8, 8, 1)}, open_backend=False) for name in "ab"]
+sio.Labels([frame(video, at) for video in videos for at in range(1000)]).save(sys.argv[1])
+`;
+const SMALL_WORKER = {
+  writer: WRITE_TRACKS,
+  prelude: `import os; os.environ["${LIMIT_VARIABLE}"] = "200000000"\n`,
+};
+
+test("exports whose tracks cannot fit in memory are refused, and the others are written", async (folder) => {
+  const { written, warnings } = await exported(folder, "1000", ["nwb", "h5", "csv"], SMALL_WORKER);
+  deepEqual(written, ["000_a.csv", "001_b.csv"]);
+  const refusal = (format: string, gb: string) =>
+    `No ${format} file was written, because it needs about ${gb} GB of memory, and the worker has ` +
+    "0.2 GB. Limit the tracks with --max-tracks, export csv, or use a worker with more memory.";
+  deepEqual(failedExports(warnings), [refusal("nwb", "1.0"), refusal("h5", "0.7")]);
+});
+
+test("the same poses fit in memory with two tracks", async (folder) => {
+  const { written } = await exported(folder, "2", ["nwb", "h5"], SMALL_WORKER);
+  deepEqual(written, ["000_a.analysis.h5", "001_b.analysis.h5", "nwb"]);
 });

@@ -24,7 +24,8 @@ import numpy as np
 import sleap_io as sio
 
 from .exact_frames import open_exactly, replace_reader
-from .memory_request import LABELS_COST, Size, admit_stage
+from .export_memory import admit_export
+from .memory_request import Size, admit_stage
 from .nwb_names import fit_names_to_nwb
 from .streamed_export import NotStreamable, StreamedPredictions
 
@@ -289,7 +290,9 @@ def export_all(order: Order) -> "Iterable[tuple[str, str | None]]":
             name_as_owner(order, streamed.labels)
             save = streamed.save_csv if order.file_format == "csv" else streamed.save_analysis
             return [("", write_file(order, "", save))]
-    admit_stage(order.predictions, LABELS_COST)
+    refusal = admit_export(order.predictions, order.file_format)
+    if refusal is not None:
+        return [("", refusal)]
     # Only with open videos does sleap-io find the frames of one video out of a package.
     return export(order, sio.load_slp(order.predictions))
 

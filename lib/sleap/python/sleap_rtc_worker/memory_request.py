@@ -67,8 +67,9 @@ def reserve_memory(needed: int, is_alone: bool) -> None:
         time.sleep(GRANT_POLL_S)
 
 
-def admit_stage(path: str, cost: Size) -> None:
+def admit_stage(path: str, cost: Size, extra_bytes: int = 0) -> None:
     """Waits until a stage may work on the predictions in `path`."""
     if GRANTS_VARIABLE in os.environ:
         spare_predictions()
-        reserve_memory(size_of_file(path).bytes_at(cost), "SLEAP_RTC_ALONE" in os.environ)
+        needed = size_of_file(path).bytes_at(cost) + extra_bytes
+        reserve_memory(needed, "SLEAP_RTC_ALONE" in os.environ)
