@@ -12,6 +12,7 @@ import FORK_SAFETY from "./sleap_rtc_worker/fork_safety.py" with { type: "text" 
 import FRAME_CACHE from "./sleap_rtc_worker/frame_cache.py" with { type: "text" };
 import FRAME_SCORES from "./sleap_rtc_worker/frame_scores.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/gpu_unneeded.py" with { type: "text" };
+import KEPT_LABELS from "./sleap_rtc_worker/kept_labels.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "text" };
 import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
@@ -53,6 +54,7 @@ export const WORKER_MODULES = {
   frame_cache: FRAME_CACHE,
   frame_scores: FRAME_SCORES,
   gpu_unneeded: GPU_UNNEEDED,
+  kept_labels: KEPT_LABELS,
   live_progress: LIVE_PROGRESS,
   measure_quality: MEASURE_QUALITY,
   memory_request: MEMORY_REQUEST,

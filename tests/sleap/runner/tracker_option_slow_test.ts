@@ -163,3 +163,23 @@ test("no filter removes a label", async () => {
   const counts = await sleapPython(FILTERS + FILTER_CORRECTIONS);
   deepEqual(counts.split("\n"), ["2 1", "2 1", "2 0", "2 0", "2 0", "2 0"]);
 });
+
+/** The argument is a folder. One correction overlaps a prediction with a higher score. */
+const TRACK_CORRECTION = `
+import contextlib, os, sys, numpy as np, sleap_io as sio
+from sleap_rtc_worker.prediction_entry import predict_here
+os.chdir(sys.argv[1])
+sio.save_video(np.zeros((2, 32, 32, 3), np.uint8), "a.mp4")
+points, skeleton = np.array([[0.0, 0], [9, 9]]), sio.Skeleton(["a", "b"])
+poses = [sio.PredictedInstance.from_numpy(points, skeleton, np.ones(2), 7)]
+poses.append(sio.Instance.from_numpy(points, skeleton))
+sio.Labels([sio.LabeledFrame(sio.load_video("a.mp4"), 0, poses)]).save("a.slp")
+with contextlib.suppress(SystemExit):
+    predict_here("track --data_path a.slp -o b.slp --tracking --filter_overlapping".split())
+print(len(sio.load_slp("b.slp")[0].user_instances))
+`;
+
+test("the older track command keeps a label too", async () => {
+  const printed = await withFolder((folder) => sleapPython(TRACK_CORRECTION, folder));
+  equal(printed.split("\n").at(-1), "1");
+});

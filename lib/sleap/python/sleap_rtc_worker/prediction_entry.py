@@ -10,6 +10,7 @@ from collections.abc import Callable
 
 from .exact_frames import predict_exactly, value_of, with_frames
 from .frame_scores import collect_garbage_rarely, score_frames_at_once
+from .kept_labels import keep_labels
 from .memory_request import LABELS_COST, admit_stage
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
@@ -29,6 +30,8 @@ def predict_here(args: list[str]) -> None:
     else:
         admit_stage(value_of(args, "--data_path") or "", LABELS_COST)
         collect_garbage_rarely()
+        if args[0] == "track" and "--filter_overlapping" in args:
+            keep_labels()
     predict_exactly(args)
 
 
