@@ -34,6 +34,7 @@ import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { failed } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
+import { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { SupervisorPool } from "../trainer/supervisor_process.ts";
 import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
@@ -94,6 +95,7 @@ export class JobExecutor {
   readonly #options: JobExecutorOptions;
   readonly #tasks: BackgroundTasks;
   readonly #dispatch: (input: JobInput) => void;
+  readonly #pythonPackage: PythonPackage;
   readonly #runs = new Map<JobId, JobRun>();
   /** Callbacks that end a run's review early with a given verdict. */
   readonly #reviews = new Map<JobId, (verdict: Verdict) => void>();
@@ -119,6 +121,7 @@ export class JobExecutor {
     this.#options = options;
     this.#tasks = tasks;
     this.#dispatch = dispatch;
+    this.#pythonPackage = new PythonPackage(options);
   }
 
   /** The PIDs of the trainers and warm processes. */
@@ -137,6 +140,7 @@ export class JobExecutor {
       slot.hold(jobId);
       this.#recoveredWarm.set(jobId, slot);
     }
+    await this.#updatePythonPackage();
   }
 
   /** Keeps a standby in each idle slot while `isWanted` holds, until the worker stops. */
@@ -200,9 +204,24 @@ export class JobExecutor {
     await this.#supervisors.close();
   }
 
+  /** Unpacking early keeps uploads from taking the package's space. Each run tries again. */
+  async #updatePythonPackage(): Promise<void> {
+    const hasPython = trainersOf(this.#options.executables).some(({ python }) => python);
+    try {
+      await this.#pythonPackage.removeUnused();
+      if (hasPython) this.#pythonPackage.unpack();
+    } catch (error) {
+      this.#tasks.warn("Cannot update the worker's Python programs", error, undefined);
+    }
+  }
+
   #warmSlot(name: string): WarmSlot {
     const { folder } = this.#options;
-    const options = { ...this.#options, jobs: join(folder, "jobs") };
+    const options = {
+      ...this.#options,
+      pythonPackage: this.#pythonPackage,
+      jobs: join(folder, "jobs"),
+    };
     const slot = this.#warm.get(name) ?? new WarmSlot(join(folder, WARM_NAME, name), options);
     this.#warm.set(name, slot);
     return slot;
@@ -278,6 +297,7 @@ export class JobExecutor {
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
       executables: { ...withTrainer(executables, boundVersion(spec)), gpuUuids, ...cache },
+      pythonPackage: this.#pythonPackage,
       sandbox,
       clock,
       from,
@@ -328,6 +348,7 @@ export class JobExecutor {
       this.#runs.delete(jobId);
       await this.#memory.release(jobId);
       if (verdict === undefined) return;
+      if (from.type === "adopted") await this.#updatePythonPackage();
       const inputs = () => folder.manifest();
       const reviewed = await this.#review(jobId, {
         spec,
