@@ -4,7 +4,7 @@
  */
 
 import { statfs } from "node:fs/promises";
-import { basename, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
 import type { PathPair } from "../../base/text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -15,7 +15,9 @@ import { measureLeftovers } from "../../files/transfer/file_destination.ts";
 import { within, withinOr } from "../../os/deadline.ts";
 import { diskAmount, SPARE_BYTES } from "../../os/disk_space.ts";
 import { isExecutable } from "../../os/executable.ts";
+import { removeIfPresent } from "../../os/file_removal.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
+import { trySymlink } from "../../os/platform/links.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -249,6 +251,7 @@ export class JobPreparation {
       names.push(await writeResolved({ source, target }, placed, { reader, opensUnread }));
       copies.set(labels, target);
     }
+    await linkMountedVideos(videos, folder);
     const notes = new Set<string>();
     const learntMaps = new Map<string, PathMap>();
     for (const { match, ...video } of videos) {
@@ -303,6 +306,26 @@ async function listJobVideos(
       throw new Error(`${labels} changed while the job was being sent. Send the job again.`);
     })
   );
+}
+
+/**
+ * A sandbox shows the targets of a job's links, with their folders, so one link is enough for a folder
+ * of images. The labels name the videos directly, so a system without links needs none.
+ */
+async function linkMountedVideos(
+  videos: readonly Resolution[],
+  folder: PreparedFolder,
+): Promise<void> {
+  const targets = videos
+    .flatMap((
+      { match },
+    ) => [...new Map(match?.paths.map((path) => [dirname(path), path])).values()])
+    .filter((path) => !isWithin(folder.inputs, path));
+  for (const [index, target] of [...new Set(targets)].entries()) {
+    const link = join(folder.path, RESOLVED_NAME, `video-${index}`);
+    await removeIfPresent(link);
+    await trySymlink(target, link);
+  }
 }
 
 /** Only a sample of a long image sequence is compared by content, so the total size is checked too. */

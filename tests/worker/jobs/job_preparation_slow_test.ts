@@ -4,7 +4,7 @@
  */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { isPeerId, type PeerId } from "../../../lib/base/id.ts";
 import { MapMemory } from "../../../lib/files/mounts/map_memory.ts";
 import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
@@ -16,6 +16,7 @@ import { labelsLeadingOut } from "../../sleap/labels/leading_out.ts";
 import { withFolder } from "../../support/condition.ts";
 import { videosSeenByTrainer, writeOutsideLabels } from "../../support/outside_labels.ts";
 import { stepsInLongestTurn } from "../../support/turn_steps.ts";
+import { test as sandboxTest } from "../trainer/sandbox_scene.ts";
 
 function peer(text: string): PeerId {
   if (!isPeerId(text)) throw new Error(`Expected a peer id, got ${text}`);
@@ -280,3 +281,27 @@ for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "m
     );
   });
 }
+
+sandboxTest(
+  "a job reads the mounted video of uploaded labels, but no other folder",
+  async (scene) => {
+    const [video, other] = [
+      join(scene.home, "nas/fly/clip.mp4"),
+      join(scene.home, "nas/bee/b.mp4"),
+    ];
+    for (const path of [video, other]) {
+      await Deno.mkdir(dirname(path), { recursive: true });
+      await Deno.writeTextFile(path, "frames");
+    }
+    const inputs = join(scene.folder, "inputs");
+    await writeOutsideLabels(join(inputs, "labels.slp"), [video]);
+    const mounts = await MountTable.open([{ label: "lab", path: join(scene.home, "nas") }]);
+    const options = { mounts, maps: [], programs: {}, spareableBytes: () => 0 };
+    const job = { path: scene.folder, inputs, manifest: () => Promise.resolve(undefined) };
+    await new JobPreparation(scene.home, options).prepareLabels(ANN, SPEC, job, NEVER);
+    const { sandbox: [program = "", ...args] = [] } = await scene.confined("");
+    const { stdout } = await new Deno.Command(program, { args: [...args, "cat", video, other] })
+      .output();
+    equal(new TextDecoder().decode(stdout), "frames");
+  },
+);

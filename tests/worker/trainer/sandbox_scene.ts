@@ -89,7 +89,7 @@ export class SandboxScene {
     });
     const files: JobFiles = {
       programs: [],
-      inputs: [join(this.folder, "inputs")],
+      inputs: [join(this.folder, "inputs"), join(this.folder, "resolved")],
       outputs: [join(this.folder, "output")],
     };
     return await sandbox.confine(plan, files);
