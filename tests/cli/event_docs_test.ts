@@ -40,6 +40,7 @@ const BATCH: Readonly<
 /** The events that commands print themselves. */
 const COMMANDS = [
   "submitted",
+  "stored",
   "answer",
   "missing",
   "detached",

@@ -61,7 +61,7 @@ Deno.test("e2e: seven videos are spread over three workers, one is killed, one v
     );
     assert.equal(new Set(predicted.map(({ worker }) => worker)).size >= 2, true);
     const unnamed = batch.lines.filter(({ video }) => video === undefined);
-    assert.deepEqual(unnamed.map(({ event }) => event), ["submitted", "error"]);
+    assert.deepEqual(unnamed.map(({ event }) => event), ["submitted", "stored", "error"]);
 
     // The laptop uploads the model to one keeper, and to a second only if the first is killed. No
     // other upload is larger than a video.
