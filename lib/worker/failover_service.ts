@@ -2,6 +2,7 @@
 
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import type { Departure } from "../keeper/core/handover.ts";
 import {
   type KeeperMesh,
@@ -14,7 +15,6 @@ import { sendToPeer } from "../net/room/link_sending.ts";
 import type { TaskListener } from "../net/room/mesh_peer_handlers.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
-import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import { pause } from "../os/pause.ts";
 import { isMandated } from "../protocol/job/mandate.ts";
 import { CLAIMS } from "../protocol/job/run_claim.ts";

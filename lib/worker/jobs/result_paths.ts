@@ -10,6 +10,7 @@ import { z } from "zod";
 import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { withOwnersRunFolder } from "../../sleap/config/run_folder.ts";
@@ -119,5 +120,5 @@ async function editConfig(path: string, edit: (text: string) => string): Promise
   if ((await Deno.stat(path)).size > CONFIG_BYTES_MAX) return;
   const text = await Deno.readTextFile(path);
   const changed = edit(text);
-  if (changed !== text) await Deno.writeTextFile(path, changed);
+  if (changed !== text) await writeWhole(path, changed);
 }

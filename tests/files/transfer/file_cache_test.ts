@@ -122,9 +122,9 @@ Deno.test("cache: without hard links, changed files are neither stored nor serve
 Deno.test("cache: partial files from a crash are removed, and unknown files are left alone", () =>
   withFolder(async (folder) => {
     const entry = await fileOf(folder, "a", 1_000);
-    await write(folder, { [`cache/${entry.sha256}.0.new`]: noise(7), "cache/notes.txt": noise(7) });
+    await write(folder, { [`cache/${entry.sha256}.0.new`]: noise(7), "cache/notes.new": noise(7) });
     await new FileCache(join(folder, "cache"), 10_000).has(entry);
-    deepEqual(await names(join(folder, "cache")), ["notes.txt"]);
+    deepEqual(await names(join(folder, "cache")), ["notes.new"]);
   }));
 
 Deno.test("transfer: cached files are not sent, unless the cache is bypassed", () =>

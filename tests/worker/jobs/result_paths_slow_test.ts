@@ -1,12 +1,13 @@
 /** Tests that a job's results refer to its inputs by the owner's paths, not the worker's. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { isLabels } from "../../../lib/sleap/labels/training_package/signature.ts";
 import { listVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
 import { rewriteResultPaths } from "../../../lib/worker/jobs/result_paths.ts";
 import { videosSeenByTrainer, writeOutsideLabels } from "../../support/outside_labels.ts";
+import { failWrites, QUOTA_ERROR } from "../../support/quota.ts";
 import { type OwnersFile, type OwnersJob, withOwnersJob } from "./owner_job.ts";
 
 interface Situation {
@@ -108,3 +109,14 @@ for (const { what, inputs, mounted = [], named } of situations) {
       }),
   });
 }
+
+Deno.test("a configuration stays whole if a quota prevents its rewriting", () =>
+  withOwnersJob([{ path: "a.mp4", place: "/home/ann/a.mp4" }], [], async (job) => {
+    await predict(job);
+    const path = join(job.folder.output, "training_config.yaml");
+    const before = await Deno.readTextFile(path);
+    await using reader = new ForeignLabels();
+    using _quota = failWrites();
+    await rejects(rewriteResultPaths(job.folder, reader), QUOTA_ERROR);
+    equal(await Deno.readTextFile(path), before);
+  }));
