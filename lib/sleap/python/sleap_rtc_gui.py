@@ -85,17 +85,28 @@ def start(command: list[str], project: list[str]) -> None:
     app.main(project)
 
 
-def install(command: list[str]) -> None:
-    import shutil
+def replace_file(path: str, content: bytes) -> None:
+    """Keeps the old file if the write fails. Half a module would fail at each start of Python."""
+    unfinished = f"{path}.{os.getpid()}.incomplete"
+    try:
+        with open(unfinished, "wb") as file:
+            file.write(content)
+        os.replace(unfinished, path)
+    finally:
+        if os.path.exists(unfinished):
+            os.remove(unfinished)
 
+
+def install(command: list[str]) -> None:
     if not has_sleap():
         fail(f"SLEAP is not installed in {sys.prefix}. Choose its Python with --python.")
     folder = site_packages()
     for name in MODULES:
         source = os.path.join(os.path.dirname(__file__), f"{name}.py")
-        shutil.copyfile(source, os.path.join(folder, f"{name}.py"))
-    with open(os.path.join(folder, STARTUP_FILE), "w", encoding="ascii") as file:
-        file.write(f"import sleap_rtc_gui; sleap_rtc_gui.activate({command!a})\n")
+        with open(source, "rb") as file:
+            replace_file(os.path.join(folder, f"{name}.py"), file.read())
+    startup = f"import sleap_rtc_gui; sleap_rtc_gui.activate({command!a})\n"
+    replace_file(os.path.join(folder, STARTUP_FILE), startup.encode("ascii"))
     print(f"Installed in {folder}. SLEAP uses the room from its next start.")
 
 
