@@ -3,6 +3,9 @@
 /** The variable with the number of GPUs that a job was given. `required_gpus.py` checks them. */
 export const GPUS_VARIABLE = "SLEAP_RTC_GPUS";
 
+/** Set in the self-test, in which `required_gpus.py` also multiplies matrices on the GPU. */
+export const SELF_TEST_VARIABLE = "SLEAP_RTC_SELF_TEST";
+
 /** The error of a job whose trainer has ignored its GPU. `required_gpus.py` begins its own alike. */
 export const CPU_FALLBACK = "PyTorch cannot use the job's GPU: sleap-nn chose the CPU";
 

@@ -11,8 +11,10 @@ import { errorMessage } from "../../base/error_message.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
+import { isOwnEntry } from "../../files/jobs/own_entries.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { systemClock } from "../../os/clock.ts";
+import { namesIn } from "../../os/folder_content.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
@@ -20,7 +22,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
-import { deviceIn } from "../../sleap/runner/job_device.ts";
+import { deviceIn, SELF_TEST_VARIABLE } from "../../sleap/runner/job_device.ts";
 import {
   errorQuote,
   type MachineFault,
@@ -151,7 +153,9 @@ async function prepareCaches(options: Trial): Promise<void> {
       .finally(() => preparations.delete(bytecodeFolder));
   preparations.set(bytecodeFolder, running);
   await running;
-  sandbox.useBytecode(python, existsSync(bytecodeFolder) ? bytecodeFolder : undefined);
+  const names = await namesIn(bytecodeFolder);
+  const own = await Promise.all(names.map((name) => isOwnEntry("bytecode", bytecodeFolder, name)));
+  sandbox.useBytecode(python, own.includes(true) ? bytecodeFolder : undefined);
 }
 
 function testedPython({ runner, executables }: TrialOptions): string | undefined {
@@ -302,7 +306,8 @@ async function tryPlan(
   options: Trial,
   isKnownToStart = false,
 ): Promise<Attempt> {
-  const plan = await options.pythonPackage.addTo(step, testedPython(options));
+  const environment = { ...step.environment, [SELF_TEST_VARIABLE]: "1" };
+  const plan = await options.pythonPackage.addTo({ ...step, environment }, testedPython(options));
   let confined: RunPlan | undefined;
   try {
     confined = await options.sandbox?.confine(plan, { programs: [], ...files });

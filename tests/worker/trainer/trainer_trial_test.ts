@@ -196,6 +196,32 @@ Deno.test("the self-test predicts with its model in a fork of a standby", {
     equal(existsSync(options.folder), false);
   }));
 
+/** A PyTorch that finds its GPU, and has loaded parts of two versions of cuBLAS. */
+const MIXED_CUDA = `
+from types import SimpleNamespace as Module
+backends = Module(mps=Module(is_available=lambda: False))
+cuda = Module(init=lambda: None, is_available=lambda: True, device_count=lambda: 1)
+float32 = float16 = None
+class ones:
+    def __init__(self, *shape, **options): pass
+    def __matmul__(self, other): raise RuntimeError("CUDA error: CUBLAS_STATUS_INVALID_VALUE")
+`;
+
+Deno.test(
+  "the self-test fails if the GPU cannot multiply matrices",
+  { ignore: lacks("python") },
+  () =>
+    withFolder(async (home) => {
+      const packages = { "sleap_nn/cli.py": "def cli(): pass", "torch.py": MIXED_CUDA };
+      const { python } = await pythonWith(home, packages);
+      const options = await trialOf(home, "", true);
+      const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
+      const executables = { ...options.executables, programs, gpuUuids: ["GPU-a"] };
+      const result = await tryTrainer({ ...options, executables });
+      match(result.state === "fails" ? result.reason : "", /^CUBLAS_STATUS_.*LD_LIBRARY_PATH/);
+    }),
+);
+
 function sandboxWith(paths: string[]): Promise<Sandbox> {
   return Sandbox.open((name) => Deno.env.get(name), {
     self: [],

@@ -1,13 +1,12 @@
 """Writes the caches that sandboxed jobs cannot write. Arguments: FOLDER MODULE...
 
 Importing a module stores its bytecode in the installation, or in FOLDER if that is read-only. FOLDER
-exists afterwards only if jobs need it. Matplotlib stores its font list in its usual place.
+has bytecode only if jobs need it. Matplotlib stores its font list in its usual place.
 """
 
 import contextlib
 import importlib
 import os
-import shutil
 import struct
 import sys
 from importlib.util import cache_from_source, find_spec
@@ -36,6 +35,16 @@ def is_fresh(bytecode: Path, source: Path) -> bool:
     return bool(flags or time == int(source.stat().st_mtime))
 
 
+def remove_bytecode(folder: str) -> None:
+    """Leaves other files, because people may use the worker's folder too."""
+    for parent, _, names in os.walk(folder, topdown=False):
+        with contextlib.suppress(OSError):
+            for name in names:
+                if ".pyc" in Path(name).suffixes:
+                    os.remove(os.path.join(parent, name))
+            os.rmdir(parent)
+
+
 def main(folder: str, *modules: str) -> None:
     missing = uncompiled(list(modules))
     if sys.pycache_prefix != folder:
@@ -43,7 +52,7 @@ def main(folder: str, *modules: str) -> None:
             os.makedirs(folder, exist_ok=True)
             os.environ["PYTHONPYCACHEPREFIX"] = folder
             os.execv(sys.executable, sys.orig_argv)
-        shutil.rmtree(folder, ignore_errors=True)
+        remove_bytecode(folder)
     for module in [*missing, "matplotlib.font_manager"]:
         with contextlib.suppress(ModuleNotFoundError):
             importlib.import_module(module)
