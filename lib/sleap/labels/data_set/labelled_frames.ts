@@ -1,5 +1,6 @@
 /** Lists the labelled frames of an `.slp` file, and writes a copy without some of them. */
 
+import { createHash } from "node:crypto";
 import { chmod } from "node:fs/promises";
 import type { File } from "h5wasm/node";
 import {
@@ -12,11 +13,10 @@ import {
 import { LabelTable, rowsOf } from "../training_package/label_table.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { trackNames } from "../training_package/skeleton_list.ts";
+import { type UserPose, userPoseReader } from "../training_package/user_poses.ts";
 import { videosIn } from "../training_package/video_list.ts";
 import type { DataFrame } from "./core/label_choice.ts";
 
-/** sleap-io's `InstanceType.USER`. */
-const USER = 0;
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
 /** The frames that a person has marked as showing no animal. */
 const NEGATIVE = { table: "negative_frames", columns: ["video_id", "frame_idx"] };
@@ -42,8 +42,8 @@ export function isLabelled({ isPredicted, isNegative }: LabelledFrame): boolean 
 export function labelledFrames(file: File, path: string, withPredicted: boolean): LabelledFrame[] {
   const table = LabelTable.open(file, "frames");
   const videoAt = videoMapper(file, path);
-  const instances = LabelTable.open(file, "instances");
-  const poses = userPoses(file, instances);
+  const posesAt = userPoseReader(file);
+  const tracks = trackNames(file);
   const drawn = drawnFrames(file);
   const negative = new Set(
     rowsOf(LabelTable.open(file, NEGATIVE.table), NEGATIVE.columns)
@@ -54,11 +54,7 @@ export function labelledFrames(file: File, path: string, withPredicted: boolean)
   for (const [id = 0, frame = 0, start = 0, end = 0] of rowsOf(table, FRAME_COLUMNS)) {
     row++;
     const video = videoAt(id);
-    const own: string[] = [];
-    for (let at = start; at < Math.min(end, instances?.rows ?? 0); at++) {
-      const pose = poses.get(at);
-      if (pose !== undefined) own.push(pose);
-    }
+    const own = Array.from(posesAt(start, end), (pose) => digestPose(pose, tracks[pose.track]));
     const isDrawn = drawn.delete(frameKey(video, frame));
     const isUnlabelled = own.length === 0 && !isDrawn;
     const isNegative = isUnlabelled && negative.has(frameKey(id, frame));
@@ -127,19 +123,17 @@ function videoMapper(file: File, path: string): (id: number) => number {
   return videoIndexMapper(frames, videosIn(file, path).map(({ dataset }) => dataset));
 }
 
-/** Returns the track and visible points of each user instance as text, by its row. */
-function userPoses(file: File, instances: LabelTable | undefined): Map<number, string> {
-  const points = Array.from(
-    rowsOf(LabelTable.open(file, "points"), ["x", "y", "visible"]),
-    ([x, y, isVisible]) => isVisible ? `${x} ${y}` : "",
+/** Returns a digest of a pose's track and visible points. */
+function digestPose({ xs, ys, visible }: UserPose, track = ""): string {
+  // NaN and zero each have several encodings.
+  const canonical = (value = NaN) => Number.isNaN(value) ? Infinity : value + 0;
+  const values = new Float64Array(2 * xs.length).fill(-Infinity);
+  visible.forEach((isVisible, at) => {
+    if (!isVisible) return;
+    values[2 * at] = canonical(xs[at]);
+    values[2 * at + 1] = canonical(ys[at]);
+  });
+  return createHash("sha256").update(`${track}\0`).update(new Uint8Array(values.buffer)).digest(
+    "base64",
   );
-  const tracks = trackNames(file);
-  const poses = new Map<number, string>();
-  let row = 0;
-  const columns = ["instance_type", "track", "point_id_start", "point_id_end"];
-  for (const [type, track = -1, start, end] of rowsOf(instances, columns)) {
-    if (type === USER) poses.set(row, [tracks[track], ...points.slice(start, end)].join());
-    row++;
-  }
-  return poses;
 }

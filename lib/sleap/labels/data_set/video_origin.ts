@@ -19,6 +19,9 @@ const backendSchema = z.object({
 const sourceSchema = z.object({ source_video: z.looseObject({}) });
 const cropsSchema = z.array(z.object({ video: z.int(), crop: z.array(z.number()) }));
 
+/** A package has a group for each video, so the top of each open file is listed only once. */
+const topNames = new WeakMap<File, ReadonlySet<string>>();
+
 /** A video of a labels file. */
 export interface VideoOrigin {
   /** The video itself, and then each one that it was made from. An embedded video has no files. */
@@ -99,9 +102,12 @@ function textAt(file: File, name: string): string | undefined {
 
 /** The library throws if a name is missing. */
 function memberAt(file: File, name: string): unknown {
+  const top = topNames.get(file) ?? new Set(file.keys());
+  topNames.set(file, top);
   let [member, path]: [unknown, string] = [file, ""];
   for (const part of name.split("/").filter(Boolean)) {
-    if (!(member instanceof Group) || !member.keys().includes(part)) return undefined;
+    if (!(member instanceof Group)) return undefined;
+    if (!(member === file ? top.has(part) : member.keys().includes(part))) return undefined;
     member = file.get(path += `/${part}`);
   }
   return member;

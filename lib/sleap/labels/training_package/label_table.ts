@@ -8,7 +8,7 @@ import { stringAttribute } from "./label_texts.ts";
 import { LabelsRefused } from "./refusal.ts";
 
 /** Maximum rows. Higher: untrusted labels take longer to read; lower: very large projects fail. */
-const ROWS_MAX = 50_000_000;
+export const ROWS_MAX = 50_000_000;
 /**
  * Maximum row size. SLEAP's rows have about 100 bytes. Higher: untrusted labels use more memory.
  */

@@ -2,6 +2,7 @@
 
 import { File, Module, ready } from "h5wasm/node";
 import { errorMessage } from "../../../base/error_message.ts";
+import { stampOf } from "../../../os/disk/file_stamp.ts";
 import { ObjectHeaders } from "./object_headers.ts";
 import { LabelsDamaged, LabelsRefused } from "./refusal.ts";
 
@@ -12,6 +13,11 @@ const DEPTH_MAX = 16;
 /** How the library reports a system call that failed to open or read the file. */
 const SYSTEM_ERROR =
   /(?:unable to open file: name|file read failed: time) = .*?error message = '([^']*)'/s;
+/** Checked files that are remembered. Lower: a training on more files checks each repeatedly. */
+const CHECKED_MAX = 256;
+
+/** The versions of files that have no data elsewhere. A command opens its labels a dozen times. */
+const checked = new Set<string>();
 
 /**
  * Opens the file at `path`, calls `work` and closes it.
@@ -31,7 +37,7 @@ export async function withLabelsFile<T>(
   try {
     const file = new File(path, mode);
     try {
-      requireOneFile(file, path);
+      checkOnce(file, path);
       return work(file);
     } finally {
       file.close();
@@ -54,6 +60,16 @@ export async function withLabelsFile<T>(
 function isOfLibrary(error: unknown): boolean {
   return error instanceof WebAssembly.RuntimeError ||
     error instanceof Error && error.message.startsWith("HDF5-DIAG");
+}
+
+function checkOnce(file: File, path: string): void {
+  const info = Deno.statSync(path);
+  const stamp = stampOf(info);
+  const version = [path, info.dev, info.ino, stamp].join();
+  if (checked.has(version)) return;
+  requireOneFile(file, path);
+  if (checked.size === CHECKED_MAX) checked.clear();
+  if (stamp !== undefined) checked.add(version);
 }
 
 /** Checks every named object for external data, reading only its header. */

@@ -2,7 +2,7 @@
 
 import { Dataset, File } from "h5wasm/node";
 import { z } from "zod";
-import { textsIn } from "./label_texts.ts";
+import { TEXTS_MAX, textsIn } from "./label_texts.ts";
 import { withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
 import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_source.ts";
@@ -122,8 +122,15 @@ export async function relinkVideos(
 
 function listOf(file: File, path: string): Dataset {
   const list = file.keys().includes("videos_json") ? file.get("videos_json") : null;
-  if (list instanceof Dataset) return list;
-  throw new LabelsRefused(`${path} has no list of videos. Save it again in SLEAP.`);
+  if (!(list instanceof Dataset)) {
+    throw new LabelsRefused(`${path} has no list of videos. Save it again in SLEAP.`);
+  }
+  const videos = list.shape?.[0] ?? 1;
+  if (videos <= TEXTS_MAX) return list;
+  throw new LabelsRefused(
+    `${path} has ${videos} videos, but a labels file can have at most ${TEXTS_MAX}. ` +
+      "Remove unused videos in SLEAP, or split the labels into several files.",
+  );
 }
 
 function decodeVideo(text: string, index: number, path: string): Listed {

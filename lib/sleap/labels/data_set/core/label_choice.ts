@@ -13,7 +13,7 @@ export interface DataFrame {
   readonly video: number;
   readonly frame: number;
   readonly picture: PictureIdentity;
-  /** Its poses as text. Absent if it has labels of another kind, or only predictions. */
+  /** Identifies its poses. Absent if it has labels of another kind, or only predictions. */
   readonly poses: string | undefined;
   readonly isPredicted: boolean;
 }
@@ -78,7 +78,7 @@ function choose(ranked: readonly DataFrame[], copies: ReadonlySet<string>): Labe
   const replaced: Repeat[] = [];
   const doubtful: Repeat[] = [];
   for (const earlier of ranked) {
-    const repeats = index.matches(earlier.picture)
+    const repeats = index.matches(earlier.picture, earlier.file)
       .map(({ entry: later, isCertain }) => ({ earlier, later, isCertain }));
     const repeat = repeats.find((one) => one.isCertain || copies.has(videosOf(one)));
     if (repeat !== undefined) {

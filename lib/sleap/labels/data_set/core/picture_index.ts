@@ -21,33 +21,66 @@ export interface PictureMatch<Entry> {
   readonly isCertain: boolean;
 }
 
+/** Entries of one file, about whose pictures the same is known. */
+interface NameGroup {
+  readonly file: number | undefined;
+  readonly sample: PictureIdentity;
+  /** The entries' positions in the index. */
+  readonly byName: Map<string, number[]>;
+}
+
 /** Finds entries by their pictures. */
-export class PictureIndex<Entry extends { readonly picture: PictureIdentity }> {
+export class PictureIndex<
+  Entry extends { readonly picture: PictureIdentity; readonly file?: number },
+> {
+  readonly #entries: Entry[] = [];
   readonly #byKey = new Map<string, Entry[]>();
+  /** Thousands of videos may have one name, so a search skips the groups in which it says nothing. */
+  readonly #groups = new Map<string, NameGroup>();
 
   constructor(entries: Iterable<Entry> = []) {
     for (const entry of entries) this.add(entry);
   }
 
   add(entry: Entry): void {
-    for (const key of keysOf(entry.picture)) {
-      const known = this.#byKey.get(key);
-      if (known === undefined) this.#byKey.set(key, [entry]);
-      else known.push(entry);
-    }
+    const { file, picture } = entry;
+    for (const key of keysOf(picture)) append(this.#byKey, key, entry);
+    const kind = [file, picture.isFound, picture.digest === undefined].join();
+    const group = this.#groups.get(kind) ?? { file, sample: picture, byName: new Map() };
+    this.#groups.set(kind, group);
+    append(group.byName, picture.name, this.#entries.push(entry) - 1);
   }
 
-  matches(picture: PictureIdentity): PictureMatch<Entry>[] {
-    const near = new Set(keysOf(picture).flatMap((key) => this.#byKey.get(key) ?? []));
-    return [...near].flatMap((entry) => {
+  /** @param ownFile The entries of this file do not match by their video's name alone. */
+  matches(picture: PictureIdentity, ownFile?: number): PictureMatch<Entry>[] {
+    const namesakes = [...this.#groups.values()]
+      .filter(({ file, sample }) =>
+        (ownFile === undefined || file !== ownFile) && !isComparable(picture, sample)
+      )
+      .flatMap(({ byName }) => byName.get(picture.name) ?? [])
+      .toSorted((one, other) => one - other)
+      .flatMap((position) => this.#entries[position] ?? []);
+    const keyed = keysOf(picture).flatMap((key) => this.#byKey.get(key) ?? []);
+    return [...new Set([...keyed, ...namesakes])].flatMap((entry) => {
       const likeness = likenessOf(picture, entry.picture);
       return likeness === "different" ? [] : { entry, isCertain: likeness === "same" };
     });
   }
 }
 
-function keysOf({ places, name, digest }: PictureIdentity): string[] {
-  return [...places, name, ...digest === undefined ? [] : [digest]];
+function append<Value>(lists: Map<string, Value[]>, key: string, value: Value): void {
+  const known = lists.get(key);
+  if (known === undefined) lists.set(key, [value]);
+  else known.push(value);
+}
+
+function keysOf({ places, digest }: PictureIdentity): readonly string[] {
+  return digest === undefined ? places : [...places, digest];
+}
+
+/** Whether the content of both pictures is known. */
+function isComparable(one: PictureIdentity, other: PictureIdentity): boolean {
+  return one.isFound && other.isFound || one.digest !== undefined && other.digest !== undefined;
 }
 
 function likenessOf(
@@ -60,8 +93,7 @@ function likenessOf(
     return one.digest === other.digest ? "same" : sharesPlace ? "unknown" : "different";
   }
   if (sharesPlace) return "same";
-  const isComparable = one.isFound && other.isFound;
-  return one.name === other.name && !isComparable && mayBeEqual(one.shape, other.shape)
+  return one.name === other.name && !isComparable(one, other) && mayBeEqual(one.shape, other.shape)
     ? "unknown"
     : "different";
 }

@@ -1,0 +1,44 @@
+/** Tells from a file's metadata whether it has changed, so that a cache need not read it. */
+
+/** How long a file system may give changes the same time, if it stores fractions of a second. */
+export const FINE_TICK_MS = 20;
+/** The same if it does not. FAT counts in steps of two seconds. */
+const COARSE_TICK_MS = 2_000;
+
+/** The stamp of a path at which there is nothing. */
+export const ABSENT = "absent";
+
+/**
+ * Returns a text that changes whenever the file does. Take it before reading the file. It includes the
+ * time of the last status change, which a program that restores the modification time cannot set.
+ *
+ * Returns `undefined` if the file has changed so recently that another change could get the same time.
+ */
+export function stampOf(
+  { size, mtime, ctime }: Pick<Deno.FileInfo, "size" | "mtime" | "ctime">,
+  nowMs = Date.now(),
+): string | undefined {
+  if (mtime === null) return undefined;
+  const times = [mtime.getTime(), (ctime ?? mtime).getTime()];
+  const isRecent = (ms: number) =>
+    Math.abs(nowMs - ms) <= (ms % 1_000 === 0 ? COARSE_TICK_MS : FINE_TICK_MS);
+  return times.some(isRecent) ? undefined : `${size} ${times[0]} ${times[1]}`;
+}
+
+/** Returns the stamp of a path. It has none if it cannot be examined, which its reader will report. */
+export function fileStamp(path: string): Promise<string | undefined> {
+  return Deno.stat(path).then(stampOf, stampAfter);
+}
+
+/** Like {@linkcode fileStamp}, at a fraction of the cost, but a share that hangs blocks the thread. */
+export function fileStampSync(path: string): string | undefined {
+  try {
+    return stampOf(Deno.statSync(path));
+  } catch (error) {
+    return stampAfter(error);
+  }
+}
+
+function stampAfter(error: unknown): string | undefined {
+  return error instanceof Deno.errors.NotFound ? ABSENT : undefined;
+}
