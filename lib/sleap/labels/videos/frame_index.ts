@@ -59,14 +59,26 @@ export async function indexedFrames(file: FileHandle): Promise<number | undefine
  */
 export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBuffer> | undefined> {
   await using file = await open(path);
-  return (await mp4Timeline(file))?.times;
+  return (await mp4Frames(file))?.times;
 }
 
 /** Like {@linkcode readFrameTimes}, with the key frames. */
 export async function mp4Timeline(file: FileHandle): Promise<FrameTimeline | undefined> {
+  const keys = new Map<number, number>();
+  const frames = await mp4Frames(file, keys);
+  return frames && { ...frames, keys };
+}
+
+/** @param keys Receives the key frames, which take far more memory than the times. */
+async function mp4Frames(
+  file: FileHandle,
+  keys?: Map<number, number>,
+): Promise<Omit<FrameTimeline, "keys"> | undefined> {
   const found = await videoTrack(file);
   const frames = await indexedFrames(file);
-  if (found === undefined || !frames || frames > TIMED_FRAMES_MAX) return undefined;
+  // Each frame takes at least one byte.
+  const framesMax = Math.min(TIMED_FRAMES_MAX, (await file.stat()).size);
+  if (found === undefined || !frames || frames > framesMax) return undefined;
   const read = async (span: Span, ...types: string[]) => {
     const [box] = await boxesAt(file, span, types);
     const bytes = box ? Math.min(box.end - box.start, 8 + 8 * TIMED_FRAMES_MAX) : 0;
@@ -81,12 +93,11 @@ export async function mp4Timeline(file: FileHandle): Promise<FrameTimeline | und
   const delayS = delay && delay / ticksPerS(await read(found.movie, "mvhd"));
   const list = await read(found.track, ...SAMPLE_TABLE, "stss");
   const keyNumbers = new Set(Array.from(
-    { length: Math.min(list.readUInt32BE(4), (list.length - 8) >> 2) },
+    { length: keys ? Math.min(list.readUInt32BE(4), (list.length - 8) >> 2) : 0 },
     (_, at) => list.readUInt32BE(8 + 4 * at),
   ));
   const secondsAt = (tick: number) => delayS + tick / scale;
   const ticks = new Float64Array(frames);
-  const keys = new Map<number, number>();
   let decodedAt = 0;
   for (let frame = 0; frame < frames; frame++) {
     const duration = durations.next().value;
@@ -94,13 +105,14 @@ export async function mp4Timeline(file: FileHandle): Promise<FrameTimeline | und
     const tick = ticks[frame] = decodedAt + (offsets.next().value ?? 0) - skipped;
     // Without a list, every frame is a key frame. A seek goes by the time of decoding.
     if (keyNumbers.size === 0 || keyNumbers.has(frame + 1)) {
-      keys.set(secondsAt(tick), secondsAt(decodedAt + (ticks[0] ?? 0)));
+      keys?.set(secondsAt(tick), secondsAt(decodedAt + (ticks[0] ?? 0)));
     }
     decodedAt += duration;
   }
-  const times = ticks.sort().filter((tick) => tick >= 0).map(secondsAt);
+  const hidden = ticks.sort().findLastIndex((tick) => tick < 0) + 1;
+  const times = ticks.subarray(hidden).map(secondsAt);
   if (!Number.isFinite(times.at(-1))) return undefined;
-  return { times, keys, rate: frames * scale / decodedAt, length: frames };
+  return { times, rate: frames * scale / decodedAt, length: frames };
 }
 
 /** Yields each sample's value from a table of counts and values. */

@@ -110,12 +110,12 @@ async function aviTimeline(file: FileHandle, end: number): Promise<FrameTimeline
     const bytes = chunk.readUInt32LE(4);
     at += 8 + bytes + bytes % 2;
     if (chunk.toString("latin1", 0, 4) !== "idx1" || bytes > 16 * TIMED_FRAMES_MAX) continue;
-    const index = await bytesAt(file, at - bytes, bytes);
+    const index = await bytesAt(file, at - bytes, Math.min(bytes, (await file.stat()).size));
     const times: number[] = [];
     const keys = new Map<number, number>();
     const prefix = `${String(number).padStart(2, "0")}d`;
     let length = 0;
-    for (let entry = 0; entry + 16 <= bytes; entry += 16) {
+    for (let entry = 0; entry + 16 <= index.length; entry += 16) {
       if (index.toString("latin1", entry, entry + 3) !== prefix) continue;
       const time = length++ / rate;
       if (index.readUInt32LE(entry + 12) === 0) continue;

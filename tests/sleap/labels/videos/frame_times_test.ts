@@ -1,9 +1,12 @@
 /** Tests the times of a video's frames, and how the player finds a frame among them. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_index.ts";
 import { evenTimes, frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
+import { withFolder } from "../../../support/condition.ts";
 
 async function slotsOf(name: string, fps: number): Promise<number[] | undefined> {
   const times = await readFrameTimes(fixture(name));
@@ -35,3 +38,13 @@ Deno.test("a rounded time finds its frame, and a seek lands inside the frame", (
   deepEqual([0, 1, 3].map((frame) => seekTime(times, frame)), [0.5, 3, 6.5]);
   deepEqual([...evenTimes(4, 2)], [0, 0.5, 1, 1.5]);
 });
+
+Deno.test("an index cannot claim more frames than its file has bytes", () =>
+  withFolder(async (folder) => {
+    const [path, bytes] = [join(folder, "a.mp4"), await readFile(fixture("dropped.mp4"))];
+    for (const frames of [bytes.length, bytes.length + 1]) {
+      for (const box of ["stsz", "stts"]) bytes.writeUInt32BE(frames, bytes.indexOf(box) + 12);
+      await Deno.writeFile(path, bytes);
+      equal(await readFrameTimes(path) === undefined, frames > bytes.length);
+    }
+  }));
