@@ -2,29 +2,47 @@
 
 import { join } from "node:path";
 import { type FileGroup, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import { fileStamp } from "../../os/disk/file_stamp.ts";
 import { namesIn } from "../../os/folder_content.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { VideoPlace } from "../local/video_place.ts";
 
 /** A video as it was when it was submitted. */
 export type Recording = FileGroup["files"][number];
 
 const RECORD_ENDING = provenancePathOf(new VideoPlace("").predictions);
-/** Records whose video's size is remembered. Lower: large folders are read again for each video. */
-const SIZES_MAX = 200_000;
+/** Records that are remembered. Lower: large folders are read again for each video. */
+const KNOWN_MAX = 200_000;
+
+/** The recording that the results under one name were made from. */
+export interface NamedRecording {
+  readonly stem: string;
+  readonly recording: Recording | undefined;
+}
 
 /** Reads each record once, because every new video is compared with all of them. */
 export class SavedRecordings {
-  readonly #sizes = new Map<string, number | undefined>();
+  readonly #known = new Map<string, NamedRecording & { readonly stamp: string | undefined }>();
 
   /** Returns the stems of the results in `folder`, by the size of their video. */
   async stemsBySize(folder: string): Promise<Map<number | undefined, string[]>> {
-    if (this.#sizes.size >= SIZES_MAX) this.#sizes.clear();
+    if (this.#known.size >= KNOWN_MAX) this.#known.clear();
     const stems = (await namesIn(folder)).filter((name) => name.endsWith(RECORD_ENDING))
       .map((name) => join(folder, name.slice(0, -RECORD_ENDING.length)));
-    for (const stem of stems.filter((stem) => !this.#sizes.has(stem))) {
-      this.#sizes.set(stem, (await recordingBehind(new VideoPlace(stem)))?.bytes);
-    }
-    return Map.groupBy(stems, (stem) => this.#sizes.get(stem));
+    await this.recordings(stems.filter((stem) => !this.#known.has(stem)));
+    return Map.groupBy(stems, (stem) => this.#known.get(stem)?.recording?.bytes);
+  }
+
+  /** Returns the recordings of some results. A record is read again if it has been replaced. */
+  recordings(stems: readonly string[]): Promise<NamedRecording[]> {
+    return mapInGroups(stems, async (stem) => {
+      const stamp = await fileStamp(stem + RECORD_ENDING);
+      const known = this.#known.get(stem);
+      if (stamp !== undefined && known?.stamp === stamp) return known;
+      const read = { stem, stamp, recording: await recordingBehind(new VideoPlace(stem)) };
+      this.#known.set(stem, read);
+      return read;
+    });
   }
 }
 

@@ -22,10 +22,15 @@ import { LocalStore } from "../local/local_store.ts";
 import type { LocalTasks } from "../local/local_tasks.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
-import { type Recording, recordingBehind, type SavedRecordings } from "./saved_recordings.ts";
+import {
+  type NamedRecording,
+  type Recording,
+  recordingBehind,
+  type SavedRecordings,
+} from "./saved_recordings.ts";
 
 /** What follows the usual stem in the results of a later recording under the same name. */
-const TIME_TAG = /^\.\d{6}_\d{6}(-\d+)?$/;
+const TIME_TAG = /\.\d{6}_\d{6}(-\d+)?$/;
 
 /** A task that never ran, because the workers lacked its model. */
 export interface ModelLoss {
@@ -65,6 +70,12 @@ interface Attempt {
   readonly state: "none" | "pending" | "tracked" | "failed" | "cancelled";
 }
 
+/** The results of all recordings that have one size. */
+interface SizeGroup {
+  readonly byTime: ReadonlyMap<string | null | undefined, readonly NamedRecording[]>;
+  readonly byUsualStem: ReadonlyMap<string | undefined, readonly NamedRecording[]>;
+}
+
 /** Where this computer keeps its records, and the room that they are about. */
 export type RecordsPlace = Pick<RoomOptions, "jobsFolder"> & {
   readonly room: Pick<RoomOptions["room"], "roomId">;
@@ -77,6 +88,7 @@ export class VideoHistory {
   readonly #byFile: ReadonlyMap<string, readonly SubmittedTask[]>;
   readonly #bySize: ReadonlyMap<number | undefined, readonly SubmittedTask[]>;
   readonly #savedIn = new Map<string, ReadonlyMap<number | undefined, readonly string[]>>();
+  readonly #sizeGroups = new Map<string, SizeGroup>();
   readonly #tasks: LocalTasks;
   readonly #options: HistoryOptions;
 
@@ -104,8 +116,7 @@ export class VideoHistory {
   /** @throws {Error} If the video or its results cannot be read. */
   async needOf(file: string): Promise<VideoNeed> {
     const usual = await this.#attemptAt(await this.#placeOf(file));
-    const isOwn = (stem: string) =>
-      stem.startsWith(usual.place.stem) && TIME_TAG.test(stem.slice(usual.place.stem.length));
+    const isOwn = (stem: string) => usualStemOf(stem) === usual.place.stem;
     // An earlier recording under this name is delivered first, even if it is overwritten or gone.
     const own = (this.#byFile.get(file) ?? []).flatMap(({ stem = "" }) => isOwn(stem) ? stem : []);
     for (const stem of [usual.place.stem, ...own]) {
@@ -122,7 +133,7 @@ export class VideoHistory {
     if (usual.state !== "none" && !await hasChanged(file, usual.recording)) {
       return this.#needAfter(usual, file, bytes);
     }
-    for (const stem of await this.#stemsOfSize(bytes, dirname(usual.place.stem))) {
+    for (const stem of await this.#candidates(file, video, usual.place)) {
       const attempt = await this.#attemptAt(new VideoPlace(stem));
       const { place, recording, state } = attempt;
       if (recording === undefined || state === "none") continue;
@@ -176,12 +187,37 @@ export class VideoHistory {
     return { ...submitted, state: state === "failed" || state === "cancelled" ? state : "tracked" };
   }
 
-  /** Returns the stems of the results that were submitted, or saved in `folder`, for that size. */
-  async #stemsOfSize(bytes: number, folder: string): Promise<Set<string>> {
-    const saved = this.#savedIn.get(folder) ?? await this.#options.saved.stemsBySize(folder);
-    this.#savedIn.set(folder, saved);
-    const submitted = (this.#bySize.get(bytes) ?? []).flatMap(({ stem }) => stem ?? []);
-    return new Set([...submitted, ...saved.get(bytes) ?? []]);
+  /** Returns the stems of the results that may be this video's: with a time tag, or before a rename. */
+  async #candidates(
+    file: string,
+    { size, mtime }: Deno.FileInfo,
+    usual: VideoPlace,
+  ): Promise<Set<string>> {
+    const { byTime, byUsualStem } = await this.#sizeGroup(size, dirname(usual.stem));
+    const ofTime = byTime.get(mtime?.toISOString()) ?? [];
+    const fingerprint = ofTime.length > 0 && await fingerprintFile(file);
+    const alike = ofTime.filter(({ recording }) => recording?.fingerprint === fingerprint);
+    return new Set([...byUsualStem.get(usual.stem) ?? [], ...alike].map(({ stem }) => stem));
+  }
+
+  /** Returns the results that were submitted, or saved in `folder`, for that size. */
+  async #sizeGroup(bytes: number, folder: string): Promise<SizeGroup> {
+    const key = `${bytes} ${folder}`;
+    const known = this.#sizeGroups.get(key);
+    if (known !== undefined) return known;
+    const { saved } = this.#options;
+    const stems = this.#savedIn.get(folder) ?? await saved.stemsBySize(folder);
+    this.#savedIn.set(folder, stems);
+    const submitted = (this.#bySize.get(bytes) ?? []).flatMap((entry) =>
+      entry.stem === undefined ? [] : { stem: entry.stem, recording: recordingOf(entry) }
+    );
+    const all = [...submitted, ...await saved.recordings(stems.get(bytes) ?? [])];
+    const group = {
+      byTime: Map.groupBy(all, ({ recording }) => recording?.modified),
+      byUsualStem: Map.groupBy(all, ({ stem }) => usualStemOf(stem)),
+    };
+    this.#sizeGroups.set(key, group);
+    return group;
   }
 
   /**
@@ -225,6 +261,11 @@ export class VideoHistory {
       if ((await this.#attemptAt(place)).state === "none") return place;
     }
   }
+}
+
+/** Returns a stem without its time tag, or `undefined` if it has none. */
+function usualStemOf(stem: string): string | undefined {
+  return TIME_TAG.test(stem) ? stem.replace(TIME_TAG, "") : undefined;
 }
 
 /** Returns a local time in the form of SLEAP's run names: `261228_235120`. */

@@ -16,6 +16,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";
+import { filesRead, stampsSettled } from "../../support/file_reads.ts";
 
 const ROOM = { roomId: roomIdSchema.parse("abcdefgh") };
 const TIME = new Date(2026, 2, 1, 9, 15);
@@ -131,4 +132,18 @@ Deno.test("a submitted video is followed until it is saved, even if it has been 
     };
     deepEqual(await afterRun({}), [[id], "follow"]);
     deepEqual(await afterRun({ is_fetched: true }), [[], "nothing"]);
+  }));
+
+Deno.test("a new video rereads no record of its size and time, unless one was replaced", () =>
+  withFolder(async (folder) => {
+    const { track, record, needOf, noteOn, at } = await sceneIn(folder);
+    for (const name of "abcde") await track(`${name}.mp4`, name);
+    await record("new.mp4", "n");
+    await stampsSettled();
+    equal((await needOf("new.mp4")).type, "submit");
+    deepEqual(await filesRead(/provenance/, () => needOf("new.mp4")), []);
+    await record("a.mp4", "z");
+    await saveResults(at("a.mp4"), new VideoPlace(at("predictions/a")));
+    await Deno.rename(at("a.mp4"), at("renamed.mp4"));
+    match(await noteOn("renamed.mp4"), /saved as .*a\.predictions\.slp/);
   }));
