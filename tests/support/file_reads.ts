@@ -1,7 +1,5 @@
 /** Records the files that code under test reads. */
 
-import { FINE_TICK_MS } from "../../lib/os/disk/file_stamp.ts";
-
 /** Replaces a method with one that also reports its arguments, until it is disposed of. */
 export function spyOn<Target extends object>(
   target: Target,
@@ -30,7 +28,9 @@ export async function filesRead(pattern: RegExp, work: () => unknown): Promise<s
   return paths.filter((path) => pattern.test(path));
 }
 
-/** Waits until the files that were just written are old enough to be cached. */
-export function stampsSettled(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 2 * FINE_TICK_MS));
+/** Moves the date ahead, so that files which were just written are old enough to be cached. */
+export function agedFiles(): Disposable {
+  const { now } = Date;
+  Date.now = () => now() + 10_000;
+  return { [Symbol.dispose]: () => void (Date.now = now) };
 }

@@ -1,12 +1,10 @@
 /** Tells from a file's metadata whether it has changed, so that a cache need not read it. */
 
-/** How long a file system may give changes the same time, if it stores fractions of a second. */
-export const FINE_TICK_MS = 20;
-/** The same if it does not. FAT counts in steps of two seconds. */
-const COARSE_TICK_MS = 2_000;
+/** How long two changes may get the same time. FAT counts in these steps, and Deno rounds `ctime` too. */
+export const STAMP_TICK_MS = 2_000;
 
 /** The stamp of a path at which there is nothing. */
-export const ABSENT = "absent";
+const ABSENT = "absent";
 
 /**
  * Returns a text that changes whenever the file does. Take it before reading the file. It includes the
@@ -20,8 +18,7 @@ export function stampOf(
 ): string | undefined {
   if (mtime === null) return undefined;
   const times = [mtime.getTime(), (ctime ?? mtime).getTime()];
-  const isRecent = (ms: number) =>
-    Math.abs(nowMs - ms) <= (ms % 1_000 === 0 ? COARSE_TICK_MS : FINE_TICK_MS);
+  const isRecent = (ms: number) => Math.abs(nowMs - ms) <= STAMP_TICK_MS;
   return times.some(isRecent) ? undefined : `${size} ${times[0]} ${times[1]}`;
 }
 

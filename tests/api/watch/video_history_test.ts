@@ -16,7 +16,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";
-import { filesRead, stampsSettled } from "../../support/file_reads.ts";
+import { agedFiles, filesRead } from "../../support/file_reads.ts";
 
 const ROOM = { roomId: roomIdSchema.parse("abcdefgh") };
 const TIME = new Date(2026, 2, 1, 9, 15);
@@ -139,7 +139,7 @@ Deno.test("a new video rereads no record of its size and time, unless one was re
     const { track, record, needOf, noteOn, at } = await sceneIn(folder);
     for (const name of "abcde") await track(`${name}.mp4`, name);
     await record("new.mp4", "n");
-    await stampsSettled();
+    using _aged = agedFiles();
     equal((await needOf("new.mp4")).type, "submit");
     deepEqual(await filesRead(/provenance/, () => needOf("new.mp4")), []);
     await record("a.mp4", "z");

@@ -11,7 +11,7 @@ import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_
 import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
 import { readVideos } from "../../../../lib/sleap/labels/training_package/video_list.ts";
 import { withFolder } from "../../../support/condition.ts";
-import { filesRead, spyOn, stampsSettled } from "../../../support/file_reads.ts";
+import { agedFiles, filesRead, spyOn } from "../../../support/file_reads.ts";
 import { posesOf, writeTables } from "../label_tables.ts";
 
 function embedded(length: number) {
@@ -52,13 +52,13 @@ Deno.test("labels are checked for links to other files again only after a change
   withFolder(async (folder) => {
     const path = join(folder, "a.slp");
     await writeTables(path, { videos: embedded(1), tables: {} });
-    await stampsSettled();
+    using _aged = agedFiles();
     deepEqual(await filesRead(/slp$/, () => readVideos(path)), [path]);
     deepEqual(await filesRead(/slp$/, () => readVideos(path)), []);
     const file = new File(path, "a");
     file.create_external_link(join(folder, "b.slp"), "/points", "points");
     file.close();
-    await stampsSettled();
+    await Deno.utime(path, 1, 1);
     await rejects(readVideos(path), /a link to another file/);
   }));
 
