@@ -16,7 +16,7 @@ import { withoutHeldOutFiles } from "../../sleap/config/saved_training.ts";
 import { compareModels, readTrainingConfig } from "../../sleap/config/training_config.ts";
 import { withoutKey } from "../../sleap/config/wandb.ts";
 import { editYaml, readYaml } from "../../sleap/config/yaml_text.ts";
-import { videoOrigins } from "../../sleap/labels/data_set/video_origin.ts";
+import { videoColours } from "../../sleap/labels/data_set/video_origin.ts";
 import type { InputBundle, InputFile } from "../../sleap/labels/input_bundle.ts";
 import type { PackageDetails } from "../../sleap/labels/training_package.ts";
 import { findCrowdedFrame } from "../../sleap/labels/training_package/crowded_frame.ts";
@@ -195,10 +195,8 @@ async function findIn<T>(
 async function coloursOf({ training, validation }: LabelsInfo): Promise<Set<"grey" | "colour">> {
   const colours = new Set<"grey" | "colour">();
   for (const { path, videos } of [...training, ...validation]) {
-    const origins = await withLabelsFile(path, "r", (file) => videoOrigins(file, path));
-    origins.forEach(({ colour }, at) =>
-      colour && videos[at]?.labelledFrames && colours.add(colour)
-    );
+    const own = await withLabelsFile(path, "r", (file) => videoColours(file, path));
+    own.forEach((colour, at) => colour && videos[at]?.labelledFrames && colours.add(colour));
   }
   return colours;
 }

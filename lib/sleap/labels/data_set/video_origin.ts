@@ -28,8 +28,6 @@ export interface VideoOrigin {
   readonly chain: readonly ListedVideo[];
   /** The part of the picture that the labels use, if not all of it. */
   readonly crop: string | undefined;
-  /** As sleap-io reads it. Absent if the labels do not say. */
-  readonly colour: "grey" | "colour" | undefined;
 }
 
 /** @throws {LabelsRefused} If the list of videos is missing or invalid. */
@@ -37,21 +35,32 @@ export function videoOrigins(file: File, path: string): VideoOrigin[] {
   const crops = decodeJson(textAt(file, "video_crops") ?? "[]", cropsSchema);
   return videoEntries(file, path).map((entry, index) => {
     const video = listedVideo(entry) ?? { files: [] };
-    const images = imagesOf(file, video);
     const chain = [video];
     let source = storedSource(file, video) ?? sourceSchema.safeParse(entry).data?.source_video;
     while (source !== undefined && chain.length <= SOURCES_MAX) {
       chain.push(...[listedVideo(source) ?? []].flat());
       source = sourceSchema.safeParse(source).data?.source_video;
     }
-    const { grayscale, shape } = backendSchema.safeParse(entry).data?.backend ?? {};
-    const channels = Number(shape?.[3] ?? images?.attrs["channels"]?.value);
-    const isGrey = grayscale ?? (channels > 0 ? channels === 1 : undefined);
     return {
       chain,
       crop: crops.ok ? crops.value.find((one) => one.video === index)?.crop.join() : undefined,
-      colour: isGrey === undefined ? undefined : isGrey ? "grey" : "colour",
     };
+  });
+}
+
+/**
+ * Returns how sleap-io reads each video, if the labels say.
+ *
+ * @throws {LabelsRefused} If the list of videos is missing or invalid.
+ */
+export function videoColours(file: File, path: string): ("grey" | "colour" | undefined)[] {
+  return videoEntries(file, path).map((entry) => {
+    const { grayscale, shape } = backendSchema.safeParse(entry).data?.backend ?? {};
+    if (grayscale !== undefined) return grayscale ? "grey" : "colour";
+    const channels = Number(
+      shape?.[3] ?? imagesOf(file, listedVideo(entry) ?? { files: [] })?.attrs["channels"]?.value,
+    );
+    return channels === 1 ? "grey" : channels > 0 ? "colour" : undefined;
   });
 }
 
@@ -86,7 +95,8 @@ function storedSource(file: File, video: ListedVideo): unknown {
   const name = `${groupOf(video)}/source_video`;
   const group = video.files.length === 0 ? memberAt(file, name) : undefined;
   if (!(group instanceof Group)) return undefined;
-  const text = textAt(file, `${name}/json`) ?? stringAttribute(group, "json");
+  const stored = group.keys().includes("json") ? textAt(file, `${name}/json`) : undefined;
+  const text = stored ?? stringAttribute(group, "json");
   const decoded = decodeJson(text ?? "", z.looseObject({}));
   return decoded.ok ? decoded.value : undefined;
 }

@@ -90,6 +90,7 @@ function localRoutes(
 /** Finds files whose paths may use Windows separators or the other Unicode normalization. */
 class FileFinder {
   readonly #listings = new Map<string, Promise<ReadonlyMap<string, string>>>();
+  readonly #missingFolders = new Map<string, Promise<boolean>>();
 
   async find(wanted: string): Promise<FoundFile | undefined> {
     if (!IS_VIDEO.test(wanted)) return undefined;
@@ -110,7 +111,8 @@ class FileFinder {
       return below && await this.#existing(join(await realpath(below), path.slice(climb)));
     }
     // Resolved first, because a doubled separator after the name of a Windows share is an error.
-    if (await ifPresent(stat(resolve(path))) !== undefined) return resolve(path);
+    const full = resolve(path);
+    if (!await this.#isMissing(dirname(full)) && await ifPresent(stat(full))) return full;
     if (path.normalize("NFC") === path.normalize("NFD") || dirname(path) === path) return undefined;
     const folder = await this.#existing(dirname(path));
     if (folder === undefined) return undefined;
@@ -120,6 +122,19 @@ class FileFinder {
       );
     this.#listings.set(folder, listing);
     return (await listing).get(basename(path).normalize());
+  }
+
+  /** Most guesses for thousands of videos lead into the same few folders that do not exist. */
+  #isMissing(folder: string): Promise<boolean> {
+    const look = async () =>
+      dirname(folder) !== folder && (await this.#isMissing(dirname(folder)) ||
+        await Deno.stat(folder).then(
+          () => false,
+          (error) => error instanceof Deno.errors.NotFound,
+        ));
+    const isMissing = this.#missingFolders.get(folder) ?? look();
+    this.#missingFolders.set(folder, isMissing);
+    return isMissing;
   }
 }
 
