@@ -44,7 +44,7 @@ import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/sub
 import { JobSubmitter } from "./submit/submitter.ts";
 import { endJob, type EndOptions, type EndReport } from "./tasks/job_ending.ts";
 import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
-import { findView, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
+import { findView, isJobOf, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
 import type { JobQuality } from "./tasks/job_quality.ts";
 import type { ListedFlags } from "./tasks/listed_flags.ts";
@@ -125,7 +125,7 @@ export class Job implements PublicJob {
    */
   async view(): Promise<JobView> {
     const context = await this.#subscribe();
-    const view = viewWithId(await subscribedJobs(context), this.id);
+    const view = viewWithId(await subscribedJobs(context, isJobOf(this.id)), this.id);
     if (view.missing !== undefined) return view;
     return { ...view, missing: await findMissingModels(jobOfRunId(this.id), context) };
   }
@@ -138,7 +138,7 @@ export class Job implements PublicJob {
 
   /** Returns the job's view from cached records, for a room whose jobs are being watched. */
   async watchedView(): Promise<JobView | undefined> {
-    return findView(await subscribedJobs(await this.#room.open()), this.id);
+    return findView(await subscribedJobs(await this.#room.open(), isJobOf(this.id)), this.id);
   }
 
   /** Returns the last recorded state without a request, or `undefined` if the job has no task. */

@@ -66,7 +66,10 @@ export const statusCommand = defineCommand({
       const owner = pass === undefined || rooms.ownerKey(roomId) !== undefined;
       const role = roleOf(pass);
       const [all, models] = await Promise.all([
-        client.list({ unread: (reason) => io.err(`Skipped a job record: ${cleanText(reason)}`) }),
+        client.list({
+          ownFinishedMin: FINISHED_MAX,
+          unread: (reason) => io.err(`Skipped a job record: ${cleanText(reason)}`),
+        }),
         onlineWorkers(list).some(({ metadata }) => isCapable(metadata, "models"))
           ? client.publishedModels().catch((error: unknown) => {
             if (!(error instanceof Failure)) throw error;

@@ -4,6 +4,7 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
+import { TASKS_MAX } from "../protocol/job/task.ts";
 import {
   KNOWN_JOBS_MAX,
   type TaskUpdate,
@@ -29,7 +30,22 @@ interface Connection {
   readonly heard: Set<JobId>;
   /** The jobs whose records were requested. The worker keeps them current, so once is enough. */
   readonly asked: Set<JobId | "all" | "models">;
+  /** The settled jobs that the request for all has left out, and that were not requested since. */
+  readonly omitted: Set<JobId>;
   link?: WorkerClient;
+}
+
+/** Returns what is left to request of `jobs`. */
+function unaskedOf(
+  jobs: readonly JobId[] | "all" | "models",
+  { asked, omitted }: Connection,
+  skipped: ReadonlySet<JobId>,
+): JobId[] | "all" | "models" {
+  if (typeof jobs !== "string") {
+    return jobs.filter((id) => asked.has("all") ? omitted.has(id) : !asked.has(id));
+  }
+  if (!asked.has(jobs)) return jobs;
+  return jobs === "all" ? [...omitted.difference(skipped)] : [];
 }
 
 /** The links of one session. They end with the signal in `reach`. */
@@ -48,25 +64,28 @@ export class KeeperLinks {
    * Sends `tasks` to a worker and asks for its records of `jobs`. Returns the tasks that it has, once
    * what was sent is on its disk. It sends later changes by itself.
    *
+   * @param skipped Settled jobs that `all` need not include.
    * @throws {Failure} If the worker cannot be reached.
    */
   async sync(
     worker: PeerId,
     jobs: readonly JobId[] | "all" | "models",
     tasks: readonly Task[] = [],
+    skipped: ReadonlySet<JobId> = new Set(),
   ): Promise<ReadonlySet<JobId>> {
     const connection = this.#connections.get(worker) ?? this.#connect(worker);
     const link = await connection.opened;
     this.tell(worker, tasks);
-    const { asked } = connection;
-    const unasked = asked.has(jobs === "models" ? jobs : "all")
-      ? []
-      : typeof jobs === "string"
-      ? jobs
-      : jobs.filter((id) => !asked.has(id));
+    const { asked, omitted } = connection;
+    const unasked = unaskedOf(jobs, connection, skipped);
+    const settled = unasked === "all" ? [...skipped].slice(0, TASKS_MAX) : [];
+    for (const id of settled) omitted.add(id);
+    for (const id of typeof unasked === "string" ? [] : unasked) omitted.delete(id);
     for (const id of typeof unasked === "string" ? [unasked] : unasked) asked.add(id);
     const known = this.#handlers.wholeBatches().slice(-KNOWN_JOBS_MAX);
-    await link.syncTasks(++this.#queries, unasked, known);
+    // A worker answers in order, so the next query's confirmation covers this one.
+    if (settled.length > 0) link.say({ type: "task_query", jobs: "all", known, settled });
+    await link.syncTasks(++this.#queries, settled.length > 0 ? [] : unasked, known);
     return connection.heard;
   }
 
@@ -107,7 +126,7 @@ export class KeeperLinks {
         if (connection.link !== undefined) this.#handlers.lost(worker);
       },
     });
-    const connection: Connection = { opened, heard, asked: new Set() };
+    const connection: Connection = { opened, heard, asked: new Set(), omitted: new Set() };
     opened.then((link) => connection.link = link, end);
     this.#connections.set(worker, connection);
     return connection;

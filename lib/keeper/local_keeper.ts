@@ -25,6 +25,7 @@ import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { expectedTasks } from "./core/job_summary.ts";
 import { DELETED_INPUTS, type TaskScheduler } from "./core/scheduler.ts";
+import { isSettledJob } from "./core/settled_job.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,
@@ -53,6 +54,12 @@ const ANSWER_MS_PER_TASK = 2;
 /** For how long the server may list a machine that has lost power. */
 const SERVER_LAG_MS = 70 * SECOND_MS;
 
+/**
+ * Journals of settled jobs that are checked each second, in turn. Workers also send their rare changes.
+ * Higher: an idle dashboard uses more CPU time.
+ */
+const SETTLED_READS_MAX = 20;
+
 /** What a local keeper works with. */
 export interface LocalKeeperOptions extends LinkedOptions {
   /** The folder with the journals and copies. */
@@ -71,6 +78,8 @@ export class LocalKeeper implements AsyncDisposable {
   readonly #links: KeeperLinks;
   readonly #stopped: AbortController;
   readonly #jobs = new Map<JobId, Set<JobId>>();
+  /** The jobs that have not changed since they were found settled, in the order of their next check. */
+  readonly #settled = new Set<JobId>();
   /** The jobs that this process acts on, with their locks if it has them. */
   readonly #driven = new Map<JobId, Disposable | undefined>();
   readonly #listeners = new Set<(task: Task) => void>();
@@ -125,6 +134,7 @@ export class LocalKeeper implements AsyncDisposable {
       stepped: () => this.wake(),
       refused: (id, reason) => this.#refusals.set(parentJobId(id), reason),
     });
+    this.#listeners.add(({ info }) => this.#settled.delete(parentJobId(info.id)));
     this.#ticking = this.#tick();
   }
 
@@ -198,12 +208,16 @@ export class LocalKeeper implements AsyncDisposable {
    * Loads jobs from the disk and from the workers, and follows their records from then on.
    *
    * @param drives Whether this process hands their tasks over and starts them, if no other one does.
+   * @param skipped Settled jobs that `all` leaves out, unless a worker sends one of their records.
    * @throws {Failure} If the room cannot be seen.
    */
-  async subscribe(jobs: readonly JobId[] | "all", { drives = false } = {}): Promise<void> {
+  async subscribe(
+    jobs: readonly JobId[] | "all",
+    { drives = false, skipped }: { drives?: boolean; skipped?: ReadonlySet<JobId> } = {},
+  ): Promise<void> {
     this.#takesAll ||= jobs === "all";
     const named = jobs === "all" ? await this.store.jobIds() : jobs;
-    const ids = named.filter((id) => !isPublicationId(id));
+    const ids = named.filter((id) => !isPublicationId(id) && !skipped?.has(id));
     if (named.some((id) => isPublicationId(id) && !this.scheduler.get(id))) {
       await this.publications();
     }
@@ -223,8 +237,10 @@ export class LocalKeeper implements AsyncDisposable {
       ),
     );
     const known = jobs === "all" ? [] : keepers.filter((worker) => holders.has(worker));
-    const answers = (known.length > 0 ? known : keepers).map((one) => this.#links.sync(one, jobs));
-    const limitMs = holders.size > 0
+    const answers = (known.length > 0 ? known : keepers).map((one) =>
+      this.#links.sync(one, jobs, [], skipped)
+    );
+    const limitMs = holders.size > 0 || skipped?.size
       ? KNOWN_ANSWER_MS + ANSWER_MS_PER_TASK * tasks.length
       : UNKNOWN_ANSWER_MS;
     // A wiped holder does not advertise tasks, so only the scheduler asks it.
@@ -426,7 +442,7 @@ export class LocalKeeper implements AsyncDisposable {
     const { signal, log } = this.#options;
     for (await pause(SECOND_MS, signal); !signal.aborted; await pause(SECOND_MS, signal)) {
       try {
-        for (const id of this.#jobs.keys()) this.#read(id);
+        this.#readJournals();
         for (const id of this.#driven.keys()) await this.drive(id);
       } catch (error) {
         log.write("warning", `Cannot read the saved tasks: ${errorMessage(error)}`);
@@ -437,6 +453,19 @@ export class LocalKeeper implements AsyncDisposable {
         this.#looking ??= this.#look().finally(() => this.#looking = undefined);
       }
       this.#keeper.push({ type: "tick" });
+    }
+  }
+
+  #readJournals(): void {
+    for (const id of [...this.#settled.values().take(SETTLED_READS_MAX)]) {
+      this.#read(id);
+      if (this.#settled.delete(id)) this.#settled.add(id);
+    }
+    for (const [id, taskIds] of this.#jobs) {
+      if (this.#settled.has(id)) continue;
+      this.#read(id);
+      const tasks = [...taskIds].flatMap((task) => this.scheduler.get(task) ?? []);
+      if (isSettledJob(tasks)) this.#settled.add(id);
     }
   }
 
@@ -482,6 +511,9 @@ export class LocalKeeper implements AsyncDisposable {
   }
 
   #receiveUpdates(from: PeerId, all: readonly TaskUpdate[]): void {
+    // A job that was skipped may have an ending that the worker has yet to hear of.
+    const unloaded = new Set(all.map(({ id }) => parentJobId(id))).difference(this.#jobs);
+    if (this.#takesAll) unloaded.forEach((id) => this.#read(id));
     const { known = [], unknown = [] } = Object.groupBy(
       all,
       ({ id }) => this.scheduler.get(id) === undefined ? "unknown" : "known",

@@ -8,9 +8,11 @@ import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
+import { DAY_MS } from "../base/time.ts";
 import { isUnfetched, JobRecords } from "../client/job/job_records.ts";
 import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
 import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
+import { CACHE_FOLDER } from "../files/file_cache.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { systemClock } from "../os/clock.ts";
 import { datedEntries, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
@@ -25,6 +27,7 @@ import {
   taskState,
 } from "./core/task_record.ts";
 import { COPY_INFO_NAME } from "./job_copy.ts";
+import { settledJobs } from "./settled_jobs.ts";
 import { TaskStore } from "./task_store.ts";
 
 /** A kind of stored data, as `clean` reports it. */
@@ -146,10 +149,17 @@ export async function reviewClientFolder(
     (id) => id !== parentJobId(id) && young.has(parentJobId(id)),
   );
   const jobs = Map.groupBy(files, ({ id }) => id && parentJobId(id));
-  const isRead = files.some(({ isCopy, sinceMs }) =>
-    (needsKinds && isCopy) || isPast("unfetched", sinceMs)
+  const inspected = new Set(
+    files.flatMap(({ id, isCopy, sinceMs }) =>
+      id && ((needsKinds && isCopy) || isPast("unfetched", sinceMs)) ? parentJobId(id) : []
+    ),
   );
-  const index = indexTasks(await readTasks(folder, isRead ? undefined : []));
+  // Of the other jobs, only an unsettled one can be waiting for their results.
+  const settled = inspected.size > 0 && await settledJobs(folder);
+  const read = [...jobs.keys()].flatMap((id) =>
+    id && settled && (inspected.has(id) || !settled.has(id)) ? id : []
+  );
+  const index = indexTasks(await readTasks(folder, read));
   const items = [...jobs].flatMap(([jobId, group]) => {
     const isOver = jobId && index.jobs.get(jobId)
       ?.every((task) => !needsDependencies(task) && !index.awaited.has(task.info.id));
@@ -161,7 +171,9 @@ export async function reviewClientFolder(
       due: isDue ? "expired" : undefined,
     }));
   });
-  const rest = (await datedEntries(folder)).filter(({ name }) => !TASK_FOLDERS.includes(name))
+  const rest = (await datedEntries(folder)).filter(({ name }) =>
+    ![...TASK_FOLDERS, CACHE_FOLDER].includes(name)
+  )
     .map((entry) => ({ ...entry, id: idOf(entry.name), isCopy: false }));
   // A batch may have more records than are kept by count, and needs them while it is in use.
   const recent = new Set(
@@ -192,6 +204,10 @@ export async function reviewClientFolder(
       due: surplus.has(file.path) ? "surplus" : undefined,
     })),
     ...items,
+    ...(await datedEntries(join(folder, CACHE_FOLDER))).map((entry): ReviewedItem => ({
+      ...keptItem({ ...entry, id: undefined, isCopy: false }, index),
+      due: isPast("unfetched", entry.sinceMs) ? "expired" : undefined,
+    })),
   ];
 }
 
@@ -209,6 +225,9 @@ export async function confirmDue(
   return { due, doubt: doubt && `Files that seem to have expired are kept, because ${doubt}` };
 }
 
+/** A client's folder with more files is pruned once a day, and not by every command. */
+const ALWAYS_PRUNED_MAX = 500;
+
 /** Removes what is due in a client's folder. A failure is logged, and not thrown. */
 export async function pruneClientFolder(
   folder: string,
@@ -216,10 +235,15 @@ export async function pruneClientFolder(
   nowMs = systemClock.wallMs(),
 ): Promise<void> {
   try {
+    const marker = join(folder, CACHE_FOLDER, "pruned");
+    if (Math.abs(nowMs - (await modifiedMs(marker) ?? -Infinity)) < DAY_MS) return;
     const items = await reviewClientFolder(folder, nowMs, { needsKinds: false });
     const { due, doubt } = await confirmDue(items, nowMs, checkClock);
     if (doubt !== undefined) log.write("warning", doubt, { event: "expiry_postponed" });
     for (const { path } of due) await removeTree(path);
+    if (items.length - due.length <= ALWAYS_PRUNED_MAX) return;
+    await Deno.mkdir(dirname(marker), { recursive: true, mode: 0o700 });
+    await Deno.writeTextFile(marker, "");
   } catch (error) {
     log.write("warning", `Cannot remove the files of old jobs: ${errorMessage(error)}`);
   }

@@ -18,6 +18,7 @@ import { type JobAccess, jobAccess, type JobParty } from "../protocol/member/job
 import type { PassHolder } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import type { SchedulerInput, TaskScheduler } from "./core/scheduler.ts";
+import { isSettledTask } from "./core/settled_job.ts";
 import { isClosedTask, type Task } from "./core/task_record.ts";
 import type { TaskStore } from "./task_store.ts";
 
@@ -191,6 +192,11 @@ export class TaskExchange {
       const { jobs = [], query, known } = next;
       this.#known.set(link, new Set(known));
       if (jobs === "models") this.#modelReaders.add(link);
+      const settled = new Set(next.settled);
+      // A laptop acknowledges an ending in reply to its record.
+      const isNeeded = (task: Task) =>
+        !settled.has(parentJobId(task.info.id)) || !isSettledTask(task) ||
+        isClosedTask(task) && task.record.is_acknowledged !== true;
       const ids = typeof jobs === "string"
         ? Array.from(jobs === "all" ? scheduler.tasks : this.publications, ({ info }) => info.id)
         : [...new Set(jobs)].flatMap((job) => [...tasksOf(job)]);
@@ -200,7 +206,7 @@ export class TaskExchange {
         const page = ids.slice(at, at + PAGE_TASKS);
         // A client names the jobs that it acts on. A listing does not justify reading the disk.
         if (typeof jobs !== "string") this.#parts.push({ type: "check_copies", ids: page });
-        this.#show(link, page.flatMap((id) => scheduler.get(id) ?? []));
+        this.#show(link, page.flatMap((id) => scheduler.get(id) ?? []).filter(isNeeded));
       }
       if (query !== undefined) this.#confirm(link, query);
     }

@@ -41,6 +41,8 @@ const lineSchema = z.object({
 });
 
 const lineSchemaFor = compiledForMany(lineSchema);
+/** Many short journals repay compiling the schema as much as a long one. */
+let linesRead = 0;
 
 const JOURNAL_ENDING = ".jsonl";
 
@@ -124,12 +126,12 @@ export class TaskStore {
     const tasks = new Map<JobId, Task>();
     const decoder = new TextDecoder();
     // Line by line, because the journal of a large batch has tens of megabytes.
-    for (let at = 0, lines = 0; at < end;) {
+    for (let at = 0; at < end;) {
       const lineBytes = bytes.subarray(at, bytes.indexOf(10, at));
       at += lineBytes.length + 1;
       if (lineBytes.length === 0) continue;
       const text = decoder.decode(lineBytes);
-      const line = decodeJson(text, lineSchemaFor(++lines));
+      const line = decodeJson(text, lineSchemaFor(++linesRead));
       if (!line.ok) {
         // A power cut can truncate the last line. Its change was never sent to anyone.
         this.#log.write("info", `Skipping a damaged line in ${path}: ${line.reason}`);

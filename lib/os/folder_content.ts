@@ -14,6 +14,16 @@ export async function namesIn(folder: string, max = Infinity): Promise<string[]>
   return names;
 }
 
+/** Like {@linkcode namesIn}, at a fraction of the cost for a large folder on a local disk. */
+export function namesInSync(folder: string): string[] {
+  try {
+    return Array.from(Deno.readDirSync(folder), ({ name }) => name);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return [];
+    throw error;
+  }
+}
+
 /** Removes a file or folder, if it exists, without following links. */
 export async function removeTree(path: string): Promise<void> {
   try {

@@ -1,6 +1,7 @@
 /** Reads jobs, their logs and their downloaded results from the job API, for all of the dashboard. */
 
 import type { Room } from "../api/room.ts";
+import type { JobView } from "../api/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { LogSource } from "./log_tails.ts";
@@ -32,8 +33,16 @@ export class JobSource {
    */
   async *watch(): AsyncGenerator<ShownJob[], void> {
     const { log } = this.#room.options;
+    // The view of a finished job stays the same object until it changes.
+    const shown = new WeakMap<JobView, ShownJob>();
     for await (const jobs of this.#room.watch({}, (note) => log.write("info", note))) {
-      yield (await this.#computer.withFlags(jobs, 0)).map(shownJob);
+      yield (await this.#computer.withFlags(jobs, 0)).map((job) => {
+        const known = shown.get(job);
+        if (known !== undefined) return known;
+        const made = shownJob(job);
+        shown.set(job, made);
+        return made;
+      });
     }
   }
 

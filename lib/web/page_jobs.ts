@@ -8,11 +8,12 @@ import {
   type StateLabel,
   stateLabel,
 } from "../api/view/task_view.ts";
-import type { PeerId } from "../base/id.ts";
+import type { JobId, PeerId } from "../base/id.ts";
 import { share } from "../base/text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
 import type { WantedRun } from "../client/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
+import { parentJobId } from "../protocol/job/task.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { freeAtMsOf } from "../protocol/worker/free_time.ts";
@@ -40,6 +41,9 @@ const STATES: Readonly<Record<StateLabel, string>> = {
 };
 
 type Progress = Pick<PageJob, "progress" | "share">;
+
+/** The row of a finished job on which no worker reports changes only with the workers' names. */
+const finishedRows = new WeakMap<ShownJob, { id: JobId; names: string; row: PageJob }>();
 
 /** Returns whether the overview shows the curves of the job at `index` of the list. */
 export function hasCurves({ state }: JobView, index: number): boolean {
@@ -73,7 +77,7 @@ export function pageJobsOf(
       state: isCutOff ? "no contact" : STATES[stateLabel(task)],
     };
   };
-  return jobs.slice(0, limit).map((shown): PageJob => {
+  const rowOf = (shown: ShownJob): PageJob => {
     const { job } = shown;
     const { jobId, worker, state, counts } = job;
     const view = worker && views.get(worker);
@@ -98,6 +102,18 @@ export function pageJobsOf(
       ...jobProgress(job, summary, models),
       models,
     };
+  };
+  const runs = [...room.workers.values()].flatMap(({ progress }) => [...progress.keys()]);
+  const reported = new Set([...runs, ...room.earlierModels.keys()].map(parentJobId));
+  const names = [...views.keys()].map((worker) => [worker, nameOf(worker)]).join();
+  return jobs.slice(0, limit).map((shown) => {
+    const known = finishedRows.get(shown);
+    const id = known?.id ?? parentJobId(shown.job.jobId);
+    if (isActive(shown.job) || reported.has(id)) return rowOf(shown);
+    if (known?.names === names) return known.row;
+    const row = rowOf(shown);
+    finishedRows.set(shown, { id, names, row });
+    return row;
   });
 }
 

@@ -50,6 +50,9 @@ export class RoomFeed {
     const list = async () => {
       for await (const jobs of new JobSource(this.#room).watch()) {
         if (failed.signal.aborted) return;
+        if (jobs.length === this.#jobs?.length && this.#jobs.every((job, at) => job === jobs[at])) {
+          continue;
+        }
         [this.#jobs, this.#titles] = [jobs, taskTitles(jobs)];
       }
     };

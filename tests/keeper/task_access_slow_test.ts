@@ -52,6 +52,25 @@ Deno.test("task access: a stranger learns and changes nothing, and the room's ow
     equal(recordOf(scene, FIRST).request, "cancel");
   }));
 
+Deno.test("a keeper omits only those jobs of a client's history that it finds settled too", () =>
+  withFolder(async (folder) => {
+    await using scene = await KeeperScene.open(folder);
+    for (const id of [FIRST, NEXT]) equal(await scene.offer(ANN, id), undefined);
+    await ask(scene, ANN, "cancel");
+    const { client, worker: { link } } = await linkedPeers(ANN);
+    const hello = await eventually("the handshake", () => link.hello);
+    scene.keeper.exchange.hear(link, hello, {
+      type: "task_query",
+      jobs: "all",
+      query: 1,
+      settled: [FIRST, NEXT],
+    });
+    await until("the answer", () => client.types.includes("task_synced"));
+    client.link.close("The request has ended");
+    const sent = client.heard.flatMap((one) => one.type === "task_news" ? one.tasks : []);
+    deepEqual(new Set(sent.map(({ id }) => id)), new Set([NEXT]));
+  }));
+
 Deno.test("task access: downloading one's own job with a task's ID does not mark that as fetched", () =>
   withFolder(async (folder) => {
     for (const [id, { peerId, roomId }] of [[FIRST, BOB], [NEXT, ANN]] as const) {

@@ -9,8 +9,10 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
+import { cacheFormat, FileCache } from "../../files/file_cache.ts";
+import { indexJobFiles } from "../../files/job_file_index.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
-import { namesIn } from "../../os/folder_content.ts";
+import { namesInSync } from "../../os/folder_content.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -27,16 +29,30 @@ import { SavedFlags } from "./saved_flags.ts";
 
 const taskSchemaFor = compiledForMany(submittedTaskSchema);
 
+const summarySchema = z.object({
+  runName: z.string(),
+  submittedAtMs: z.number(),
+  isTraining: z.boolean(),
+  /** The folders of a batch's predictions. */
+  folders: z.array(z.string()),
+});
+/** Enough of a submission to tell whether it has to be read. */
+export type SubmissionSummary = z.infer<typeof summarySchema>;
+
+const SUMMARIES = cacheFormat("submitted", summarySchema);
+
 /** The jobs of one installation. A submission is a file of JSON lines: its header, then its tasks. */
 export class LocalStore {
   readonly tasks: LocalTasks;
   readonly flags: SavedFlags;
   readonly #folder: string;
+  readonly #summaries: FileCache<SubmissionSummary>;
 
   constructor(folder: string) {
     this.tasks = new LocalTasks(folder);
     this.flags = new SavedFlags(folder);
     this.#folder = join(folder, "submitted");
+    this.#summaries = new FileCache(folder, SUMMARIES);
   }
 
   /**
@@ -77,20 +93,56 @@ export class LocalStore {
   }
 
   /**
-   * Returns all jobs, newest first.
+   * Returns all jobs, or the wanted ones, newest first.
    *
    * @param onUnreadable Called for each unreadable file.
    */
-  async submissions(onUnreadable: (reason: string) => void): Promise<Submission[]> {
+  async submissions(
+    onUnreadable: (reason: string) => void,
+    isWanted = (_id: JobId) => true,
+  ): Promise<Submission[]> {
     const found: Submission[] = [];
-    const ids = (await namesIn(this.#folder)).map((name) => basename(name, ".jsonl"));
-    for (const id of ids.filter(isJobId)) {
+    const ids = namesInSync(this.#folder).map((name) => basename(name, ".jsonl"));
+    for (const id of ids.filter(isJobId).filter(isWanted)) {
       const submission = await this.submission(id).catch((error: unknown) =>
         onUnreadable(errorMessage(error))
       );
       if (submission) found.push(submission);
     }
     return found.toSorted((one, other) => other.submitted_at_ms - one.submitted_at_ms);
+  }
+
+  /** Like {@linkcode submissions}, for the jobs whose summary matches. */
+  async submissionsWhere(
+    matches: (summary: SubmissionSummary) => boolean,
+    onUnreadable: (reason: string) => void,
+  ): Promise<Submission[]> {
+    const wanted = new Set<JobId>();
+    for (const [id, summary] of await this.summaries(onUnreadable)) {
+      if (matches(summary)) wanted.add(id);
+    }
+    return wanted.size === 0 ? [] : await this.submissions(onUnreadable, (id) => wanted.has(id));
+  }
+
+  /** Returns a summary of each job. Only the files that have changed are read. */
+  summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
+    const summarize = async (id: JobId) => {
+      const job = await this.submission(id);
+      return job && {
+        runName: job.run_name,
+        submittedAtMs: job.submitted_at_ms,
+        isTraining: job.tasks[0]?.request_facts?.options["kind"] === "train",
+        folders: [
+          ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
+        ],
+      };
+    };
+    return indexJobFiles({
+      folder: this.#folder,
+      ending: ".jsonl",
+      cache: this.#summaries,
+      summarize,
+    }, onUnreadable);
   }
 
   /** Returns the destination of a job or task: `output`, or else the one chosen at submission. */

@@ -16,9 +16,9 @@ import {
 } from "../../client/core/job_state.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
-import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import { ResultFolder } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
   acceptedOrigins,
   mergeRecords,
@@ -31,7 +31,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
-import { VideoPlace } from "./video_place.ts";
+import { resultListing, VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
   localState,
@@ -85,6 +85,8 @@ const NO_PLACE: Omit<TaskFiles, "task" | "record"> = {
 
 /** The tasks of one installation. */
 export class LocalTasks {
+  /** Tells which run records have changed. */
+  readonly recordStamps: () => JobStamps;
   readonly #folder: string;
   readonly #records: JobRecords;
   readonly #journals: TaskStore;
@@ -94,6 +96,7 @@ export class LocalTasks {
   constructor(folder: string) {
     this.#folder = folder;
     this.#records = new JobRecords(folder);
+    this.recordStamps = replacedFileStamps(folder, ".json");
     // The keeper that writes the journals reports damaged lines.
     this.#journals = new TaskStore(folder, SILENT_LOG);
   }
@@ -146,8 +149,9 @@ export class LocalTasks {
   async followed(
     onUnreadable: (reason: string) => void,
     keeper?: ReadOptions["keeper"],
+    isWanted?: (id: JobId) => boolean,
   ): Promise<FollowedLocalTask[]> {
-    return (await this.#records.list(onUnreadable)).map((record) => {
+    return (await this.#records.list(onUnreadable, isWanted)).map((record) => {
       const id = jobOfRunId(record.job_id);
       const task = this.#taskOf(id, keeper);
       return { ...localState({ ...NO_PLACE, task, record }), id, task, run: savedRun(record) };
@@ -264,7 +268,6 @@ async function originOf(place: VideoPlace, id: JobId): Promise<PredictionsOrigin
 }
 
 async function makerOf(predictions: string): Promise<JobId | undefined> {
-  const provenance = await readProvenance(provenancePathOf(predictions));
-  const runId = jobIdSchema.safeParse(provenance?.job_id).data;
+  const runId = jobIdSchema.safeParse((await resultListing(predictions))?.runId).data;
   return runId && jobOfRunId(runId);
 }

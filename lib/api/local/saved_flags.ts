@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
+import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
@@ -19,9 +20,23 @@ const savedSchema = z.array(z.tuple([jobIdSchema, z.array(z.enum(QUALITY_FLAG_KI
 /** The flags that one installation knows. */
 export class SavedFlags {
   readonly #folder: string;
+  readonly #stamps = new Map<JobId, string | undefined>();
+  #folderStamp: string | undefined;
 
   constructor(folder: string) {
     this.#folder = join(folder, "flags");
+  }
+
+  /** Returns a function that gives the stamp of a job's flags. Replacing a file also changes its folder. */
+  stamper(): (jobId: JobId) => string | undefined {
+    const folderStamp = fileStampSync(this.#folder);
+    if (folderStamp === undefined || folderStamp !== this.#folderStamp) this.#stamps.clear();
+    this.#folderStamp = folderStamp;
+    return (jobId) => {
+      const stamp = this.#stamps.get(jobId) ?? fileStampSync(this.#pathOf(jobId));
+      this.#stamps.set(jobId, stamp);
+      return stamp;
+    };
   }
 
   async read(jobId: JobId): Promise<TaskFlags> {

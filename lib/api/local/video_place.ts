@@ -4,11 +4,36 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
+import { fileStamp } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
+
+/** Listings that are remembered. Lower: the summary of a large batch reads each record three times. */
+const LISTINGS_MAX = 100_000;
+
+/** The run that a provenance record names, and its results. */
+interface ResultListing {
+  readonly runId: string;
+  readonly files: readonly { readonly path: string }[];
+}
+
+const listings = new Map<string, ResultListing & { readonly stamp: string }>();
+
+/** Returns the listing in the provenance record of some predictions, if it has a readable one. */
+export async function resultListing(predictions: string): Promise<ResultListing | undefined> {
+  const path = provenancePathOf(predictions);
+  const [stamp, known] = [await fileStamp(path), listings.get(path)];
+  if (known !== undefined && known.stamp === stamp) return known;
+  const record = await readProvenance(path);
+  if (record === undefined) return undefined;
+  const listing = { runId: record.job_id, files: record.results };
+  if (listings.size === LISTINGS_MAX) listings.clear();
+  if (stamp !== undefined) listings.set(path, { ...listing, stamp });
+  return listing;
+}
 
 /** The destination of one video's results. */
 export class VideoPlace {
@@ -42,10 +67,10 @@ export class VideoPlace {
 
   /** Returns the results that came with the predictions. A user may have deleted some. */
   async results(): Promise<ResultFiles> {
-    const record = await readProvenance(provenancePathOf(this.predictions));
+    const record = await resultListing(this.predictions);
     const folder = dirname(this.predictions);
     // Only the computer that submitted the job writes a provenance record.
-    const listed = record?.results ??
+    const listed = record?.files ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
     return { folder, files: listed.filter(({ path }) => existsSync(join(folder, path))) };
   }

@@ -71,11 +71,11 @@ export class LocalModels {
   /** Returns the trainings whose models have not all arrived, for one project or else for all. */
   async trainings(project: string | undefined): Promise<OpenTraining[]> {
     const trainings: OpenTraining[] = [];
-    for (const submission of await this.#store.submissions(this.#warn)) {
+    for (const submission of await this.#submittedTrainings()) {
       const { job_id: jobId, run_name, submitted_at_ms, tasks } = submission;
       const [task] = tasks;
-      const { kind, runner, predict } = task?.request_facts?.options ?? {};
-      if (task === undefined || kind !== "train" || !savesTo(project, task)) continue;
+      const { runner, predict } = task?.request_facts?.options ?? {};
+      if (task === undefined || !savesTo(project, task)) continue;
       const types = modelTypes(task.request_facts);
       // The prediction of a split training is its last task.
       const entries = predict === true && tasks.length > 1 ? tasks.slice(0, -1) : tasks;
@@ -109,9 +109,9 @@ export class LocalModels {
    * `/tmp`, which any program's `.slp` file would turn into a project.
    */
   async projectAround(folder: string, home = homedir()): Promise<string | undefined> {
-    const submissions = await this.#store.submissions(this.#warn);
+    const submissions = await this.#submittedTrainings();
     const destinations = submissions.flatMap(({ tasks: [task] }) =>
-      task?.layout && task.request_facts?.options["kind"] === "train" ? task.output_folder : []
+      task?.layout ? task.output_folder : []
     );
     for (const [depth, candidate] of ancestorsOf(folder).entries()) {
       if (depth > 0 && pathKey(candidate) === pathKey(home)) break;
@@ -120,6 +120,10 @@ export class LocalModels {
       if (await this.#isProject(candidate)) return candidate;
     }
     return undefined;
+  }
+
+  #submittedTrainings(): ReturnType<LocalStore["submissions"]> {
+    return this.#store.submissionsWhere(({ isTraining }) => isTraining, this.#warn);
   }
 
   /** A damaged run record must not hide the other models. */

@@ -10,7 +10,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { type JobDescription, parseDescription } from "../requests/job_description.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import { subscribedJobs } from "../tasks/job_listing.ts";
+import { isJobOf, subscribedJobs } from "../tasks/job_listing.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { findModel } from "../view/job_models.ts";
 import type { Submission } from "../view/submission_record.ts";
@@ -54,7 +54,7 @@ export async function rerunDescription(
   const description = withOnlyModels(parseDescription(submission.description), models, submission);
   const context = await room.open();
   await subscribeToJobs([jobId], context);
-  const job = (await subscribedJobs(context)).find((view) => parentJobId(view.jobId) === jobId);
+  const [job] = await subscribedJobs(context, isJobOf(jobId));
   const tasks = job?.tasks ?? [];
   if (description.kind === "track" && submission.is_batch) {
     if (failed && output !== undefined) {

@@ -20,7 +20,7 @@ import {
   stateLabel,
   type TaskView,
 } from "../view/task_view.ts";
-import { subscribedJobs, viewWithId } from "./job_listing.ts";
+import { isJobOf, subscribedJobs, viewWithId } from "./job_listing.ts";
 import { jobLog } from "./job_log.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
 import { findMissingModels } from "./missing_models.ts";
@@ -70,7 +70,7 @@ export interface Explanation {
  */
 export async function explainJob(context: JobContext, id: JobId): Promise<Explanation> {
   await subscribeToJobs([id], context);
-  const jobs = await subscribedJobs(context);
+  const jobs = await subscribedJobs(context, isJobOf(id));
   const [view, whole] = [viewWithId(jobs, id), viewWithId(jobs, parentJobId(id))];
   const job = {
     ...view,

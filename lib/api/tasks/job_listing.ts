@@ -2,15 +2,21 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { activeRuns } from "../view/active_runs.ts";
 import { jobViews } from "../view/job_view.ts";
-import { type JobView, taskAsJob, type ViewState } from "../view/task_view.ts";
+import { isActive, type JobView, taskAsJob, type ViewState } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
+
+/** By how much a search widens among the settled jobs. Lower: more rounds; higher: more needless reads. */
+const SEARCH_GROWTH = 8;
 
 /** Which jobs to list. All conditions must hold. */
 export interface JobFilter {
@@ -29,6 +35,8 @@ export interface JobFilter {
 export interface JobQuery extends JobFilter {
   /** Lists the tasks of this job instead of the room's jobs. */
   readonly job?: JobId | undefined;
+  /** Settled jobs may be left out once the list has this many of the person's newest finished jobs. */
+  readonly ownFinishedMin?: number;
   /** How long to wait for the keepers' records. The default is to wait for all of them. */
   readonly waitMs?: number;
   /** Called for each unreadable local file. The default is a warning in the log. */
@@ -42,36 +50,88 @@ export interface JobQuery extends JobFilter {
  * @throws {Failure} If the room is unreachable, or `query.job` is not in it.
  */
 export async function listJobs(context: JobContext, query: JobQuery = {}): Promise<JobView[]> {
-  const subscribing = subscribeToListed(context, query);
-  await (query.waitMs === undefined ? subscribing : withinOr(subscribing, query.waitMs, undefined));
-  return await listedJobs(context, query);
+  const { keeper, options } = context;
+  const { job, limit, ownFinishedMin, sinceMs = -Infinity, states = [], waitMs } = query;
+  const wanted = limit ?? ownFinishedMin ?? Infinity;
+  const isOnlyActive = states.length > 0 && states.every((state) => isActive({ state }));
+  const isPartial = job === undefined && (wanted < Infinity || sinceMs > -Infinity || isOnlyActive);
+  const settled = isPartial ? await settledJobs(options.jobsFolder) : new Map<JobId, number>();
+  const skipped = new Set(settled.keys());
+  const candidates = [...settled].filter(([, startMs]) => !isOnlyActive && startMs >= sinceMs)
+    .toSorted(([, one], [, other]) => other - one);
+  const reasons = new Set<string>();
+  // Settled jobs are loaded from the newest on, until no older one could be in the list.
+  for (let more = Math.max(1, wanted);; more *= SEARCH_GROWTH) {
+    for (const [id] of candidates.splice(0, more)) skipped.delete(id);
+    const subscribing = subscribeToListed(context, query, skipped);
+    await (waitMs === undefined ? subscribing : withinOr(subscribing, waitMs, undefined));
+    // A worker may know more of a job than its journal does.
+    const revived = skipped.intersection(activeJobIds(keeper).union(new Set(keeper.jobIds)));
+    for (const id of revived) skipped.delete(id);
+    if (revived.size > 0) continue;
+    const isWanted = job === undefined ? (id: JobId) => !skipped.has(id) : isJobOf(job);
+    const jobs = selectJobs(
+      await subscribedJobs(context, isWanted, (reason) => reasons.add(reason)),
+      query,
+    );
+    const nextMs = candidates[0]?.[1] ?? -Infinity;
+    const certain = jobs.filter((view) => limit !== undefined || view.isOurs && !isActive(view))
+      .filter((view) => isActive(view) || (view.startedAtMs ?? 0) >= nextMs);
+    if (candidates.length > 0 && certain.length < wanted) continue;
+    for (const reason of reasons) (query.unread ?? warnOfUnread(context))(reason);
+    return jobs;
+  }
 }
 
 /**
  * Asks the keepers for the records that a list needs.
  *
+ * @param skipped Settled jobs that it does not need.
  * @throws {Failure} If the room is unreachable.
  */
-export function subscribeToListed(context: JobContext, { job }: JobQuery): Promise<void> {
-  return job === undefined ? context.keeper.subscribe("all") : subscribeToJobs([job], context);
+export function subscribeToListed(
+  context: JobContext,
+  { job }: JobQuery,
+  skipped: ReadonlySet<JobId> = new Set(),
+): Promise<void> {
+  return job === undefined
+    ? context.keeper.subscribe("all", { skipped })
+    : subscribeToJobs([job], context);
 }
 
 /**
- * Like {@linkcode listJobs}, from the records that the keeper already has.
+ * Returns the jobs or tasks that `query` asks for.
  *
  * @throws {Failure} If `query.job` is unknown.
  */
-export async function listedJobs(context: JobContext, query: JobQuery): Promise<JobView[]> {
-  const jobs = await subscribedJobs(context, query.unread);
+export function selectJobs(jobs: readonly JobView[], query: JobQuery): JobView[] {
   return filterJobs(query.job ? viewWithId(jobs, query.job).tasks.map(taskAsJob) : jobs, query);
 }
 
-/** Returns the jobs that the keeper has subscribed to, those in the room's view, and those followed here. */
+/** Returns the jobs that the room's view shows as running or queued. */
+export function activeJobIds({ list, session }: LocalKeeper): Set<JobId> {
+  const runs = activeRuns(list, { client_id: session.peerId, pass: session.membership.pass });
+  return new Set(runs.map(({ jobId }) => parentJobId(jobId)));
+}
+
+/** Returns a test for the job that a job, task or run belongs to. */
+export function isJobOf(id: JobId): (jobId: JobId) => boolean {
+  const parent = parentJobId(id);
+  return (jobId) => jobId === parent;
+}
+
+function warnOfUnread({ options }: JobContext): (reason: string) => void {
+  return (reason) => options.log.write("warning", `Skipped one job: ${reason}`);
+}
+
+/** Returns the wanted jobs that the keeper has subscribed to, those in the room's view, and those followed here. */
 export async function subscribedJobs(
-  { keeper, store, options }: JobContext,
-  unread = (reason: string): void => options.log.write("warning", `Skipped one job: ${reason}`),
+  context: JobContext,
+  isWanted: (jobId: JobId) => boolean,
+  unread = warnOfUnread(context),
 ): Promise<JobView[]> {
-  const followed = await store.tasks.followed(unread, keeper);
+  const { keeper, store, options } = context;
+  const followed = await store.tasks.followed(unread, keeper, (id) => isWanted(parentJobId(id)));
   const partial = new Map(
     followed.flatMap(({ id, run: { heard, saved } }) =>
       saved && heard.done !== "whole" ? [[id, saved.files.map(({ path }) => path)]] : []
@@ -80,13 +140,15 @@ export async function subscribedJobs(
   return jobViews({
     list: keeper.list,
     self: { client_id: keeper.session.peerId, pass: keeper.session.membership.pass },
-    tasks: keeper.jobIds.flatMap((id) => keeper.tasksOf(id)).filter((task) => !isOldJob(task)),
-    submissions: await store.submissions(unread),
+    tasks: keeper.jobIds.filter(isWanted).flatMap((id) => keeper.tasksOf(id)).filter((task) =>
+      !isOldJob(task)
+    ),
+    submissions: await store.submissions(unread, isWanted),
     followed: followedRuns(followed, options.room.roomId, keeper.list),
     runId: (id, run) => keeper.store.runId(id, run),
     nextStep: (task) => keeper.scheduler.nextStep(task),
     partialResults: (id) => partial.get(id),
-  });
+  }).filter(({ jobId }) => isWanted(parentJobId(jobId)));
 }
 
 /** Returns the job, or the task as a job of its own, that has this ID. */

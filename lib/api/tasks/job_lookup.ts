@@ -33,11 +33,8 @@ export async function localJobs(
   unread: (reason: string) => void,
 ): Promise<NamedJob[]> {
   const jobs = new Map<JobId, NamedJob & { readonly atMs: number }>();
-  for (
-    const { job_id, run_name, submitted_at_ms } of await store.submissions(unread)
-  ) {
-    const job = { jobId: job_id, runName: run_name, isOurs: true, atMs: submitted_at_ms };
-    jobs.set(job_id, { ...job, standing: "submitted" });
+  for (const [jobId, { runName, submittedAtMs: atMs }] of await store.summaries(unread)) {
+    jobs.set(jobId, { jobId, runName, isOurs: true, atMs, standing: "submitted" });
   }
   for (const local of await store.tasks.followed(unread)) {
     const { id, run: { job_id, run_name, started_at_ms } } = local;

@@ -7,7 +7,8 @@ import { pause } from "../../os/pause.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { JobView } from "../view/task_view.ts";
-import { type JobQuery, listedJobs, listJobs, subscribeToListed } from "./job_listing.ts";
+import { JobListCache } from "./job_list_cache.ts";
+import { type JobQuery, subscribeToListed } from "./job_listing.ts";
 
 /** Interval between lists. */
 const POLL_EVERY_MS = SECOND_MS;
@@ -26,7 +27,9 @@ export async function* watchedJobs(
   tell: (note: string) => void,
 ): AsyncGenerator<JobView[], void> {
   const { signal } = context.options;
-  yield await listJobs(context, query);
+  await subscribeToListed(context, query);
+  using cache = new JobListCache(context, query);
+  yield await cache.list();
   const { keeper } = context;
   let asked = { workers: livingWorkers(keeper.list), at: systemClock.now() };
   let isStale = false;
@@ -44,7 +47,7 @@ export async function* watchedJobs(
       if (!isStale) tell(`The list may be out of date: ${error.message}`);
       isStale = true;
     }
-    yield await listedJobs(context, query);
+    yield await cache.list();
   }
 }
 

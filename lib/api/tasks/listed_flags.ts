@@ -19,9 +19,20 @@ const REREAD_MS = 30 * SECOND_MS;
 /** Jobs that are read at once. Lower: one silent worker holds up the flags of all jobs. */
 const READS_MAX = 4;
 
+/** A view with the flags that were in its job's file, when that had `stamp`. */
+interface FlaggedJob {
+  readonly id: JobId;
+  readonly stamp: string | undefined;
+  readonly view: JobView;
+  /** Whether it has finished, and some of its predictions have yet to be assessed. */
+  readonly lacksFlags: boolean;
+}
+
 /** The flags for the lists of one connection. */
 export class ListedFlags {
   readonly #room: RoomConnection;
+  /** A watched list has the same views every second. */
+  readonly #flagged = new WeakMap<JobView, FlaggedJob>();
   /** When each job was last read. */
   readonly #readAt = new Map<JobId, Instant>();
   /** The jobs that wait for a read, and those that are being read. */
@@ -38,19 +49,15 @@ export class ListedFlags {
    * background, for a later call. A running batch is read only if its tasks are listed.
    */
   async addTo(jobs: readonly JobView[], waitMs = WAIT_MS): Promise<JobView[]> {
-    let saved = await this.#saved(jobs);
-    const unknown = jobs.filter((job) => !isActive(job)).flatMap(measuredIds)
-      .filter((task) => !saved.get(parentJobId(task))?.has(task));
-    const due = [...new Set(unknown.map(parentJobId))].filter((id) => this.#isDue(id));
+    let flagged = await this.#withSaved(jobs);
+    const unknown = flagged.filter(({ lacksFlags }) => lacksFlags).map(({ id }) => id);
+    const due = [...new Set(unknown)].filter((id) => this.#isDue(id));
     for (const id of due) this.#request(id);
     if (waitMs > 0 && due.length > 0) {
       await withinOr(Promise.all(this.#readers), waitMs, []);
-      saved = await this.#saved(jobs);
+      flagged = await this.#withSaved(jobs);
     }
-    return jobs.map((job) => {
-      const flags = saved.get(parentJobId(job.jobId));
-      return flags === undefined ? job : withFlags(job, flags);
-    });
+    return flagged.map(({ view }) => view);
   }
 
   /** Resolves when the reads in the background have ended. Closing the room aborts them. */
@@ -58,13 +65,26 @@ export class ListedFlags {
     await Promise.all(this.#readers);
   }
 
-  async #saved(jobs: readonly JobView[]): Promise<Map<JobId, TaskFlags>> {
-    const measured = jobs.filter((job) => measuredIds(job).length > 0);
+  async #withSaved(jobs: readonly JobView[]): Promise<FlaggedJob[]> {
+    const { flags: store } = this.#room.store;
+    const stampOf = store.stamper();
     const saved = new Map<JobId, TaskFlags>();
-    for (const id of new Set(measured.map(({ jobId }) => parentJobId(jobId)))) {
-      await this.#logFailure(id, async () => saved.set(id, await this.#room.store.flags.read(id)));
+    const all: FlaggedJob[] = [];
+    for (const job of jobs) {
+      let flagged = this.#flagged.get(job);
+      if (flagged?.stamp === undefined || flagged.stamp !== stampOf(flagged.id)) {
+        const [id, measured] = [parentJobId(job.jobId), measuredIds(job)];
+        if (measured.length > 0 && !saved.has(id)) {
+          await this.#logFailure(id, async () => saved.set(id, await store.read(id)));
+        }
+        const flags = saved.get(id);
+        const lacksFlags = !isActive(job) && measured.some((task) => !flags?.has(task));
+        flagged = { id, stamp: stampOf(id), view: flags ? withFlags(job, flags) : job, lacksFlags };
+        if (flags !== undefined || measured.length === 0) this.#flagged.set(job, flagged);
+      }
+      all.push(flagged);
     }
-    return saved;
+    return all;
   }
 
   #isDue(id: JobId): boolean {

@@ -90,10 +90,13 @@ export function jobViews(sources: ViewSources): JobView[] {
       const missing = missingModels(jobId, tasks, models, sources.partialResults(jobId));
       return [{ ...job, title, model: infos[0]?.model_name, models, ...(missing && { missing }) }];
     })
-    .toSorted((a, b) =>
-      rankOf(a) - rankOf(b) || (a.position ?? Infinity) - (b.position ?? Infinity) ||
-      (isActive(a) ? 1 : -1) * ((a.startedAtMs ?? 0) - (b.startedAtMs ?? 0))
-    );
+    .toSorted(compareJobs);
+}
+
+/** The order of {@linkcode jobViews}. */
+export function compareJobs(a: JobView, b: JobView): number {
+  return rankOf(a) - rankOf(b) || (a.position ?? Infinity) - (b.position ?? Infinity) ||
+    (isActive(a) ? 1 : -1) * ((a.startedAtMs ?? 0) - (b.startedAtMs ?? 0));
 }
 
 interface RoomInfo {

@@ -149,8 +149,8 @@ export class FolderWatch {
       if (dirname(stem) === dirname(this.#stemOf(file))) this.#unsaved.add(file);
     }
     const store = new LocalStore(this.#room.jobsFolder);
-    for (const { tasks } of await store.submissions((note) => this.#note(note, note))) {
-      for (const { stem } of tasks) if (stem !== undefined) this.#usedFolders.add(dirname(stem));
+    for (const { folders } of (await store.summaries((note) => this.#note(note, note))).values()) {
+      for (const folder of folders) this.#usedFolders.add(folder);
     }
   }
 

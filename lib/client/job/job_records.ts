@@ -88,13 +88,16 @@ export class JobRecords {
   }
 
   /**
-   * Returns all records, newest first.
+   * Returns all records, or the wanted ones, newest first.
    *
    * @param onUnreadable Called for each unreadable record, such as one from a newer version.
    */
-  async list(onUnreadable: (reason: string) => void): Promise<readonly JobRecord[]> {
+  async list(
+    onUnreadable: (reason: string) => void,
+    isWanted = (_id: JobId) => true,
+  ): Promise<readonly JobRecord[]> {
     const records: JobRecord[] = [];
-    for (const jobId of await this.#jobIds()) {
+    for (const jobId of (await this.#jobIds()).filter(isWanted)) {
       try {
         const record = await this.find(jobId);
         if (record !== undefined) records.push(record);

@@ -1,6 +1,6 @@
 /** Recognizes files under any of their names: through links, linked folders or another letter case. */
 
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 
 /** A set of existing files. */
 export class FileSet {
@@ -17,7 +17,7 @@ export class FileSet {
 }
 
 function identityOf(path: string): string {
-  const { dev, ino } = statSync(path);
+  const { dev, ino } = Deno.statSync(path);
   // Some network file systems have no inode numbers, and Deno rounds very large ones.
-  return ino > 0 && Number.isSafeInteger(ino) ? `${dev}:${ino}` : realpathSync.native(path);
+  return ino && Number.isSafeInteger(ino) ? `${dev}:${ino}` : realpathSync.native(path);
 }

@@ -3,6 +3,9 @@
 import { Buffer } from "node:buffer";
 import { decodeText } from "../../base/text.ts";
 
+/** A smaller file is read at once, because a stream costs several times as much. */
+const UNSTREAMED_BYTES_MAX = 64 * 1024;
+
 /** The kind of file that is being read. */
 export interface TextKind {
   /** Its name in messages, such as "video list". */
@@ -28,9 +31,12 @@ export class TextFileError extends Error {
  */
 export async function readText(path: string, kind: TextKind): Promise<string> {
   try {
-    const { isDirectory, size } = await Deno.stat(path);
+    const { isDirectory, isFile, size } = await Deno.stat(path);
     if (isDirectory) throw new Deno.errors.IsADirectory();
     if (size > kind.bytesMax) throw tooLarge(path, kind);
+    if (isFile && size > 0 && size <= UNSTREAMED_BYTES_MAX) {
+      return await readTextStream([await Deno.readFile(path)], path, kind);
+    }
     return await readTextStream((await Deno.open(path)).readable, path, kind);
   } catch (cause) {
     throw explain(cause, `${kind.what} ${path}`);
@@ -57,7 +63,7 @@ export function readTextSync(path: string, kind: TextKind): string {
  * @throws {TextFileError} If it is too large or not text.
  */
 export async function readTextStream(
-  stream: AsyncIterable<Uint8Array>,
+  stream: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   source: string,
   kind: TextKind,
 ): Promise<string> {

@@ -69,6 +69,8 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
     jobs: z.array(jobIdSchema).max(TASKS_MAX).or(z.enum(["all", "models"])).exactOptional(),
     /** From a client: jobs whose tasks it knows already, so that their records are enough. */
     known: z.array(jobIdSchema).max(KNOWN_JOBS_MAX).exactOptional(),
+    /** From a client: jobs whose settled tasks need not be sent. Earlier releases send them anyway. */
+    settled: z.array(jobIdSchema).max(TASKS_MAX).exactOptional(),
   }),
   z.object({
     type: z.literal("task_news"),

@@ -30,5 +30,8 @@ export function patchedModel(before: PageModel, patch: PagePatch): PageModel {
 }
 
 function isEqual(one: unknown, other: unknown): boolean {
+  if (Array.isArray(one) && Array.isArray(other)) {
+    return one.length === other.length && one.every((item, at) => isEqual(item, other[at]));
+  }
   return one === other || JSON.stringify(one) === JSON.stringify(other);
 }

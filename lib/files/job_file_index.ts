@@ -1,0 +1,71 @@
+/** Summarizes the files in a folder that has one for each job, and reads only those that have changed. */
+
+import { sep } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
+import { isJobId, type JobId } from "../base/id.ts";
+import { fileStampSync } from "../os/disk/file_stamp.ts";
+import { namesInSync } from "../os/folder_content.ts";
+import type { FileCache } from "./file_cache.ts";
+
+/** The stamp of each job's file. One that has just changed has none. */
+export type JobStamps = ReadonlyMap<JobId, string | undefined>;
+
+/** The files of one kind. */
+export interface JobFiles<Summary> {
+  readonly folder: string;
+  /** What follows the job's ID in a file's name. */
+  readonly ending: string;
+  readonly cache: FileCache<Summary>;
+  /** Reads a job's file. Returns `undefined` if it is empty or gone. */
+  summarize(id: JobId): Promise<Summary | undefined> | Summary | undefined;
+}
+
+/**
+ * Returns the current summary of each job's file.
+ *
+ * @param onUnreadable Called for each file that cannot be summarized.
+ */
+export async function indexJobFiles<Summary>(
+  { folder, ending, cache, summarize }: JobFiles<Summary>,
+  onUnreadable: (reason: string) => void,
+): Promise<Map<JobId, Summary>> {
+  const summaries = new Map<JobId, Summary>();
+  for (const [id, stamp] of jobFileStamps(folder, ending)) {
+    const cached = cache.get(id, stamp);
+    try {
+      const summary = cached ?? await summarize(id);
+      if (summary === undefined) continue;
+      if (cached === undefined) cache.set(id, stamp, summary);
+      summaries.set(id, summary);
+    } catch (error) {
+      onUnreadable(errorMessage(error));
+    }
+  }
+  cache.keepOnly(summaries);
+  cache.save();
+  return summaries;
+}
+
+/**
+ * Returns a function that gives the stamp of each job's file, in a folder whose files change only by
+ * being replaced. It returns the same map for as long as the folder itself is unchanged.
+ */
+export function replacedFileStamps(folder: string, ending: string): () => JobStamps {
+  let last: { readonly stamp: string | undefined; readonly stamps: JobStamps } | undefined;
+  return () => {
+    const stamp = fileStampSync(folder);
+    if (stamp === undefined || last?.stamp !== stamp) {
+      last = { stamp, stamps: jobFileStamps(folder, ending) };
+    }
+    return last.stamps;
+  };
+}
+
+function jobFileStamps(folder: string, ending: string): JobStamps {
+  const stamps = new Map<JobId, string | undefined>();
+  for (const name of namesInSync(folder)) {
+    const id = name.slice(0, -ending.length);
+    if (name.endsWith(ending) && isJobId(id)) stamps.set(id, fileStampSync(folder + sep + name));
+  }
+  return stamps;
+}
