@@ -10,6 +10,7 @@ import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isFinished, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
@@ -17,6 +18,7 @@ import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
+import { KnownPredictions } from "../local/known_predictions.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
@@ -76,6 +78,7 @@ export class BatchDelivery implements Delivery {
   readonly #unassessed: JobId[] = [];
   /** Keeps the reader's thread alive between two downloads. */
   readonly #reader = borrowResultReader();
+  readonly #known: KnownPredictions;
   /** Set while another command on this computer still submits the batch. */
   #growing: { selection: BatchSelection; listed: number; readAt: Instant } | undefined;
   /** Set while the batch is submitted. A resumed one may have no submission of its own. */
@@ -88,6 +91,7 @@ export class BatchDelivery implements Delivery {
     this.#context = context;
     this.#follower = follower;
     this.#observer = observer;
+    this.#known = new KnownPredictions(context.options.jobsFolder);
   }
 
   /** The current state of each video. */
@@ -116,7 +120,7 @@ export class BatchDelivery implements Delivery {
       tasks.length < expectedTasks(tasks);
     const pending = all.findIndex(({ id, entry }) => !entry?.error && !keeper.scheduler.get(id));
     const listed = all.slice(from, mayGrow && pending >= 0 ? pending : undefined);
-    await using earlier = new EarlierPredictions();
+    await using earlier = new EarlierPredictions(this.#known);
     const videos: { video: VideoEntry; view: BatchVideoView; error: string | undefined }[] = [];
     for (const video of listed) {
       const { id, name, place, entry } = video;
@@ -208,11 +212,10 @@ export class BatchDelivery implements Delivery {
 
   async conclude(): Promise<FollowResult> {
     if (this.#videos.length === 0) return { type: "downloaded", folder: undefined };
-    const videos: BatchVideoView[] = [];
-    for (const [index, video] of this.#videos.entries()) {
+    const videos = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
       const warnings = video.state === "succeeded" && await this.#places[index]?.warnings() || [];
-      videos.push(warnings.length === 0 ? video : { ...video, warnings });
-    }
+      return warnings.length === 0 ? video : { ...video, warnings };
+    });
     const { options: { log }, store } = this.#context;
     const study = studyOf(this.#description ?? (await store.submission(this.#id))?.description);
     const table = { log, study, isAppended: this.#observer.appendsQuality };
@@ -243,7 +246,11 @@ export class BatchDelivery implements Delivery {
         if (result === undefined) return this.#rejectFollowed(video, id, place, error);
         try {
           place.requirePredictions(result);
-          const found = await this.#reader.labels.countPredictions(place.predictions);
+          const found = await this.#known.countDownload(
+            place.predictions,
+            result,
+            (path) => this.#reader.labels.countPredictions(path),
+          );
           this.watch(video, {
             type: "predicted",
             result,

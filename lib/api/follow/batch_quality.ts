@@ -8,6 +8,7 @@ import { csvCell } from "../../base/text/csv.ts";
 import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
 import { removeStagingFiles, replaceText } from "../../client/job/staging_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import {
@@ -41,15 +42,18 @@ export async function saveBatchQuality(
   places: readonly VideoPlace[],
   { log, study, isAppended }: TableOptions,
 ): Promise<BatchQuality> {
-  const inputs: QualityInput[] = [];
-  for (const [index, { name, state }] of videos.entries()) {
-    const place = places[index];
-    if (place === undefined) continue;
-    const found = state === "succeeded"
-      ? await downloadedQuality(await place.results())
-      : withoutResults(state);
-    inputs.push({ video: name, taskId: undefined, ...found });
-  }
+  const placed = videos.flatMap((video, index) =>
+    places[index] ? { ...video, place: places[index] } : []
+  );
+  const inputs = await mapInGroups(
+    placed,
+    async ({ name, state, place }): Promise<QualityInput> => {
+      const found = state === "succeeded"
+        ? await downloadedQuality(await place.results())
+        : withoutResults(state);
+      return { video: name, taskId: undefined, ...found };
+    },
+  );
   const rows = assessQuality(inputs, study.ignoredFlags);
   const advice = trackAdvice(study, videos.flatMap(({ found }) => found ?? []));
   if (!isAnyMeasured(rows)) return { rows, advice, file: undefined };
@@ -141,14 +145,20 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
   const tableOf = (some: readonly QualityInput[]) =>
     qualityCsv(assessQuality(some, ignored), columns);
   const [listed, byVideo] = [new Set(lines), new Map<string, QualityInput>()];
+  const videoOf = (line: string) => /^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "";
+  // Only a row without figures can be that of a queued or failed video.
+  const unmeasured = new Set(
+    lines.filter((line) => line.startsWith(",,", videoOf(line).length)).map(videoOf),
+  );
   for (const input of inputs) {
-    const earlier = (["queued", "failed"] as const)
+    const states = unmeasured.has(csvCell(input.video ?? "")) ? ["queued", "failed"] as const : [];
+    const earlier = states
       .map((state) => ({ ...input, ...withoutResults(state) }))
       .find((one) => listed.has(tableOf([one]).split("\r\n")[1] ?? "")) ?? input;
     const [first] = assessQuality([earlier]);
     if (first !== undefined) byVideo.set(csvCell(first.video), earlier);
   }
-  const named = lines.flatMap((line) => byVideo.get(/^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "") ?? []);
+  const named = lines.flatMap((line) => byVideo.get(videoOf(line)) ?? []);
   return tableOf(named);
 }
 

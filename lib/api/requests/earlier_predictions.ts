@@ -13,20 +13,31 @@ import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts
 import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
+import { fileStamp, fileStampSync } from "../../os/disk/file_stamp.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import type { KnownPredictions, PredictionFacts } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
 
 /** Checks the existing predictions of one batch. */
 export class EarlierPredictions implements AsyncDisposable {
   readonly #labels = new ForeignLabels();
   readonly #comparison = new RequestComparison();
+  readonly #known: KnownPredictions;
+
+  constructor(known: KnownPredictions) {
+    this.#known = known;
+  }
 
   /** @throws {UsageError} If the file is not a predictions file. */
   async count(predictions: string): Promise<PredictionCount> {
     try {
-      return await this.#labels.countPredictions(predictions);
+      return await this.#fact(
+        predictions,
+        "count",
+        () => this.#labels.countPredictions(predictions),
+      );
     } catch (error) {
       if (!(error instanceof LabelsRefused)) throw error;
       throw new UsageError(
@@ -54,7 +65,11 @@ export class EarlierPredictions implements AsyncDisposable {
       new UsageError(
         `${predictions} cannot be reused for ${input}: it ${problem}. Move it away, or choose another --output.`,
       );
-    const { sha256 } = await digestFile(predictions);
+    const sha256 = await this.#fact(
+      predictions,
+      "sha256",
+      async () => (await digestFile(predictions)).sha256,
+    );
     const isListed = (files: readonly { sha256: string }[] = []) =>
       files.some((file) => file.sha256 === sha256);
     const record = await readProvenance(provenancePathOf(predictions));
@@ -76,8 +91,10 @@ export class EarlierPredictions implements AsyncDisposable {
       );
     }
     const { inputs, videos, models } = localFiles(job);
-    const [listed = []] = await this.#labels.listVideos([predictions]);
-    const named = listed.map(({ files: [first = ""] }) => first);
+    const named = await this.#fact(predictions, "videos", async () => {
+      const [listed = []] = await this.#labels.listVideos([predictions]);
+      return listed.map(({ files: [first = ""] }) => first);
+    });
     const local = new FileSet([...inputs, ...videos]);
     const recorded = [...info?.inputs.files ?? [], ...info?.videos.files ?? []].map(({ path }) =>
       path
@@ -98,7 +115,40 @@ export class EarlierPredictions implements AsyncDisposable {
     return `Keeping ${predictions}. It has no provenance record, so its model and options were not checked.`;
   }
 
+  /**
+   * Like {@linkcode verify}, but repeats its last answer if the file and `basis` are unchanged.
+   *
+   * @param basis Identifies the request's options, and the versions of its files and of the record.
+   */
+  async verifyOnce(
+    predictions: string,
+    basis: string | undefined,
+    request: () => JobRequest,
+  ): Promise<string | undefined> {
+    const stamp = fileStampSync(predictions);
+    const { reuse } = this.#known.get(predictions, stamp);
+    if (reuse !== undefined && reuse.basis === basis) return reuse.warning;
+    const warning = await this.verify(predictions, request());
+    if (basis !== undefined) this.#known.add(predictions, stamp, { reuse: { basis, warning } });
+    return warning;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#known.save();
     await this.#labels[Symbol.asyncDispose]();
+  }
+
+  /** Calls `read` unless the fact is known about this version of the file. */
+  async #fact<Name extends keyof PredictionFacts>(
+    predictions: string,
+    name: Name,
+    read: () => Promise<NonNullable<PredictionFacts[Name]>>,
+  ): Promise<NonNullable<PredictionFacts[Name]>> {
+    const stamp = await fileStamp(predictions);
+    const known = this.#known.get(predictions, stamp)[name];
+    if (known !== undefined) return known;
+    const fact = await read();
+    this.#known.add(predictions, stamp, { [name]: fact });
+    return fact;
   }
 }

@@ -9,7 +9,6 @@ import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
 import { isMisnamed, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
-import { TASKS_MAX } from "../../protocol/job/task.ts";
 import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { trackerFault } from "../../sleap/runner/tracker_fault.ts";
@@ -146,6 +145,7 @@ async function planTracking(
   const training = await trainingOf({ ...description, models }, context);
   const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
+    resume: description.resume,
     needsLabels: !readsVideos || (models.length === 0 && !training) || excludeUserLabeled ||
       (only ?? videoIndex) !== undefined,
   });
@@ -192,9 +192,6 @@ async function planTracking(
     throw new UsageError(
       "A batch cannot use both --worker and --failover-after. Remove one of them.",
     );
-  }
-  if (files.length > TASKS_MAX) {
-    throw new UsageError(`A batch can have ${TASKS_MAX} videos, not ${files.length}. Split it.`);
   }
   return {
     isBatch: true,

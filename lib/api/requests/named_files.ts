@@ -7,6 +7,7 @@ import { isMisnamed } from "../../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../../os/platform/paths.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
 import { isStorageFolder } from "../../os/storage_folder.ts";
+import { TASKS_MAX } from "../../protocol/job/task.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import type { ModelFiles } from "../../sleap/runner/runner.ts";
 import { isRenderedVideo } from "../../sleap/runner/result_files.ts";
@@ -22,10 +23,10 @@ import { asUsageError } from "./input_option.ts";
 
 const LIST = /\.(txt|csv|tsv|lst|list)$/i;
 /**
- * Maximum number of files per command. Higher: a wrong list takes longer to refuse. Lower: large
- * studies must be split.
+ * Maximum number of files of a resumed batch, including the finished ones. Higher: a wrong list takes
+ * longer to refuse. Lower: large studies must be split.
  */
-const FILES_MAX = 10_000;
+const RESUMED_FILES_MAX = 100_000;
 
 /** The inputs of a `track` command. */
 export interface NamedFiles {
@@ -98,13 +99,14 @@ async function isModelFolder(
  */
 export async function namedFiles(
   named: readonly string[],
-  options: FolderOptions = {},
+  options: FolderOptions & { readonly resume?: boolean | undefined } = {},
 ): Promise<NamedFiles> {
   if (options.recursive && options.needsLabels) {
     throw new UsageError(
       "--recursive finds videos, but these options need labels. Name the .slp files, and remove --recursive.",
     );
   }
+  const filesMax = options.resume ? RESUMED_FILES_MAX : TASKS_MAX;
   const files = new Map<string, string>();
   const notes: string[] = [];
   const leftOut: LeftOut[] = [];
@@ -127,7 +129,7 @@ export async function namedFiles(
       throw badInput(`${argument} does not exist. Check the path.`);
     }
     const listed = LIST.test(argument) && !isFolder(argument)
-      ? await (await import("./video_list_file.ts")).readVideoList(argument, FILES_MAX)
+      ? await (await import("./video_list_file.ts")).readVideoList(argument, filesMax)
       : undefined;
     for (const path of new Set(listed ?? [argument])) {
       const folder = isFolder(path) ? await readFolderInput(path, options) : undefined;
@@ -137,8 +139,11 @@ export async function namedFiles(
       roots.add(videos === undefined ? dirname(resolve(path)) : resolve(path));
       if (listed !== undefined || videos !== undefined) isOne = false;
       for (const file of videos ?? [path]) files.set(pathKey(file), file);
-      if (files.size > FILES_MAX) {
-        throw badInput(`One command tracks at most ${FILES_MAX} files. Name fewer at a time.`);
+      if (files.size > filesMax) {
+        const resume = options.resume ? "" : ", or add --resume if some are already tracked";
+        throw badInput(
+          `One command tracks at most ${filesMax} files. Name fewer at a time${resume}.`,
+        );
       }
     }
   }

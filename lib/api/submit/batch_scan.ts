@@ -1,30 +1,32 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
+import { dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import { isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";
+import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
-import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
-import { EarlierPredictions } from "../requests/earlier_predictions.ts";
-import { type BatchPlan, buildRequest, prepareInput } from "../requests/job_plan.ts";
+import { type BatchPlan, prepareInput } from "../requests/job_plan.ts";
 import { resultStems } from "../requests/result_stems.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
+import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
+import { withScanProgress } from "./scan_progress.ts";
 
 /**
  * Returns the videos of a batch. Joins the room only if some were submitted before.
  *
  * @throws {UsageError} If a result would replace an input, existing predictions are another job's,
- *   or the batch would repeat work without `resume`.
+ *   too many videos need work, or the batch would repeat work without `resume`.
  */
 export async function scanBatch(
   plan: BatchPlan,
@@ -36,12 +38,14 @@ export async function scanBatch(
     return requireNewBatch(videos);
   }
   // Subscribing to an interrupted batch also closes it, so include batches whose videos are all done.
-  const ids = videos.flatMap(({ found, earlier }) =>
-    earlier && (resume || !found) ? earlier.id : []
+  const submitted = videos.flatMap(({ found, earlier }) =>
+    earlier && (resume || !found) ? { found, id: earlier.id } : []
   );
-  if (ids.length === 0 || videos.every(({ found }) => found)) return videos;
+  if (submitted.length === 0 || videos.every(({ found }) => found)) return videos;
+  const settled = await settledJobs(connection.options.jobsFolder);
+  const ids = submitted.flatMap(({ found, id }) => found && settled.has(parentJobId(id)) ? [] : id);
   const context = await connection.open();
-  await subscribeToJobs(ids, context, { drives: resume });
+  if (ids.length > 0) await subscribeToJobs(ids, context, { drives: resume });
   const scanned: BatchVideo[] = [];
   for (const video of videos) {
     const { found, earlier } = video;
@@ -73,23 +77,30 @@ export async function firstUsable(
 }
 
 async function scanFiles(
-  { description, files, subfolders, tracking, context }: BatchPlan,
-  { store, options: { room, signal } }: RoomConnection,
+  plan: BatchPlan,
+  { store, options }: RoomConnection,
 ): Promise<BatchVideo[]> {
+  const { description, files, subfolders, context } = plan;
+  const { room, signal } = options;
   const runs = (await store.tasks.followed(context.tell)).map(({ run }) => run).toReversed();
   const lastRuns = new Map(runs.map((run) => [run.output_folder, run]));
+  const stems = resultStems(files, description.output, subfolders);
+  const destinations = new Set(stems.map((stem) => dirname(stem)));
+  const submissions = await store.submissionsWhere(
+    ({ folders }) => folders.some((folder) => destinations.has(folder)),
+    context.tell,
+  );
   const submitted = new Map(
-    (await store.submissions(context.tell)).toReversed()
+    submissions.toReversed()
       .filter(({ room_id }) => room_id === room.roomId)
       .flatMap(({ tasks }) => tasks.map((task) => [task.stem, task])),
   );
-  const stems = resultStems(files, description.output, subfolders);
   const skipped = new Set(description.skip);
   const inputs = new FileSet([...files, ...description.files]);
-  await using earlierPredictions = new EarlierPredictions();
-  const videos: BatchVideo[] = [];
-  for (const [index, file] of files.entries()) {
-    signal.throwIfAborted();
+  const videos: (Omit<BatchVideo, "found"> & FinishedVideo)[] = [];
+  const finished: FinishedVideo[] = [];
+  const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
+  for await (const [index, file] of withScanProgress(files, signal, report)) {
     const place = new VideoPlace(stems[index] ?? file);
     if (skipped.has(place.stem)) continue;
     const { predictions, folder: outputFolder } = place;
@@ -103,18 +114,20 @@ async function scanFiles(
     const earlier = submitted.get(place.stem) ??
       (run?.room_id === room.roomId ? oldBatchEntry(run) : undefined);
     // A misnamed video fails when its turn comes.
-    const bytes = isMisnamed(file) ? 0 : (await Deno.stat(file)).size;
-    let found: PredictionCount | undefined;
-    if (await place.isFilled()) {
-      found = await earlierPredictions.count(predictions);
-      await using job = await prepareInput({ tracking, context }, file);
-      const request = buildRequest(description, job, { ...context, outputFolder });
-      const warning = await earlierPredictions.verify(predictions, request, run);
-      if (warning !== undefined && description.resume) context.tell(warning);
-    }
-    videos.push({ file, subfolder: subfolders?.[index], bytes, place, found, earlier });
+    const bytes = isMisnamed(file) ? 0 : Deno.statSync(file).size;
+    const video = { file, subfolder: subfolders?.[index], bytes, place, earlier, run };
+    videos.push(video);
+    if (await place.isFilled()) finished.push(video);
   }
-  return videos;
+  const open = videos.length - finished.length;
+  if (open > TASKS_MAX) {
+    throw new UsageError(
+      `${open} files have no predictions yet, but one command tracks at most ${TASKS_MAX} files. Name fewer at a time.`,
+      { kind: "bad_input" },
+    );
+  }
+  const counts = await checkFinished(finished, plan, options);
+  return videos.map((video) => ({ ...video, found: counts.get(video) }));
 }
 
 /**

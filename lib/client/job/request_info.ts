@@ -1,9 +1,10 @@
 /** Identifies a job's inputs, models and options by content, and compares them with a recorded job's. */
 
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isJobId } from "../../base/id.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { fileStampSync, STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -79,9 +80,16 @@ export function localFiles(
   };
 }
 
+/** Returns the options of a job that can change its predictions. */
+export function resultOptions(spec: JobSpec): [name: string, value: unknown][] {
+  return Object.entries(optionsOf(spec)).filter(([name]) => !NEUTRAL_OPTIONS.includes(name));
+}
+
 /** Compares jobs with recorded ones. It reads a file that several jobs share completely only once. */
 export class RequestComparison {
   readonly #digests = new Map<string, string>();
+  /** All jobs of a batch have the same models. */
+  #models: { readonly version: string; readonly files: FileGroup } | undefined;
 
   /** Returns words to follow "was made", or `undefined` if `job` asks for the recorded results. */
   async difference(recorded: RequestInfo, job: OriginalJob): Promise<string | undefined> {
@@ -101,8 +109,14 @@ export class RequestComparison {
           return recorded.model_job ? `with the model of ${recorded.model_job}` : "without a model";
         }
       }
-      const changed = await this.#changedFile(recorded[group], files[group], job);
-      if (changed !== undefined) return `${words} (${changed})`;
+      if (areUntouched(files[group], recorded[group], recorded.submitted_at)) continue;
+      const current = await (group === "models"
+        ? this.#describeModels(files.models, job)
+        : describeFiles(files[group], job));
+      const changed = await this.#changedFile(recorded[group], current, files[group]);
+      if (changed !== undefined) {
+        return `${words} (${changed})`;
+      }
     }
     const options = optionsOf(job.spec);
     const changed = Object.keys({ ...recorded.options, ...options }).filter((name) =>
@@ -111,12 +125,21 @@ export class RequestComparison {
     return changed.length === 0 ? undefined : `with different options (${changed.join(", ")})`;
   }
 
+  async #describeModels(paths: readonly string[], job: OriginalJob): Promise<FileGroup> {
+    const stamps = paths.map(fileStampSync);
+    if (stamps.includes(undefined)) return await describeFiles(paths, job);
+    const version = JSON.stringify([paths, stamps]);
+    if (this.#models?.version !== version) {
+      this.#models = { version, files: await describeFiles(paths, job) };
+    }
+    return this.#models.files;
+  }
+
   async #changedFile(
     recorded: FileGroup,
+    current: FileGroup,
     paths: readonly string[],
-    job: OriginalJob,
   ): Promise<string | undefined> {
-    const current = await describeFiles(paths, job);
     for (const [index, then] of recorded.files.entries()) {
       const now = current.files[index];
       const name = now?.path === then.path ? `an earlier version of ${then.path}` : then.path;
@@ -136,6 +159,16 @@ export class RequestComparison {
     this.#digests.set(path, digest);
     return digest;
   }
+}
+
+/** Returns whether these are the recorded files, and not even their status has changed since `date`. */
+function areUntouched(paths: readonly string[], { files, more }: FileGroup, date: string): boolean {
+  return more === undefined && paths.length === files.length && paths.every((path, at) => {
+    const [{ size, mtime, ctime }, then] = [Deno.statSync(path), files[at]];
+    return resolve(path) === then?.path && size === then.bytes &&
+      mtime?.toISOString() === then.modified &&
+      ctime !== null && ctime.getTime() + STAMP_TICK_MS < Date.parse(date);
+  });
 }
 
 /** Returns whether model files came from a job. A name that once waited for it now means these. */

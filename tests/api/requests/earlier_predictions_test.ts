@@ -3,6 +3,7 @@
 import { equal, match, rejects } from "node:assert/strict";
 import { cp, open } from "node:fs/promises";
 import { join } from "node:path";
+import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { EarlierPredictions } from "../../../lib/api/requests/earlier_predictions.ts";
 import { describeInputs, type JobRequest } from "../../../lib/client/job/job_request.ts";
 import { describeRequest } from "../../../lib/client/job/request_info.ts";
@@ -46,7 +47,7 @@ Deno.test("earlier predictions are checked by content", (test) =>
     await cp(day, copy, { recursive: true });
     const points = (await inspectPackage(labels)).nodes.map(() => [9, 9] as const);
     await writePredictions(labels, predictions, [{ frame: 0, points }]);
-    await using earlier = new EarlierPredictions();
+    await using earlier = new EarlierPredictions(new KnownPredictions(folder));
     const request = requestIn(day);
 
     await test.step("without a record, they must refer to the input and be newer", async () => {

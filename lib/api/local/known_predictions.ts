@@ -1,0 +1,87 @@
+/** Remembers what predictions files contain, so that a growing study does not read them again. */
+
+import { basename, dirname, join } from "node:path";
+import { z } from "zod";
+import type { SavedResults } from "../../client/job/result_folder.ts";
+import { cacheFormat, FileCache } from "../../files/file_cache.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { stampOf } from "../../os/disk/file_stamp.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+
+const countSchema: z.ZodType<PredictionCount> = z.object({
+  animals: z.number(),
+  frames: z.number(),
+  perFrame: z.number(),
+  perFrameMax: z.number(),
+  untrackedMax: z.number(),
+  tracks: z.number(),
+  missingParts: z.array(z.string()),
+  hasOnlyCentroids: z.boolean(),
+});
+
+const factsSchema = z.object({
+  count: countSchema.optional(),
+  sha256: z.string().optional(),
+  /** The first file of each video that it refers to. */
+  videos: z.array(z.string()).optional(),
+  /** The last time that it was reused. `basis` identifies everything else that was checked. */
+  reuse: z.object({ basis: z.string(), warning: z.string().optional() }).optional(),
+});
+/** What is known about one version of a predictions file. */
+export type PredictionFacts = z.infer<typeof factsSchema>;
+
+const FORMAT = cacheFormat("predictions", factsSchema);
+
+/** The facts that one installation has, in a cache for each folder of predictions. */
+export class KnownPredictions {
+  readonly #jobsFolder: string;
+  readonly #caches = new Map<string, FileCache<PredictionFacts>>();
+
+  constructor(jobsFolder: string) {
+    this.#jobsFolder = jobsFolder;
+  }
+
+  get(path: string, stamp: string | undefined): PredictionFacts {
+    return this.#cacheOf(path).get(basename(path), stamp) ?? {};
+  }
+
+  /** Adds to the facts about the file with that stamp. */
+  add(path: string, stamp: string | undefined, facts: PredictionFacts): void {
+    this.#cacheOf(path).set(basename(path), stamp, { ...this.get(path, stamp), ...facts });
+  }
+
+  /** Counts predictions that have just been downloaded, and saves the count with their digest. */
+  async countDownload(
+    path: string,
+    { folder, files }: SavedResults,
+    countFile: (path: string) => Promise<PredictionCount>,
+  ): Promise<PredictionCount> {
+    const info = await Deno.stat(path);
+    const count = await countFile(path);
+    const saved = files.find((file) =>
+      join(folder, file.path) === path && file.bytes === info.size
+    );
+    // Moving the file has just set the time of its status, but any edit would also set that of its content.
+    const stamp = stampOf(info, Infinity);
+    const cache = this.#cacheOf(path);
+    cache.set(basename(path), stamp, { count, sha256: saved?.sha256 });
+    cache.save();
+    return count;
+  }
+
+  save(): void {
+    for (const cache of this.#caches.values()) cache.save();
+  }
+
+  #cacheOf(path: string): FileCache<PredictionFacts> {
+    const folder = dirname(path);
+    const cache = this.#caches.get(folder) ??
+      new FileCache(
+        this.#jobsFolder,
+        FORMAT,
+        sha256OfBytes(new TextEncoder().encode(folder)).slice(0, 32),
+      );
+    this.#caches.set(folder, cache);
+    return cache;
+  }
+}

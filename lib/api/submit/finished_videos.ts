@@ -1,0 +1,109 @@
+/** Checks the existing predictions of a batch, and repeats a check only if one of its files has changed. */
+
+import { dirname, join, resolve } from "node:path";
+import { PROVENANCE_NAME, provenancePathOf } from "../../client/job/provenance.ts";
+import { localFiles, resultOptions } from "../../client/job/request_info.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { fileStampSync } from "../../os/disk/file_stamp.ts";
+import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import type { RoomOptions } from "../connection/job_context.ts";
+import { KnownPredictions } from "../local/known_predictions.ts";
+import type { SavedRun } from "../local/local_tasks.ts";
+import type { VideoPlace } from "../local/video_place.ts";
+import { EarlierPredictions } from "../requests/earlier_predictions.ts";
+import { FOLDER_VIDEO } from "../requests/folder_contents.ts";
+import type { PreparedJob } from "../requests/input_option.ts";
+import { type BatchPlan, buildRequest, prepareInput } from "../requests/job_plan.ts";
+import { withScanProgress } from "./scan_progress.ts";
+
+/** A video that has predictions. */
+export interface FinishedVideo {
+  readonly file: string;
+  readonly place: VideoPlace;
+  /** The last job that this computer sent for that destination, unless it was a batch. */
+  readonly run: SavedRun | undefined;
+}
+
+/** The job of any plain video, and the stamp of its models and options. */
+interface CommonJob {
+  readonly job: PreparedJob;
+  readonly stamp: string | undefined;
+}
+
+/**
+ * Returns the counts of the videos' predictions. A long check reports its progress, and keeps it if
+ * it is interrupted.
+ *
+ * @throws {UsageError} If predictions are unreadable, or not those that the plan would make.
+ */
+export async function checkFinished(
+  videos: readonly FinishedVideo[],
+  plan: BatchPlan,
+  { jobsFolder, signal }: Pick<RoomOptions, "jobsFolder" | "signal">,
+): Promise<Map<FinishedVideo, PredictionCount>> {
+  const counts = new Map<FinishedVideo, PredictionCount>();
+  const known = new KnownPredictions(jobsFolder);
+  await using earlier = new EarlierPredictions(known);
+  const first = videos.find(isPlain);
+  await using job = first && await prepareInput(plan, first.file);
+  const common = job && !job.unpacked && !job.videos?.length
+    ? { job, stamp: jobStamp(job) }
+    : undefined;
+  const report = (progress: string) => {
+    plan.context.tell(`Checking existing predictions: ${progress}`);
+    known.save();
+  };
+  for await (const [, video] of withScanProgress(videos, signal, report)) {
+    const { predictions } = video.place;
+    const { count } = known.get(predictions, fileStampSync(predictions));
+    counts.set(video, count ?? await earlier.count(predictions));
+    const warning = await verify(video, plan, earlier, isPlain(video) ? common : undefined);
+    if (warning !== undefined && plan.description.resume) plan.context.tell(warning);
+  }
+  return counts;
+}
+
+async function verify(
+  { file, place: { predictions, folder: outputFolder }, run }: FinishedVideo,
+  plan: BatchPlan,
+  earlier: EarlierPredictions,
+  common: CommonJob | undefined,
+): Promise<string | undefined> {
+  const requestOf = (job: PreparedJob) =>
+    buildRequest(plan.description, job, { mounts: plan.context.mounts, outputFolder });
+  if (common === undefined) {
+    await using job = await prepareInput(plan, file);
+    return await earlier.verify(predictions, requestOf(job), run);
+  }
+  const stamps = [common.stamp, ...[file, provenancePathOf(predictions)].map(fileStampSync)];
+  const basis = stamps.includes(undefined) ? undefined : [resolve(file), ...stamps].join();
+  return await earlier.verifyOnce(
+    predictions,
+    basis,
+    () => requestOf({ ...common.job, packagePath: file }),
+  );
+}
+
+/** Such videos refer to no other files, so their jobs differ only in their path and name. */
+function isPlain({ file, run }: FinishedVideo): boolean {
+  return run === undefined && FOLDER_VIDEO.test(file) && Deno.statSync(file).isFile;
+}
+
+function jobStamp(job: PreparedJob): string | undefined {
+  const paths = localFiles(job).models.map((path) => resolve(path)).flatMap((path) => [
+    path,
+    // Either record may say which training has made the model.
+    ...[".", ".."].map((folder) => join(dirname(path), folder, PROVENANCE_NAME)),
+  ]);
+  const stamps = paths.map(fileStampSync);
+  if (stamps.includes(undefined)) return undefined;
+  const text = JSON.stringify([
+    SOFTWARE_VERSION,
+    resultOptions(job.spec),
+    job.modelJob,
+    paths,
+    stamps,
+  ]);
+  return sha256OfBytes(new TextEncoder().encode(text));
+}
