@@ -13,6 +13,7 @@ import { isUnfetched, JobRecords } from "../client/job/job_records.ts";
 import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
 import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
 import { CACHE_FOLDER } from "../files/file_cache.ts";
+import { isOwnEntry } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { systemClock } from "../os/clock.ts";
 import { datedEntries, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
@@ -112,6 +113,12 @@ export async function reviewWorkerFolder(
   const isExpired = (task: Task) =>
     hasExpired(clock, lastEventMs(task), taskExpiryMs(task, keepDays)) &&
     !index.awaited.has(task.info.id);
+  const orphans = new Set<TaskFile>();
+  for (const file of files) {
+    const { id, isCopy, path } = file;
+    if (!isCopy || id === undefined || index.tasks.has(id)) continue;
+    if (await isOwnEntry("copies", dirname(path), basename(path))) orphans.add(file);
+  }
   const tasks = files.map((file): ReviewedItem => {
     const item = keptItem(file, index);
     const { id, path, sinceMs } = file;
@@ -119,7 +126,7 @@ export async function reviewWorkerFolder(
     if (path.endsWith(".jsonl") && id !== undefined && index.jobs.get(id)?.every(isExpired)) {
       return { ...item, due: "expired", remove: async () => await keeper.forget?.(id) };
     }
-    if (!file.isCopy || (id !== undefined && index.tasks.has(id))) return item;
+    if (!orphans.has(file)) return item;
     // A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint.
     const retention = existsSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
     return { ...item, due: ifExpired({ retention, sinceMs }) };

@@ -2,11 +2,12 @@
 
 import { randomUUID } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { JobId, RoomId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { JobArchive, type JobFinder } from "../files/jobs/job_archive.ts";
 import { JobFolder } from "../files/jobs/job_folder.ts";
+import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
@@ -44,7 +45,7 @@ export class RunResults {
 
   /** Removes the downloads that an earlier process has left. */
   clear(): Promise<void> {
-    return removeTree(this.#staging);
+    return removeOwnEntries(dirname(this.#staging), "collected");
   }
 
   /**

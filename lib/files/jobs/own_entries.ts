@@ -33,6 +33,9 @@ export type Subfolder = keyof typeof NAMES;
 /** A job's folder gets these before any input or result. */
 const JOB_RECORDS = ["inputs.json", "job.json", "events.jsonl"];
 
+/** The entries of a task's copy. An unfinished upload has only some of them. */
+const COPY_PARTS = named("copy\\.json|inputs|checkpoints|held|parts|last|evicted");
+
 /** Also matches the temporary files of interrupted atomic writes and disk probes. */
 function named(pattern: string): RegExp {
   return new RegExp(`^((\\.${UUID}\\.)?(${pattern})|\\.${UUID}\\.probe)$`);
@@ -42,6 +45,7 @@ function named(pattern: string): RegExp {
 export async function isOwnEntry(kind: Subfolder, path: string, name: string): Promise<boolean> {
   if (!NAMES[kind].test(name)) return false;
   if (kind === "bytecode") return await isBytecode(join(path, name));
+  if (kind === "copies") return await isCopyFolder(join(path, name));
   return kind !== "jobs" || name.includes(".") || await isJobFolder(join(path, name));
 }
 
@@ -67,6 +71,11 @@ async function isJobFolder(path: string): Promise<boolean> {
   const mayHave = (name: string) => pathKind(join(path, name)).then(Boolean, () => true);
   for (const name of JOB_RECORDS) if (await mayHave(name)) return true;
   return await bytesIn(path).then((bytes) => bytes === 0, () => false);
+}
+
+async function isCopyFolder(path: string): Promise<boolean> {
+  return await pathKind(path) === "folder" &&
+    (await namesIn(path)).every((name) => COPY_PARTS.test(name));
 }
 
 /** Python mirrors the folders of its sources, and numbers a file while it writes it. */

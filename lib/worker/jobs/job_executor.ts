@@ -3,15 +3,15 @@
  * reports its events to the state machine.
  */
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { ownEntries } from "../../files/jobs/own_entries.ts";
 import type { RunFolder, RunMark } from "../../files/jobs/run_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
-import { namesIn } from "../../os/folder_content.ts";
 import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -132,7 +132,7 @@ export class JobExecutor {
 
   /** Finds the warm processes from before a restart, and which of the jobs `left` runs in each. */
   async takeUp(left: readonly RecoveredJob[]): Promise<void> {
-    const names = await namesIn(join(this.#options.folder, WARM_NAME));
+    const names = (await ownEntries(this.#options.folder, WARM_NAME)).map((path) => basename(path));
     await Promise.all(names.map((name) => this.#warmSlot(name).takeUp()));
     for (const { jobId, warmPid } of left) {
       const slot = warmPid && this.#warm.values().find(({ pid }) => pid === warmPid);
