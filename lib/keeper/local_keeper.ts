@@ -496,7 +496,10 @@ export class LocalKeeper implements AsyncDisposable {
     return { ...list, ...queue, workers: list.workers.filter((worker) => !isLost(worker)) };
   }
 
-  async #query(worker: PeerId, query: number, ids: readonly JobId[]): Promise<void> {
+  async #query(worker: PeerId, query: number, first: readonly JobId[]): Promise<void> {
+    // The first task that is loaded starts the query, which must cover those that follow it too.
+    await Promise.resolve();
+    const ids = [...new Set([...first, ...this.scheduler.openIds])];
     try {
       // A worker sends publications only to a client that has asked for them.
       if (ids.some(isPublicationId) && this.scheduler.presence.keepsModels(worker)) {

@@ -303,6 +303,11 @@ export class TaskScheduler {
     return this.#tasks.values();
   }
 
+  /** The tasks that a query asks about. */
+  get openIds(): JobId[] {
+    return Array.from(this.#open.union(this.#dirty), ({ info }) => info.id);
+  }
+
   get(id: JobId): KeptTask | undefined {
     return this.#tasks.get(id);
   }
@@ -902,8 +907,7 @@ export class TaskScheduler {
     for (const worker of workers) {
       const query = this.presence.takeQuery(worker, now, this.isLeaving);
       if (query === undefined) continue;
-      const ids = [...new Set([...this.#open, ...this.#dirty])].map(({ info }) => info.id);
-      this.#effects.push({ type: "query", worker, query, ids });
+      this.#effects.push({ type: "query", worker, query, ids: this.openIds });
     }
     return this.#effects.length > before;
   }

@@ -34,7 +34,7 @@ import {
 import type { JobState } from "../../../client/core/job_state.ts";
 import { isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
-import { workersWith } from "../../../keeper/core/run_copies.ts";
+import { removersOf, workersWith } from "../../../keeper/core/run_copies.ts";
 import {
   type KnownTasks,
   type RunSource,
@@ -577,9 +577,11 @@ function deletedResults(task: Task, cause: Failure | undefined): Failure | undef
   if (isRepeated(task)) {
     const follow = `\`sleap-rtc follow ${parentJobId(task.info.id)}\``;
     const remedy = `To make them again, run ${follow} on the computer that submitted the job.`;
-    return new Failure("job_refused", `${results} were lost. ${remedy}`, { cause });
+    return new Failure("job_refused", `${results} were lost. ${remedy}`);
   }
   if (taskState(task) !== "succeeded") return undefined;
+  // A worker that has removed them has said why.
+  if (cause && validResults(task).some((run) => removersOf(run).length > 0)) return cause;
   const problem = "are no longer on any worker that is online. " +
     "They may have been downloaded elsewhere, or have expired.";
   return new Failure("job_refused", `${results} ${problem} ${advice}`, { cause });
