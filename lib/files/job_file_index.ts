@@ -5,7 +5,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import { fileStampSync } from "../os/disk/file_stamp.ts";
 import { namesInSync } from "../os/folder_content.ts";
-import type { FileCache } from "./file_cache.ts";
+import type { StampedCache } from "./stamped_cache.ts";
 
 /** The stamp of each job's file. One that has just changed has none. */
 export type JobStamps = ReadonlyMap<JobId, string | undefined>;
@@ -15,7 +15,7 @@ export interface JobFiles<Summary> {
   readonly folder: string;
   /** What follows the job's ID in a file's name. */
   readonly ending: string;
-  readonly cache: FileCache<Summary>;
+  readonly cache: StampedCache<Summary>;
   /** Reads a job's file. Returns `undefined` if it is empty or gone. */
   summarize(id: JobId): Promise<Summary | undefined> | Summary | undefined;
 }

@@ -12,7 +12,7 @@ import { DAY_MS } from "../base/time.ts";
 import { isUnfetched, JobRecords } from "../client/job/job_records.ts";
 import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
 import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
-import { CACHE_FOLDER } from "../files/file_cache.ts";
+import { CACHE_FOLDER } from "../files/stamped_cache.ts";
 import { isOwnEntry } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { systemClock } from "../os/clock.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../base/id.ts";
 import { SILENT_LOG } from "../base/log.ts";
-import { cacheFormat, FileCache } from "../files/file_cache.ts";
+import { cacheFormat, StampedCache } from "../files/stamped_cache.ts";
 import { indexJobFiles } from "../files/job_file_index.ts";
 import { isSettledJob, latestStartMs } from "./core/settled_job.ts";
 import { TaskStore } from "./task_store.ts";
@@ -17,7 +17,7 @@ export async function settledJobs(jobsFolder: string): Promise<Map<JobId, number
   const index = await indexJobFiles({
     folder: join(jobsFolder, "tasks"),
     ending: ".jsonl",
-    cache: new FileCache(jobsFolder, FORMAT),
+    cache: new StampedCache(jobsFolder, FORMAT),
     summarize(id) {
       const tasks = new TaskStore(jobsFolder, SILENT_LOG).read(id);
       return isSettledJob(tasks) ? latestStartMs(id, tasks) : "open" as const;

@@ -3,7 +3,7 @@
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import type { SavedResults } from "../../client/job/result_folder.ts";
-import { cacheFormat, FileCache } from "../../files/file_cache.ts";
+import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
@@ -35,7 +35,7 @@ const FORMAT = cacheFormat("predictions", factsSchema);
 /** The facts that one installation has, in a cache for each folder of predictions. */
 export class KnownPredictions {
   readonly #jobsFolder: string;
-  readonly #caches = new Map<string, FileCache<PredictionFacts>>();
+  readonly #caches = new Map<string, StampedCache<PredictionFacts>>();
 
   constructor(jobsFolder: string) {
     this.#jobsFolder = jobsFolder;
@@ -73,10 +73,10 @@ export class KnownPredictions {
     for (const cache of this.#caches.values()) cache.save();
   }
 
-  #cacheOf(path: string): FileCache<PredictionFacts> {
+  #cacheOf(path: string): StampedCache<PredictionFacts> {
     const folder = dirname(path);
     const cache = this.#caches.get(folder) ??
-      new FileCache(
+      new StampedCache(
         this.#jobsFolder,
         FORMAT,
         sha256OfBytes(new TextEncoder().encode(folder)).slice(0, 32),

@@ -9,7 +9,7 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
-import { cacheFormat, FileCache } from "../../files/file_cache.ts";
+import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { indexJobFiles } from "../../files/job_file_index.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesInSync } from "../../os/folder_content.ts";
@@ -46,13 +46,13 @@ export class LocalStore {
   readonly tasks: LocalTasks;
   readonly flags: SavedFlags;
   readonly #folder: string;
-  readonly #summaries: FileCache<SubmissionSummary>;
+  readonly #summaries: StampedCache<SubmissionSummary>;
 
   constructor(folder: string) {
     this.tasks = new LocalTasks(folder);
     this.flags = new SavedFlags(folder);
     this.#folder = join(folder, "submitted");
-    this.#summaries = new FileCache(folder, SUMMARIES);
+    this.#summaries = new StampedCache(folder, SUMMARIES);
   }
 
   /**

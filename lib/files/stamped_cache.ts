@@ -26,7 +26,7 @@ export function cacheFormat<Value>(name: string, schema: z.ZodType<Value>): Cach
 }
 
 /** One cache: a file of JSON lines, which is read on first use. */
-export class FileCache<Value> {
+export class StampedCache<Value> {
   readonly #path: string;
   readonly #format: CacheFormat<Value>;
   readonly #unsaved = new Map<string, Entry<Value>>();
