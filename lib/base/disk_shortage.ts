@@ -3,8 +3,13 @@
 /** Why a write has found no space. With `quota`, the disk itself may have plenty. */
 export type DiskShortage = "full" | "quota";
 
-/** Frees space after a write has exceeded the user's quota. Returns whether there was any to free. */
-export type QuotaRelief = () => Promise<boolean>;
+/**
+ * Frees space after a write has exceeded the user's quota. Returns whether there was any to free.
+ *
+ * @param missingBytes What running work has yet to write, or 0 if that is little or unknown. Only if it
+ * is given may the inputs of waiting tasks be evicted.
+ */
+export type QuotaRelief = (missingBytes?: number) => Promise<boolean>;
 
 /** How Linux, macOS, Windows and Rust programs word each error. */
 export const SHORTAGE_ERRORS: Readonly<Record<DiskShortage, RegExp>> = {

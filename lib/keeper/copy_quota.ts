@@ -33,8 +33,11 @@ export interface DiskReservation extends Disposable {
    * @throws {Error} If they exceed the quota.
    */
   admit(bytes: number): Promise<void>;
-  /** The bytes did not fit into the user's disk quota, which the free space does not show. */
-  exceeded(): Promise<void>;
+  /**
+   * The bytes did not fit into the user's disk quota, which the free space does not show. Returns
+   * whether the copies have filled it.
+   */
+  exceeded(): Promise<boolean>;
 }
 
 /** The quota of one folder of copies. */
@@ -55,8 +58,31 @@ export class CopyQuota {
     this.#freeBytes = free;
   }
 
-  /** Returns an empty reservation for a transfer of that kind of file. */
-  reserve(files: keyof typeof SHARES): DiskReservation {
+  /** Whether the copies have ever filled the user's disk quota. */
+  get wasLimited(): boolean {
+    return this.#capacity.bytes < Infinity;
+  }
+
+  /** Takes the present size of the copies for all the space that the user's disk quota leaves them. */
+  async limitToUsed(): Promise<void> {
+    await this.#measureIfOlder(0);
+    this.#capacity = { bytes: this.#used.bytes, at: systemClock.now() };
+  }
+
+  /** Keeps that limit for another period. */
+  renewLimit(): void {
+    this.#capacity.at = systemClock.now();
+  }
+
+  /**
+   * Returns an empty reservation for a transfer of that kind of file.
+   *
+   * @param isExempt Whether it may exceed the limit within the user's disk quota. Checkpoints may,
+   * because a training that has just run out of space needs them to resume.
+   */
+  reserve(files: keyof typeof SHARES, isExempt = files === "checkpoints"): DiskReservation {
+    const capacityBytes = () => isExempt ? Infinity : this.#capacityBytes;
+    const bytesLeft = () => this.#bytesLeft(files, capacityBytes());
     let ownBytes = 0;
     return {
       admit: async (bytes) => {
@@ -64,14 +90,12 @@ export class CopyQuota {
         const { restMs } = this.#used;
         await this.#measureIfOlder(REST_FACTOR * restMs);
         // The estimate lacks what was deleted since.
-        if (restMs > 0 && bytes > await this.#bytesLeft(files)) await this.#measureIfOlder(restMs);
-        if (bytes > Math.min(await this.#bytesLeft(files), this.#transferBytesMax - ownBytes)) {
+        if (restMs > 0 && bytes > await bytesLeft()) await this.#measureIfOlder(restMs);
+        if (bytes > Math.min(await bytesLeft(), this.#transferBytesMax - ownBytes)) {
           throw new Error(
             `No space to keep another ${diskAmount(ownBytes + bytes)} of ${files}: ` +
               `kept jobs must fit within --inputs-max and ${100 * SHARES[files]} % of the ` +
-              (this.#capacityBytes === Infinity
-                ? "free disk space"
-                : "space within the disk quota"),
+              (capacityBytes() === Infinity ? "free disk space" : "space within the disk quota"),
           );
         }
         ownBytes += bytes;
@@ -80,8 +104,9 @@ export class CopyQuota {
       exceeded: async () => {
         await this.#measureIfOlder(0);
         // Otherwise the copies are not what has filled it, and their size says nothing about it.
-        if (this.#used.bytes < ownBytes) return;
-        this.#capacity = { bytes: this.#used.bytes, at: systemClock.now() };
+        if (this.#used.bytes < ownBytes) return false;
+        await this.limitToUsed();
+        return true;
       },
       [Symbol.dispose]: () => {
         this.#reservedBytes -= ownBytes;
@@ -93,7 +118,7 @@ export class CopyQuota {
   /** Returns how many more bytes of inputs it would take. */
   async inputBytesLeft(): Promise<number> {
     await this.#measureIfOlder(this.#used.restMs);
-    return Math.max(0, Math.floor(await this.#bytesLeft("inputs")));
+    return Math.max(0, Math.floor(await this.#bytesLeft("inputs", this.#capacityBytes)));
   }
 
   get #capacityBytes(): number {
@@ -101,10 +126,10 @@ export class CopyQuota {
     return msBetween(at, systemClock.now()) < USER_QUOTA_MS ? bytes : Infinity;
   }
 
-  async #bytesLeft(files: keyof typeof SHARES): Promise<number> {
+  async #bytesLeft(files: keyof typeof SHARES, capacityBytes: number): Promise<number> {
     const free = await this.#freeBytes(this.#folder);
     const { bytes: used } = this.#used;
-    return SHARES[files] * Math.min(used + free, this.#capacityBytes) - used - this.#reservedBytes;
+    return SHARES[files] * Math.min(used + free, capacityBytes) - used - this.#reservedBytes;
   }
 
   async #measureIfOlder(ageMs: number): Promise<void> {

@@ -23,6 +23,16 @@ export const MISSING_FOLDER_MS = 2 * MINUTE_MS;
 /** An input has changed or was deleted, so this keeper can never run the task. */
 export class ChangedInput extends Error {}
 
+/** The submitted file is no longer at its path. */
+export class MissingInput extends ChangedInput {
+  readonly path: string;
+
+  constructor(path: string) {
+    super(`The input ${path} has changed or is missing. Submit the job again.`);
+    this.path = path;
+  }
+}
+
 /** An input cannot be read now, and may be intact. */
 export class UnreachableInput extends Error {}
 
@@ -65,11 +75,7 @@ export class InputCheck {
         const message = `Cannot read the input ${path}: ${errorMessage(cause)}`;
         throw new UnreachableInput(message, { cause });
       }
-      if (!isIntact) {
-        throw new ChangedInput(
-          `The input ${path} has changed or is missing. Submit the job again.`,
-        );
-      }
+      if (!isIntact) throw new MissingInput(path);
       this.#missingSince.delete(dirname(path));
     }
   }

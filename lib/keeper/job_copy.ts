@@ -10,7 +10,7 @@ import { msBetween } from "../base/time.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
 import { PROCESS_START, systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { namesIn, removeTree } from "../os/folder_content.ts";
+import { infoIfPresent, namesIn, removeTree } from "../os/folder_content.ts";
 import { readJsonFile } from "../os/json_file.ts";
 import { renamePath } from "../os/platform/renaming.ts";
 import { CHECKPOINT_FOLDER, epochsSaved } from "../protocol/job/checkpoint.ts";
@@ -28,6 +28,8 @@ import { linkOrCopy } from "./file_linking.ts";
 const CLOCK_DRIFT_MS = 5_000;
 /** The file that describes a copy. */
 export const COPY_INFO_NAME = "copy.json";
+/** The empty folder that marks a copy whose inputs were evicted. */
+const EVICTED_NAME = "evicted";
 const copyInfoSchema = z.object({
   spec: jobSpecSchema.extend({ run: runOrderSchema }),
   inputs: manifestSchema,
@@ -209,9 +211,29 @@ export class JobCopy {
     }
   }
 
+  /** Returns whether its inputs were evicted, and have not arrived again. */
+  async isEvicted(): Promise<boolean> {
+    return await infoIfPresent(join(this.folder, EVICTED_NAME)) !== undefined;
+  }
+
+  /**
+   * Deletes its inputs, and keeps its checkpoints. Renaming their folder records that, because it needs
+   * no space, and a crash cannot leave inputs that look damaged. Another call finishes the deletion.
+   */
+  async evictInputs(): Promise<void> {
+    const evicted = join(this.folder, EVICTED_NAME);
+    if (!await this.isEvicted()) await renamePath(this.placeOf("inputs").folder, evicted);
+    for (const name of await namesIn(evicted)) await removeTree(join(evicted, name));
+  }
+
+  /** Records that its inputs are complete again. */
+  async clearEviction(): Promise<void> {
+    await removeTree(join(this.folder, EVICTED_NAME));
+  }
+
   /** Removes its inputs and the checkpoints to resume from, and keeps its facts. */
   async empty(): Promise<void> {
-    for (const name of ["inputs", "checkpoints", "held", "parts"]) {
+    for (const name of ["inputs", "checkpoints", "held", "parts", EVICTED_NAME]) {
       await removeTree(join(this.folder, name));
     }
   }

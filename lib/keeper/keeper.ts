@@ -6,6 +6,7 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { TaskRefused } from "../client/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
+import { shortageOf } from "../os/disk_space.ts";
 import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { claimedChange } from "./core/claim_reading.ts";
@@ -193,6 +194,9 @@ export class Keeper {
         const reason = errorMessage(error);
         if (operation.type === "replicate") this.#parts.refused?.(task, reason);
         this.#warn(task, `${FAILURES[operation.type]}: ${reason}`);
+      }
+      if (error instanceof UnsavedRecord && shortageOf(error.cause) === "quota") {
+        await this.#parts.relieveQuota?.(0);
       }
     } finally {
       this.#running.delete(id);

@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../base/id.ts";
@@ -37,6 +38,7 @@ import { isResuming } from "../sleap/runner/trainer_choice.ts";
 import { trainerInfoOf } from "../sleap/runner/trainer_info.ts";
 import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { eligibilityOfCopy } from "./copy_eligibility.ts";
+import { awaitsResend } from "./core/eviction_choice.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
@@ -52,7 +54,7 @@ import {
 } from "./core/task_record.ts";
 import { originRuns } from "./core/task_results.ts";
 import { syncTree } from "./file_linking.ts";
-import { ChangedInput, type InputCheck } from "./input_check.ts";
+import { ChangedInput, type InputCheck, MissingInput, UnreachableInput } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import type { RunResults } from "./run_results.ts";
 import {
@@ -87,6 +89,7 @@ export interface OperationParts {
   readonly results: RunResults | undefined;
   /** Returns why a task may not use the results that it depends on. A client has no results. */
   dependencyRefusal?(info: TaskInfo): string | undefined;
+  readonly relieveQuota?: QuotaRelief | undefined;
   readonly log: Log;
   /** Returns the workers of the room, as last seen. */
   workers(): readonly WorkerView[];
@@ -361,6 +364,16 @@ export class RunningOperation {
     try {
       await this.#parts.inputs.require(copy, by, this.#signal);
     } catch (error) {
+      // An eviction aborts the operations that read the inputs.
+      this.#signal.throwIfAborted();
+      // The owner was free to move the file while a worker had it.
+      if (error instanceof MissingInput && by === "size" && awaitsResend(this.#task)) {
+        const reason =
+          `The input ${error.path} must be sent again, but has changed or is missing. ` +
+          `Put it back, or run \`sleap-rtc cancel ${this.#taskId}\`.`;
+        this.#reportTrouble(reason);
+        throw new UnreachableInput(reason, { cause: error });
+      }
       throw error instanceof ChangedInput ? this.#loseInputs(error.message) : error;
     }
   }
@@ -427,7 +440,10 @@ export class RunningOperation {
         (event) => folder.events.append(event),
       );
       if (verdict.type !== "job_done" && verdict.type !== "job_failed") return false;
-      const target = { folder: folder.output, partsFolder };
+      // A result that another task waits for comes before stored inputs. A backup does not.
+      const { scheduler, relieveQuota } = this.#parts;
+      const isAwaited = scheduler.isAwaited(this.#taskId);
+      const target = { folder: folder.output, partsFolder, ...(isAwaited && { relieveQuota }) };
       await link.fetchResults({ job_id: runId, ...this.#proof }, verdict, target);
       return true;
     });

@@ -18,9 +18,9 @@ import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { Claims } from "../os/claims.ts";
 import { systemClock } from "../os/clock.ts";
+import { shortageOf } from "../os/disk_space.ts";
 import { pause } from "../os/pause.ts";
 import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
-import type { FileEntry } from "../protocol/job/manifest.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type Run, type TaskRecord, TASKS_MAX } from "../protocol/job/task.ts";
@@ -56,6 +56,7 @@ import { OwnQueue, type QueueNode } from "./own_queue.ts";
 import type { KeptTasks } from "./retention_pass.ts";
 import { type PooledRuns, RunResults } from "./run_results.ts";
 import { SessionPool, type SessionPoolOptions } from "./session_pool.ts";
+import { StoredInputs } from "./stored_inputs.ts";
 import { TaskExchange } from "./task_exchange.ts";
 import { TaskIntake } from "./task_intake.ts";
 import { headerOf, isValidPublication, type MandatedSpec, runEndOf } from "./task_order.ts";
@@ -110,6 +111,7 @@ interface KeptJob {
 export class RoomKeeper implements KeptTasks {
   readonly exchange: TaskExchange;
   readonly intake: TaskIntake;
+  readonly storedInputs: StoredInputs;
   readonly #options: RoomKeeperOptions;
   readonly #store: TaskStore;
   readonly #results: RunResults;
@@ -148,6 +150,7 @@ export class RoomKeeper implements KeptTasks {
       sessions: this.#sessions,
       inputs: new InputCheck(options.mounts),
       results: this.#results,
+      relieveQuota: options.relieveQuota,
       dependencyRefusal: (info) => this.exchange.dependencyRefusal(info),
       workers: () => this.#workers,
       queue: (request) =>
@@ -158,6 +161,12 @@ export class RoomKeeper implements KeptTasks {
       tell: (worker, tasks) => this.exchange.tell(worker, tasks),
       query: (worker, query, ids) => this.exchange.query(worker, query, ids),
       saved: (tasks) => this.#saved(tasks),
+    });
+    this.storedInputs = new StoredInputs({
+      self,
+      store,
+      keeper: this.#keeper,
+      arrivals: this.#arrivals,
     });
     this.exchange = new TaskExchange({
       self,
@@ -251,7 +260,10 @@ export class RoomKeeper implements KeptTasks {
     if (request.type === "task_offer") {
       const accepting = this.#arrivals.released([id]).then(() => this.#accept(link, request));
       this.#arrivals.claim([id], accepting);
-      return await accepting;
+      return await accepting.catch(async (error: unknown) => {
+        if (shortageOf(error) === "quota") await this.#options.relieveQuota?.(0);
+        throw error;
+      });
     }
     const task = this.#task(id);
     if (task?.info.model && request.type === "copy_wish" && request.wish === "cancel") {
@@ -333,12 +345,6 @@ export class RoomKeeper implements KeptTasks {
     const mayGetHelp = systemClock.now() < addMs(this.#leftAt, waitMs);
     return this.#keeper.scheduler.handovers
       .map((one) => one.isLastCopy && mayGetHelp ? { ...one, isPending: true } : one);
-  }
-
-  /** Returns the path of an input that this worker keeps for the task of that run. */
-  async storedInput(runId: JobId, entry: FileEntry): Promise<string | undefined> {
-    const id = jobOfRunId(runId);
-    return this.#task(id)?.hasInputs ? (await this.#store.copy(id))?.inputPath(entry) : undefined;
   }
 
   /** Returns this worker's copy of a model that is published in its room, and not withdrawn. */
@@ -438,17 +444,21 @@ export class RoomKeeper implements KeptTasks {
     const { id } = task.info;
     let hasInputs = false;
     let isLost = false;
+    let isEvicted = false;
     const holder = task.record.holders.find(({ worker }) => worker === this.#options.self);
     // Tasks from another room are only served: their mandates mean nothing here.
     if (
       holder?.has !== "nothing" && this.#store.header(id)?.room_id === this.#options.room.roomId
     ) {
       const copy = await this.#readCopy(id);
-      hasInputs = copy !== undefined && copy.info.is_released !== true;
+      isEvicted = await copy?.isEvicted() === true;
+      if (isEvicted) await copy?.evictInputs();
+      hasInputs = copy !== undefined && copy.info.is_released !== true && !isEvicted;
       isLost = copy === undefined && !isFinished(taskState(task));
     }
     this.#index(task);
     this.#keeper.push({ type: "task", task, hasInputs });
+    if (isEvicted) this.#keeper.push({ type: "inputs_evicted", id });
     if (isLost) this.#keeper.push({ type: "inputs_lost", id, reason: DELETED_INPUTS });
   }
 
@@ -500,7 +510,11 @@ export class RoomKeeper implements KeptTasks {
     if (refusal !== undefined) return refuse(refusal);
     const isNeeded = known === undefined ||
       (has_inputs && !known.hasInputs && !isClosedTask(known));
-    if (isNeeded) await this.intake.receive(link, offer, spec, known && await this.#readCopy(id));
+    if (isNeeded) {
+      this.storedInputs.renewLimit();
+      const isExempt = this.storedInputs.isExempt({ info: header.info, record: offer.record });
+      await this.intake.receive(link, offer, spec, known && await this.#readCopy(id), isExempt);
+    }
     // The name may have been taken during the upload.
     const lateRefusal = nameRefusal();
     if (lateRefusal !== undefined) {

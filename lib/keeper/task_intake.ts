@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { errorMessage } from "../base/error_message.ts";
-import { Failure } from "../base/failure.ts";
+import { DiskFailure, Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { ANSWER_MS } from "../client/core/client_timing.ts";
@@ -65,6 +65,7 @@ export class TaskIntake {
    * Stores an offered task with its files. Resolves when all of it is on the disk.
    *
    * @param earlier The copy that has lost its inputs, if any. Its checkpoints are kept.
+   * @param isExempt Whether the files may exceed the limit within the user's disk quota.
    * @throws {Error} If the files exceed the quota, or do not arrive complete.
    */
   async receive(
@@ -72,6 +73,7 @@ export class TaskIntake {
     offer: Offer,
     spec: MandatedSpec,
     earlier: JobCopy | undefined,
+    isExempt = false,
   ): Promise<void> {
     const { job_id: id, inputs, checkpoints, has_inputs: hasInputs, epochs } = offer;
     const { store } = this.#parts;
@@ -88,12 +90,20 @@ export class TaskIntake {
     ];
     const receiving = this.#claims.released([id]).then(async () => {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
-      const wanted = [];
+      // The file that was damaged may be the very one that its siblings share.
+      const mayShare = earlier === undefined || await earlier.isEvicted();
+      const [linked, wanted]: [FileEntry[], FileEntry[]] = [[], []];
       for (const file of files) {
-        // The file that was damaged may be the very one that its siblings share.
-        if (earlier || !await this.#linkFromSibling(id, file, folder)) wanted.push(file);
+        (mayShare && await this.#linkFromSibling(id, file, folder) ? linked : wanted).push(file);
       }
-      await this.#download(link, offer, { files: wanted }, folder);
+      try {
+        await this.#download(link, offer, { manifest: { files: wanted }, folder, isExempt });
+      } catch (error) {
+        // No task owns these files, so no eviction would free them.
+        const unowned = error instanceof DiskFailure ? files : linked;
+        for (const { path } of unowned) await removeTree(join(folder, path));
+        throw error;
+      }
       if (checkpoints.length > 0) {
         await removeTree(copy.placeOf("checkpoints").folder);
         await renamePath(join(folder, CHECKPOINT_FOLDER), copy.placeOf("checkpoints").folder);
@@ -186,6 +196,7 @@ export class TaskIntake {
   async #add(copy: JobCopy): Promise<void> {
     await syncTree(copy.folder);
     await this.#parts.store.add(copy);
+    await copy.clearEviction();
     const { job_id } = copy.mandate;
     if (parentJobId(job_id) !== job_id) this.#siblings.set(parentJobId(job_id), copy);
   }
@@ -203,12 +214,16 @@ export class TaskIntake {
     }
   }
 
-  async #download(link: PeerLink, offer: Offer, manifest: Manifest, folder: string): Promise<void> {
+  async #download(
+    link: PeerLink,
+    offer: Offer,
+    { manifest, folder, isExempt }: { manifest: Manifest; folder: string; isExempt: boolean },
+  ): Promise<void> {
     const { store, partsFolder, uploads, cache, mounts } = this.#parts;
     const digests = manifest.files.map(({ sha256 }) => sha256);
     const { job_id } = offer;
     const transfer: Transfer = { offered: Promise.withResolvers() };
-    using space = store.quota.reserve("inputs");
+    using space = store.quota.reserve("inputs", isExempt);
     this.#transfers.set(link, transfer);
     try {
       const paths = manifest.files.map(({ path }) => path);
@@ -226,7 +241,8 @@ export class TaskIntake {
         reserveBytes: SPARE_BYTES,
         relieveQuota: async () => {
           if (await this.#parts.relieveQuota?.()) return true;
-          await space.exceeded();
+          // The space that this frees is for running work, so the upload still fails.
+          if (await space.exceeded()) await this.#parts.relieveQuota?.(0);
           return false;
         },
         turn: uploads.released(digests),

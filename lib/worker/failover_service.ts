@@ -96,7 +96,7 @@ export class FailoverService implements TaskListener {
     const keeper: RoomKeeper = await RoomKeeper.open({
       ...options,
       uploads: options.jobService.uploads,
-      relieveQuota: () => options.jobService.cleaner.relieveQuota(),
+      relieveQuota: (missingBytes) => options.jobService.cleaner.relieveQuota(missingBytes),
       finished: (jobId, isWhole) => webhook.announce(jobId, isWhole),
     });
     const service = new FailoverService(options, keeper, webhook);

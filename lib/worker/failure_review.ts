@@ -6,9 +6,11 @@
  *  2. A job that has moved for that reason moves again only if the self-test fails here. A job that
  *     imitates such an error therefore runs twice.
  *  3. A run that fails while a mount with its inputs is away, or from losing one, ends as lost too.
- *  4. Any other failure is final.
+ *  4. So does a run that exceeds a disk quota of which waiting tasks had taken a part.
+ *  5. Any other failure is final.
  */
 
+import { QUOTA_ADVICE } from "../base/disk_shortage.ts";
 import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
@@ -27,8 +29,9 @@ import type { Verdict } from "./core/slot/slot_input.ts";
 import type { EndedRun } from "./jobs/job_executor.ts";
 import type { TrainerWatch } from "./trainer/trainer_watch.ts";
 
-/** Maximum runs of a task that outages can cause. An always empty mount would otherwise use all. */
-const OUTAGE_RUNS_MAX = 5;
+/** Maximum runs of a task that obstacles can cause. An always empty mount would otherwise use all. */
+const OBSTACLE_RUNS_MAX = 5;
+const CROWDED = "waiting jobs had filled the worker's disk quota";
 /** How a call fails if its network share was disconnected. The share may be back by then. */
 const DISCONNECTED =
   /Transport endpoint is not connected|Stale (NFS )?file handle|Host is down|Software caused connection abort/;
@@ -56,6 +59,13 @@ export async function reviewRun(
   if (outage !== undefined) {
     remark(`The job will run again, because ${outage}`);
     return { type: "lost", reason: `${outage} on its worker` };
+  }
+  if (run.isCrowdedOut === true) {
+    if (!mayRepeat(spec)) {
+      return failed(exitCode, `${reason} (${CROWDED}; for the worker's owner: ${QUOTA_ADVICE})`);
+    }
+    remark(`The job will run again, because ${CROWDED}`);
+    return { type: "lost", reason: CROWDED };
   }
   const fault: MachineFault | undefined = verdict.isReaderCrash
     ? { part: "worker", quote: errorQuote(reason), advice: READER_ADVICE }
@@ -88,13 +98,16 @@ async function outageDuring(
   { reason, isUnreadable }: Extract<Verdict, { type: "failed" }>,
   mounts: Reviewer["mounts"],
 ): Promise<string | undefined> {
-  const runsMax = Math.min(spec.run?.terms?.runs_max ?? RUNS_MAX, OUTAGE_RUNS_MAX);
-  if (mounts.labels.length === 0 || (spec.run?.number ?? Infinity) >= runsMax) return undefined;
+  if (mounts.labels.length === 0 || !mayRepeat(spec)) return undefined;
   const shared = (await inputs())?.files.map((file) => file.shared?.mount) ?? [];
   const hasVideos = spec.video_sources?.some(({ from }) => from === "mount") === true;
   const used = mounts.labels.filter((label) => hasVideos || shared.includes(label));
   const wasCut = used.length > 0 && (DISCONNECTED.test(reason) || isUnreadable);
   return await mounts.outage(used) ?? (wasCut ? "a mount was disconnected" : undefined);
+}
+
+function mayRepeat({ run }: JobSpec): boolean {
+  return (run?.number ?? Infinity) < Math.min(run?.terms?.runs_max ?? RUNS_MAX, OBSTACLE_RUNS_MAX);
 }
 
 /** Keepers of earlier releases do not say why they restart a job. */

@@ -213,8 +213,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       failover.observe(effect);
     },
     delivered: (runId) => failover.delivered(runId),
-    storedInput: (runId, entry) => failover.keeper.storedInput(runId, entry),
     keeper: () => failover.keeper,
+    storedInputs: () => failover.keeper.storedInputs,
     queueRefusal: (client, { job_id, spec }, slot) =>
       books.refusalOf(client, spec) ?? peer.refusalOf(client, job_id, slot),
     status: (work) => {

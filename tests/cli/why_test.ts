@@ -88,6 +88,25 @@ Deno.test("why names what each task of a job waits for", () => {
   ]);
 });
 
+Deno.test("why does not blame the GPUs for a wait that a disk quota causes", () => {
+  const room = list([view("w1")], [waiting("a")]);
+  const [job] = untaskedViews(room, self);
+  assert.ok(job);
+  const next = { actor: "keeper", worker: peer("w1"), untilMs: Infinity, waitsFor: [] } as const;
+  const trouble = "Disk quota exceeded";
+  assert.deepEqual(
+    explained(room, "a", { trouble, tasks: [{ ...job, trouble, next }] }).slice(-2),
+    [
+      "  The last attempt to start it failed: Disk quota exceeded",
+      "  w1 starts it when that problem is solved and a suitable GPU is free.",
+    ],
+  );
+  const evicted = explained(room, "a", { keepers: [], tasks: [{ ...job, isEvicted: true }] })
+    .join();
+  assert.match(evicted, /reached its disk quota and removed its inputs.*sleap-rtc follow job-/);
+  assert.doesNotMatch(evicted, /stored it yet/);
+});
+
 Deno.test("the job list includes queued jobs with their positions", () => {
   const waits = list([view("w1", serving("reserved", "a"))], [
     waiting("a"),

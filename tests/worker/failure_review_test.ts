@@ -155,3 +155,22 @@ Deno.test("a run that fails while the mount of its inputs is away runs again", a
     }
   });
 });
+
+Deno.test("a run that waiting jobs have crowded out is repeated, and blames neither job nor worker", async () => {
+  const review = (spec: Partial<JobSpec>) =>
+    reviewRun({
+      spec: { ...TRAINING, ...spec },
+      inputs: () => Promise.resolve(undefined),
+      slots: [0],
+      gpuUuids: ["GPU-0"],
+      verdict: { type: "failed", exitCode: 1, reason: "OSError: [Errno 122] Disk quota exceeded" },
+      isCrowdedOut: true,
+      remark: () => {},
+    }, { self: peerIdSchema.parse("box"), mounts: MountTable.none, watch: undefined });
+  const reason = "waiting jobs had filled the worker's disk quota";
+  deepEqual(await review(MOVED), { type: "lost", reason });
+  for (const last of [movable({ number: 5 }), movable({}, 1)]) {
+    const verdict = await review(last);
+    ok(verdict.type === "failed" && verdict.reason.includes(reason));
+  }
+});

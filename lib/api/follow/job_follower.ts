@@ -3,6 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { isAbandoned } from "../../keeper/core/next_step.ts";
+import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
 import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -47,6 +48,7 @@ export class JobFollower implements AsyncDisposable {
   readonly #working = new Map<Entry, Promise<void>>();
   readonly #listening: Disposable;
   #hasTrainings = false;
+  #hasReportedEviction = false;
   /** What the job waits for while nothing is running, since when, and whether the user was told. */
   #wait: { readonly key: string; readonly since: Instant; isExplained: boolean } | undefined;
 
@@ -135,9 +137,19 @@ export class JobFollower implements AsyncDisposable {
     const [entry, task] = [this.#open.get(id), this.#context.keeper.scheduler.get(id)];
     if (entry === undefined || task === undefined) return;
     this.#hasTrainings ||= task.info.kind === "train";
+    if (task.hasInputs && awaitsResend(task)) this.#reportEviction();
     const isWaiting = taskState(task) === "queued" && task.record.runs.length === 0;
     if (isWaiting) entry.follower.wait();
     if (!isWaiting || currentTrouble(task) || this.#settings.isFetchOnly) this.#due.add(entry);
+  }
+
+  /** The user may have been told that this computer can be switched off. */
+  #reportEviction(): void {
+    if (this.#hasReportedEviction) return;
+    this.#hasReportedEviction = true;
+    const message = "A worker has reached its disk quota and removed inputs of this job. " +
+      "Keep this computer on and the files in place, so that it can send them again.";
+    this.#context.options.log.write("warning", message, { event: "inputs_evicted" });
   }
 
   #advance(entry: Entry): void {

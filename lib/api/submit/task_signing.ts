@@ -102,6 +102,7 @@ export async function signTask(
       submitted_at_ms: systemClock.wallMs(),
       runs_max: failoverMs === undefined ? 1 : RUNS_MAX,
       needs: needsOf(constraintsOf(request)),
+      ...(canResend(request) && { can_resend: true } as const),
       ...(part && { part }),
     },
   };
@@ -125,6 +126,12 @@ export async function signTask(
     request_facts: info,
   };
   return { copy, entry, request };
+}
+
+/** People keep saving their labels, so a worker's copy soon is the only one of that version. */
+function canResend(request: Omit<JobRequest, "worker">): boolean {
+  return !hasTemporaryInputs(request) &&
+    !inputFiles(request).some(({ local }) => /(?<!\.pkg)\.slp$/i.test(local));
 }
 
 /** Returns whether a request has inputs that are deleted when its command ends. */

@@ -3,6 +3,7 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import { queueStatuses } from "../../client/job/queue_status.ts";
 import { keepDaysOf } from "../../files/core/retention.ts";
+import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
 import { summarizeJob } from "../../keeper/core/job_summary.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";
 import { workersWith } from "../../keeper/core/run_copies.ts";
@@ -153,6 +154,7 @@ function taskView(
     ...(expires && { expiresAtMs: resultExpiryMs(task, Math.min(...days)) }),
     ...(recorded === "failed" && { failure: failureReason(task) }),
     ...(trouble !== undefined && { trouble }),
+    ...(isQueued && awaitsResend(task) && { isEvicted: true }),
     ...(isQueued && waitsFor.length > 0 && { waitsFor }),
   };
 }

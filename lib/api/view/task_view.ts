@@ -81,6 +81,8 @@ export interface TaskView {
   readonly failure?: string;
   /** Why the last attempt to start it failed. */
   readonly trouble?: string;
+  /** Set if it needs the submitting computer, because its keeper has evicted the inputs. */
+  readonly isEvicted?: true;
   /** The tasks whose results it needs, and that are unfinished or have them only on offline workers. */
   readonly waitsFor?: readonly JobId[];
   /** The quality flags of its predictions, most serious first. Absent if they are not known. */

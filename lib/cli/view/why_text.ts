@@ -33,9 +33,17 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
   if (waitsFor !== undefined) lines.push(`  It needs the results of ${waitsFor.join(", ")}`);
   if (missing !== undefined) lines.push(`  ${missingText(missing)}`);
   if (trouble !== undefined) lines.push(`  The last attempt to start it failed: ${trouble}`);
+  const evicted = job.tasks.filter(({ isEvicted }) => isEvicted).length;
   if (keepers?.length) lines.push(`  Stored on ${keepers.map(workerName).join(" and ")}`);
-  else if (keepers !== undefined && state === "queued") {
+  else if (keepers !== undefined && state === "queued" && evicted === 0) {
     lines.push("  No worker has stored it yet, so it needs the computer that submitted it");
+  }
+  if (evicted > 0) {
+    const inputs = tasks === undefined ? "its inputs" : `the inputs of ${count(evicted, "task")}`;
+    lines.push(
+      `  A worker has reached its disk quota and removed ${inputs}. The computer that submitted ` +
+        `the job sends them again while it follows the job: sleap-rtc follow ${parentJobId(jobId)}`,
+    );
   }
   lines.push(...nextStepLines(job, nowMs));
   if (expiresAtMs !== undefined) {
@@ -61,8 +69,9 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
  */
 function nextStepLines({ tasks }: JobView, nowMs: number): string[] {
   const needs = (actor: NextStep["actor"]) => tasks.find(({ next }) => next?.actor === actor);
-  const { jobId, next } = needs("offline_workers") ?? needs("keeper") ?? {};
-  const text = jobId && next && nextStepText(jobId, next, nowMs);
+  const { jobId, next, trouble } = needs("offline_workers") ?? needs("keeper") ?? {};
+  const text = jobId && next &&
+    nextStepText(jobId, next, nowMs, { hasTrouble: trouble !== undefined });
   return text ? [`  ${text}`] : [];
 }
 
@@ -93,7 +102,11 @@ function taskReason(task: TaskView, { tasks }: JobView): string {
   }
   if (detail === "away") return "waits for a computer that has its inputs";
   if (trouble !== undefined) return `waits for another attempt to start it, after: ${trouble}`;
-  if (queueStatus?.position === undefined) return "waits for its turn among the job's tasks";
+  if (queueStatus?.position === undefined) {
+    return task.isEvicted
+      ? "waits for its inputs to be sent again"
+      : "waits for its turn among the job's tasks";
+  }
   return `waits for a worker: ${waitingText(queueStatus)}`;
 }
 

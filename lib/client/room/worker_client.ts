@@ -362,7 +362,7 @@ export class WorkerClient implements AsyncDisposable {
   async fetchResults(
     job: ProvenJob,
     verdict: VerdictEvent,
-    target: Pick<ReceiveOptions, "folder" | "partsFolder">,
+    target: Pick<ReceiveOptions, "folder" | "partsFolder" | "relieveQuota">,
   ): Promise<void> {
     const offer = await this.#exchange(
       { type: "job_fetch", ...job },

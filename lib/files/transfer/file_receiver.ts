@@ -295,7 +295,8 @@ export class FileReceiver {
     } catch (error) {
       const { partsFolder, diskErrorContext, relieveQuota } = this.#options;
       if (relieveQuota !== undefined && shortageOf(error) === "quota" && !this.#isEnded) {
-        return await relieveQuota() ? this.#restart() : await this.#giveUp(error);
+        const missingBytes = this.#state.bytesMax - this.#state.bytes;
+        return await relieveQuota(missingBytes) ? this.#restart() : await this.#giveUp(error);
       }
       this.#fail(await explainDiskError(error, partsFolder, diskErrorContext));
     }

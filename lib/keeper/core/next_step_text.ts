@@ -15,8 +15,17 @@ const HOLDINGS = {
   results: "Its results are on",
 } as const;
 
-/** Describes the step, unless a run or a download shows its own progress, or the task has ended. */
-export function nextStepText(id: JobId, step: NextStep, wallMs: number): string | undefined {
+/**
+ * Describes the step, unless a run or a download shows its own progress, or the task has ended.
+ *
+ * @param hasTrouble Whether the reader has just been told why the last attempt to start it failed.
+ */
+export function nextStepText(
+  id: JobId,
+  step: NextStep,
+  wallMs: number,
+  { hasTrouble = false } = {},
+): string | undefined {
   switch (step.actor) {
     case "nobody":
     case "runner":
@@ -24,7 +33,7 @@ export function nextStepText(id: JobId, step: NextStep, wallMs: number): string 
       return undefined;
     case "keeper":
     case "submitter":
-      return startText(id, step) + limitText(step, wallMs);
+      return startText(id, step, hasTrouble) + limitText(step, wallMs);
     case "offline_workers":
       return offlineText(step.have, step.workers) + limitText(step, wallMs);
     default:
@@ -41,7 +50,11 @@ export function offlineText(have: keyof typeof HOLDINGS, workers: readonly PeerI
     `Start ${which} again with the same --name and --folder.`;
 }
 
-function startText(id: JobId, step: Extract<NextStep, { actor: "keeper" | "submitter" }>): string {
+function startText(
+  id: JobId,
+  step: Extract<NextStep, { actor: "keeper" | "submitter" }>,
+  hasTrouble: boolean,
+): string {
   if (step.waitsFor.length > 0) {
     const awaited = step.waitsFor.length > NAMED_MAX
       ? count(step.waitsFor.length, "other task")
@@ -49,7 +62,8 @@ function startText(id: JobId, step: Extract<NextStep, { actor: "keeper" | "submi
     return `It starts when an online worker has the results of ${awaited}.`;
   }
   if (step.actor === "keeper") {
-    return `${workerName(step.worker)} starts it when a suitable GPU is free.`;
+    const condition = hasTrouble ? "that problem is solved and " : "";
+    return `${workerName(step.worker)} starts it when ${condition}a suitable GPU is free.`;
   }
   return `No worker has its inputs, so it needs \`sleap-rtc follow ${parentJobId(id)}\` ` +
     "on the computer that submitted it.";

@@ -15,7 +15,8 @@
  * 2. A task that a worker holds finishes without its owner, through restarts of every machine. With
  *    two keepers, it survives the permanent loss of one.
  * 3. What a keeper holds is in its journal. It deletes inputs only once the record shows an ending or
- *    its own copy of the result, and results only after their download or their expiry.
+ *    its own copy of the result, and results only after their download or their expiry. Under a disk
+ *    quota, it may also evict inputs that can be sent again (`eviction_choice.ts`).
  * 4. A task has one accepted result, which records the results that it was made from.
  * 5. A finished or cancelled task does not run again if a worker in the room knows that. Workers
  *    remember it for longer than a laptop could restart it, and a task that may have been forgotten
@@ -141,6 +142,8 @@ export type SchedulerInput =
   | { readonly type: "finished"; readonly id: number; readonly outcome: Outcome }
   /** The inputs of a task are damaged or missing here. */
   | { readonly type: "inputs_lost"; readonly id: JobId; readonly reason: string }
+  /** This worker deletes the inputs of one of its `evictableTasks`, to free space within a quota. */
+  | { readonly type: "inputs_evicted"; readonly id: JobId }
   /** A worker that the record lists has said that it does not have a run. */
   | {
     readonly type: "run_unknown";
@@ -207,6 +210,7 @@ interface Entry extends KeptTask {
   record: TaskRecord;
   hasInputs: boolean;
   inputLoss: InputLoss | undefined;
+  isEvicted: boolean;
   wasAway: boolean;
   /** Whether a worker has sent its record since the room came into view. */
   isHeardOf: boolean;
@@ -436,6 +440,8 @@ export class TaskScheduler {
         return this.#finish(input, now);
       case "inputs_lost":
         return this.#loseInputs(input, now);
+      case "inputs_evicted":
+        return this.#evictInputs(input.id, now);
       case "run_unknown":
         return this.#loseRun(input, now);
       case "kept_by_old_workers":
@@ -508,6 +514,7 @@ export class TaskScheduler {
       record: mergeRecords(EMPTY_RECORD, record),
       hasInputs,
       inputLoss: undefined,
+      isEvicted: false,
       isNew,
       wasAway: record.holders.some(({ worker }) => worker === this.#self),
       isHeardOf: isNew,
@@ -522,6 +529,7 @@ export class TaskScheduler {
     entry.checked = undefined;
     entry.hasInputs ||= hasInputs;
     entry.isReleased &&= !hasInputs;
+    entry.isEvicted &&= !hasInputs;
     this.#tasks.set(info.id, entry);
     this.#dirty.add(entry);
     if (isNew || (input.isReceived && known === undefined)) this.#changed.set(entry, new Set());
@@ -769,11 +777,22 @@ export class TaskScheduler {
 
   #loseInputs(input: { id: JobId; reason: string }, now: Instant): void {
     const entry = this.#tasks.get(input.id);
-    if (entry === undefined) return;
+    // An operation that was reading evicted inputs takes them for lost.
+    if (entry === undefined || entry.isEvicted) return;
     entry.hasInputs = false;
     // The first time counts, so that inputs which are sent and lost again do not delay the end.
     entry.inputLoss = { reason: input.reason, at: entry.inputLoss?.at ?? now };
     this.#dirty.add(entry);
+  }
+
+  #evictInputs(id: JobId, now: Instant): void {
+    const entry = this.#tasks.get(id);
+    if (entry === undefined) return;
+    entry.hasInputs = false;
+    entry.isEvicted = true;
+    entry.inputLoss = undefined;
+    this.#dirty.add(entry);
+    if (entry.info.can_resend) this.#merge(entry, { was_evicted: true }, now);
   }
 
   /** Deletes the task's files here, and a laptop tells the workers that it has (invariant 5). */

@@ -39,6 +39,8 @@ export interface KeptTask extends Task {
   /** Whether this keeper could start a run. */
   readonly hasInputs: boolean;
   readonly inputLoss: InputLoss | undefined;
+  /** Set if this worker has evicted the inputs. Unlike their loss, that never fails the task. */
+  readonly isEvicted?: boolean;
   /** Whether it was submitted by this process, and no other keeper can know more about it. */
   readonly isNew: boolean;
   /** Whether this keeper has been off or cut off since it got the task. */
@@ -100,8 +102,8 @@ const OUTDATED = "It was made from other results than those that were downloaded
   "and may not run again. Submit it again with the downloaded files.";
 
 /** Returns whether this keeper has or has had the task's inputs. A laptop that has not only looks on. */
-export function isHeld({ hasInputs, inputLoss }: KeptTask): boolean {
-  return hasInputs || inputLoss !== undefined;
+export function isHeld({ hasInputs, inputLoss, isEvicted }: KeptTask): boolean {
+  return hasInputs || inputLoss !== undefined || isEvicted === true;
 }
 
 /** Returns whether a task may still run, is awaited, or has a run that must be ended. */

@@ -65,6 +65,7 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     ...(trouble && { trouble }),
     ...(offered.length > 0 && { offered_to: offered.slice(0, HOLDERS_MAX) }),
     ...((one.is_acknowledged ?? other.is_acknowledged) && { is_acknowledged: true }),
+    ...((one.was_evicted ?? other.was_evicted) && { was_evicted: true }),
     ...(jobSize !== undefined && { job_size: jobSize }),
     ...(rejected !== undefined && { job_rejected: rejected }),
     ...(withdrawn !== undefined && { job_withdrawn: withdrawn }),

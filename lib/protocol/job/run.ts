@@ -82,6 +82,8 @@ export const taskTermsSchema = z.object({
   runs_max: z.int().min(1).max(RUNS_MAX),
   /** `worker` applies only to the first run. */
   needs: needsSchema,
+  /** Set if the inputs stay on the submitting computer, so that a keeper may evict its copy. */
+  can_resend: z.literal(true).exactOptional(),
   /** Set if the job's tasks are parts of one training or prediction, and not a batch. */
   part: z.object({ role: partRoleSchema, job_name: z.string().max(64) }).exactOptional(),
 });

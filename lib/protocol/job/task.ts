@@ -126,6 +126,8 @@ export const taskRecordSchema = z.object({
   offered_to: z.array(peerIdSchema).max(HOLDERS_MAX).exactOptional(),
   /** Set once the submitting computer has deleted its copy of the order, and so cannot start a run. */
   is_acknowledged: z.literal(true).exactOptional(),
+  /** Set once a keeper has evicted inputs that the submitting computer can send again. */
+  was_evicted: z.literal(true).exactOptional(),
   /** How many tasks of its job were submitted, once it is certain that no more follow. */
   job_size: z.int().min(1).max(TASKS_MAX).exactOptional(),
   /** How many inputs of its job were unusable. Any others without a task were cancelled. */

@@ -83,6 +83,8 @@ export interface EndedRun extends Pick<ExecutedJob, "spec" | "slots"> {
   readonly gpuUuids: readonly string[];
   /** Whether it had given up those GPUs. */
   readonly isOnCpu?: boolean;
+  /** Whether it has exceeded a disk quota, of which waiting tasks had taken a part. */
+  readonly isCrowdedOut?: boolean;
   readonly verdict: Verdict;
   /** Adds a line to the job's log. */
   readonly remark: (text: string) => void;

@@ -15,12 +15,14 @@ import { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import { MountTable } from "../../files/mounts/mount_table.ts";
 import { CACHE_BYTES_MAX, FileCache } from "../../files/transfer/file_cache.ts";
 import type { ClockCheck, KeptTasks } from "../../keeper/retention_pass.ts";
+import type { StoredInputs } from "../../keeper/stored_inputs.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { Claims } from "../../os/claims.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
+import { runIdOf } from "../../protocol/job/run.ts";
 import type { JobMessage } from "../../protocol/link/job_message.ts";
 import type { TransferMessage } from "../../protocol/link/transfer_message.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
@@ -34,7 +36,7 @@ import { WorkerJobs } from "../core/jobs/worker_jobs.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import type { SlotObstacle, Verdict } from "../core/slot/slot_input.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
-import { ClientSessions, type ClientSessionsOptions } from "./client_sessions.ts";
+import { ClientSessions } from "./client_sessions.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
 import {
   type EndedRun,
@@ -83,10 +85,9 @@ export interface JobServiceOptions extends JobExaminationOptions {
   /** Called when a job's owner has downloaded its files. */
   readonly delivered?: (jobId: JobId) => void;
   readonly diskFailed?: JobStoreParts["diskFailed"];
-  /** Returns the path of an input that the worker keeps for that job's task. */
-  readonly storedInput?: ClientSessionsOptions["storedInput"];
   /** Returns the worker's keeper, whose tasks decide which files are still needed. */
   readonly keeper?: () => KeptTasks;
+  readonly storedInputs?: () => StoredInputs;
   /** Confirms the date before files are removed for their age. */
   readonly checkClock: ClockCheck;
   /** Called with each effect before it is performed. */
@@ -138,6 +139,7 @@ export class JobService {
       keepDays: options.keepDays ?? KEEP_DAYS_DEFAULT,
       busyJobs: () => this.#store.busyJobs,
       keeper: options.keeper,
+      storedInputs: options.storedInputs,
       clock: options.clock,
       checkClock: options.checkClock,
       log,
@@ -160,12 +162,12 @@ export class JobService {
     this.#bench = new JobExecutor({ ...options, preparation, leftovers, review }, tasks, dispatch);
     const makeRoom = (bytes: number) => cleaner.makeRoom(bytes);
     const sessions = new ClientSessions({
-      storedInput: options.storedInput,
+      storedInput: async (runId, entry) => await options.storedInputs?.().pathFor(runId, entry),
       inputsBytesMax: options.inputsBytesMax,
       partsFolder,
       cache,
       makeRoom,
-      relieveQuota: () => cleaner.relieveQuota(),
+      relieveQuota: (missingBytes) => cleaner.relieveQuota(missingBytes),
       mounts,
       tasks,
       log,
@@ -384,14 +386,18 @@ export class JobService {
   /** Frees space before a run that lacked it is repeated, and names a quota that its error hides. */
   async #review(run: EndedRun): Promise<Verdict> {
     let { verdict } = run;
+    let isCrowdedOut = false;
     if (verdict.type === "failed") {
       const { exitCode, reason } = verdict;
       const shortage = await this.#cleaner.cleanAfter(reason);
       if (shortage === "quota" && shortageIn(reason) === undefined) {
         verdict = failed(exitCode, `Disk quota exceeded on the worker: ${reason}`);
       }
+      const order = run.spec.run;
+      isCrowdedOut = shortage === "quota" && order !== undefined &&
+        await this.#cleaner.wasCrowded(runIdOf(order.mandate, order.number));
     }
-    return await this.#options.review?.({ ...run, verdict }) ?? verdict;
+    return await this.#options.review?.({ ...run, verdict, isCrowdedOut }) ?? verdict;
   }
 
   /** Checks that the machine has what a job needs. */

@@ -61,7 +61,7 @@ export class JobStore {
   constructor(parts: JobStoreParts, dispatch: (input: JobInput) => void) {
     this.#parts = parts;
     this.#dispatch = dispatch;
-    this.#held = new HeldJobs(parts.archive, parts.tasks, () => parts.cleaner.relieveQuota());
+    this.#held = new HeldJobs(parts.archive, parts.tasks, () => parts.cleaner.relieveQuota(0));
   }
 
   /** Jobs that hold a slot or are being downloaded. */

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { type DiskShortage, QUOTA_ADVICE, shortageIn } from "../../base/disk_shortage.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import { count } from "../../base/text/amount.ts";
 import {
   type Clock,
   FAR_PAST,
@@ -27,6 +28,7 @@ import {
   type ReviewedItem,
   reviewWorkerFolder,
 } from "../../keeper/retention_pass.ts";
+import type { SpaceRequest, StoredInputs } from "../../keeper/stored_inputs.ts";
 import type { FileCache } from "../../files/transfer/file_cache.ts";
 import { removeLeftovers } from "../../files/transfer/file_destination.ts";
 import { diskAmount, exceedsQuota, freeBytes } from "../../os/disk_space.ts";
@@ -49,6 +51,7 @@ export interface StorageCleanerOptions {
   /** Jobs that hold a slot or are being downloaded. */
   readonly busyJobs: () => readonly JobId[];
   readonly keeper?: (() => KeptTasks) | undefined;
+  readonly storedInputs?: (() => Pick<StoredInputs, "evict" | "haveBacklog">) | undefined;
   readonly clock: Clock;
   readonly checkClock: ClockCheck;
   readonly log: Log;
@@ -67,9 +70,11 @@ export class StorageCleaner {
 
   /** Whether any write has exceeded a quota. */
   #hasQuota = false;
-  #relievedAt: Instant = FAR_PAST;
+  #relief = { bytes: 0, at: FAR_PAST };
   /** When it has last said that nothing can be freed within the quota. */
   #complainedAt: Instant = FAR_PAST;
+  /** The runs that held a slot when inputs were last evicted. */
+  #crowdedRuns: readonly JobId[] = [];
 
   constructor(options: StorageCleanerOptions, free = freeBytes, probe = exceedsQuota) {
     this.#exceedsQuota = probe;
@@ -92,7 +97,7 @@ export class StorageCleaner {
       if (isBusy) await this.makeRoom(HEADROOM_BYTES);
       if (isBusy || msBetween(probedAt, clock.now()) >= IDLE_PROBE_MS) {
         probedAt = clock.now();
-        if (await this.#exceedsQuota(storage.folder)) await this.relieveQuota();
+        if (await this.#exceedsQuota(storage.folder)) await this.#relieveUntilWritable();
       }
       if (msBetween(sweptAt, clock.now()) < SWEEP_MS) continue;
       sweptAt = clock.now();
@@ -156,43 +161,18 @@ export class StorageCleaner {
   /**
    * Frees space after a write has exceeded the quota, and returns whether there was any to free. The
    * quota's size is unknown, so the whole cache goes, and then spare jobs up to the usual headroom.
+   *
+   * @param missingBytes If given, the inputs of waiting tasks go once nothing else is left.
    */
-  async relieveQuota(): Promise<boolean> {
-    const { storage, cache, clock, log } = this.#options;
-    const isRelieved = () => msBetween(this.#relievedAt, clock.now()) < RELIEF_MS;
-    this.#hasQuota = true;
-    await this.#enqueue(async () => {
-      if (isRelieved()) return;
-      // A leftover shares its file with the cache, so it goes first.
-      const leftoverBytes = await removeLeftovers(join(storage.folder, "parts"));
-      let bytes = Math.max(leftoverBytes, await cache.clear());
-      for (const item of evictionOrder(await this.#review())) {
-        if (bytes >= HEADROOM_BYTES) break;
-        const itemBytes = await bytesIn(item.path);
-        const reason = "the disk has reached its quota and they are no longer needed";
-        if (await this.#remove(item, reason)) bytes += itemBytes;
-      }
-      const problem = `The disk for ${storage.folder} has reached its quota`;
-      if (bytes > 0) {
-        this.#relievedAt = clock.now();
-        const message = `${problem}, so the worker has removed ${diskAmount(bytes)} of cached ` +
-          "inputs and downloaded jobs. To avoid this, lower --cache-max.";
-        log.write("warning", message, { event: "quota_reached" });
-      } else if (msBetween(this.#complainedAt, clock.now()) >= SWEEP_MS) {
-        this.#complainedAt = clock.now();
-        const message = `${problem}, and the worker needs all of its files; ${QUOTA_ADVICE}`;
-        log.write("warning", message, { event: "quota_reached" });
-      }
-    });
-    return isRelieved();
+  async relieveQuota(missingBytes?: number): Promise<boolean> {
+    if (await this.#removeSpare() > 0) return true;
+    return missingBytes !== undefined && await this.#evictInputs({ missingBytes, takesAll: false });
   }
 
   /** Returns whether the quota is used up even after cleaning. It costs nothing until one has shown. */
   async isOverQuota(): Promise<boolean> {
-    const probe = () => this.#exceedsQuota(this.#options.storage.folder);
-    if (!this.#hasQuota || !await probe()) return false;
-    await this.relieveQuota();
-    return await probe();
+    return this.#hasQuota && await this.#exceedsQuota(this.#options.storage.folder) &&
+      !await this.#relieveUntilWritable();
   }
 
   /**
@@ -202,9 +182,95 @@ export class StorageCleaner {
   async cleanAfter(error: string): Promise<DiskShortage | undefined> {
     const { folder } = this.#options.storage;
     const shortage = shortageIn(error) ?? (await this.#exceedsQuota(folder) ? "quota" : undefined);
-    if (shortage === "quota") await this.relieveQuota();
+    if (shortage === "quota" && await this.#removeSpare() < HEADROOM_BYTES) {
+      await this.#evictInputs({ missingBytes: 0, takesAll: true });
+    }
     if (shortage === "full") await this.makeRoom(HEADROOM_BYTES);
     return shortage;
+  }
+
+  /** Returns whether the inputs of waiting tasks have taken space from a run that still holds its slot. */
+  async wasCrowded(runId: JobId): Promise<boolean> {
+    let isCrowded = false;
+    await this.#enqueue(async () => {
+      isCrowded = this.#crowdedRuns.includes(runId) ||
+        await this.#options.storedInputs?.().haveBacklog() === true;
+    });
+    return isCrowded;
+  }
+
+  /** Returns the bytes that it has freed, or that were freed a moment ago. */
+  async #removeSpare(): Promise<number> {
+    const { storage, cache, clock } = this.#options;
+    this.#hasQuota = true;
+    await this.#enqueue(async () => {
+      if (this.#justFreedBytes > 0) return;
+      // A leftover shares its file with the cache, so it goes first.
+      const leftoverBytes = await removeLeftovers(join(storage.folder, "parts"));
+      let bytes = Math.max(leftoverBytes, await cache.clear());
+      for (const item of evictionOrder(await this.#review())) {
+        if (bytes >= HEADROOM_BYTES) break;
+        const itemBytes = await bytesIn(item.path);
+        const reason = "the disk has reached its quota and they are no longer needed";
+        if (await this.#remove(item, reason)) bytes += itemBytes;
+      }
+      if (bytes === 0) return;
+      this.#relief = { bytes, at: clock.now() };
+      this.#reportQuota(
+        `so the worker has removed ${diskAmount(bytes)} of cached inputs and downloaded jobs. ` +
+          "To avoid this, lower --cache-max.",
+      );
+    });
+    return this.#justFreedBytes;
+  }
+
+  /** Returns whether space was freed. */
+  async #evictInputs(need: Pick<SpaceRequest, "missingBytes" | "takesAll">): Promise<boolean> {
+    const { cache, clock, busyJobs, storedInputs } = this.#options;
+    const earlier = this.#relief;
+    await this.#enqueue(async () => {
+      // Another write has failed at the same time, and has already made room.
+      if (this.#relief !== earlier && !need.takesAll) return;
+      const { ids = [], bytes = 0 } =
+        await storedInputs?.().evict({ ...need, headroomBytes: HEADROOM_BYTES, busyJobs }) ?? {};
+      if (bytes > 0) {
+        await cache.clear();
+        this.#relief = { bytes, at: clock.now() };
+        this.#crowdedRuns = busyJobs();
+        this.#reportQuota(
+          `so the worker has removed the inputs of ${count(ids.length, "stored task")} ` +
+            `(${
+              diskAmount(bytes)
+            }). Another worker or the submitting computer will send them again.`,
+        );
+      } else if (
+        this.#justFreedBytes === 0 && msBetween(this.#complainedAt, clock.now()) >= SWEEP_MS
+      ) {
+        this.#complainedAt = clock.now();
+        this.#reportQuota(`and the worker needs all of its files; ${QUOTA_ADVICE}`);
+      }
+    });
+    return this.#relief !== earlier;
+  }
+
+  /** Frees space until a small file fits into the quota. Returns whether one does. */
+  async #relieveUntilWritable(): Promise<boolean> {
+    await this.#removeSpare();
+    while (await this.#exceedsQuota(this.#options.storage.folder)) {
+      if (!await this.#evictInputs({ missingBytes: 0, takesAll: false })) return false;
+    }
+    return true;
+  }
+
+  get #justFreedBytes(): number {
+    const { bytes, at } = this.#relief;
+    return msBetween(at, this.#options.clock.now()) < RELIEF_MS ? bytes : 0;
+  }
+
+  #reportQuota(consequence: string): void {
+    const { log, storage } = this.#options;
+    const message = `The disk for ${storage.folder} has reached its quota, ${consequence}`;
+    log.write("warning", message, { event: "quota_reached" });
   }
 
   /** @param time Matters only for what is due, not for what may be evicted. */
