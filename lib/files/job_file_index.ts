@@ -11,7 +11,7 @@ import type { StampedCache } from "./stamped_cache.ts";
 export type JobStamps = ReadonlyMap<JobId, string | undefined>;
 
 /** The files of one kind. */
-export interface JobFiles<Summary> {
+export interface IndexedFiles<Summary> {
   readonly folder: string;
   /** What follows the job's ID in a file's name. */
   readonly ending: string;
@@ -26,7 +26,7 @@ export interface JobFiles<Summary> {
  * @param onUnreadable Called for each file that cannot be summarized.
  */
 export async function indexJobFiles<Summary>(
-  { folder, ending, cache, summarize }: JobFiles<Summary>,
+  { folder, ending, cache, summarize }: IndexedFiles<Summary>,
   onUnreadable: (reason: string) => void,
 ): Promise<Map<JobId, Summary>> {
   const summaries = new Map<JobId, Summary>();

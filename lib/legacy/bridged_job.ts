@@ -9,7 +9,7 @@ import { withVariables } from "../os/platform/environment.ts";
 import { signalGroup, startGroup } from "../os/platform/process_group.ts";
 import { selfCommand } from "../os/self_command.ts";
 import { decodeJson } from "../protocol/name/decode.ts";
-import { PACKAGE_VARIABLE } from "./client_package.ts";
+import { CLIENT_PACKAGE_VARIABLE } from "./client_package.ts";
 
 const eventSchema = z.discriminatedUnion("event", [
   z.object({ event: z.literal("output"), text: z.string() }),
@@ -36,7 +36,10 @@ export async function runBridgedJob(
   signal.throwIfAborted();
   const { executable, leading } = selfCommand();
   const options = ["--legacy", "--json", `--worker=${worker}`, `--output=${outputFolder}`];
-  const all = withVariables(Deno.env.toObject(), { ...env, [PACKAGE_VARIABLE]: packageFolder });
+  const all = withVariables(Deno.env.toObject(), {
+    ...env,
+    [CLIENT_PACKAGE_VARIABLE]: packageFolder,
+  });
   // Ctrl-C in the worker's terminal drains the worker, and must not interrupt its jobs.
   const child = startGroup(executable, {
     args: [...leading, ...args, ...options],

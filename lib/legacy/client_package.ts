@@ -16,7 +16,7 @@ import { readYaml } from "../sleap/config/yaml_text.ts";
 import { MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 
 /** Set for a bridge's `train` and `track`: the only folder whose files the job may contain. */
-export const PACKAGE_VARIABLE = "SLEAP_RTC_LEGACY_PACKAGE";
+export const CLIENT_PACKAGE_VARIABLE = "SLEAP_RTC_LEGACY_PACKAGE";
 
 /** One job of a package. */
 export interface PackageJob {

@@ -1,6 +1,7 @@
 /** Tests a run that succeeds although another keeper has recorded it as lost. */
 
 import { deepEqual } from "node:assert/strict";
+import { join } from "node:path";
 import { taskState } from "../../lib/keeper/core/task_record.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { type FailoverOptions, FailoverService } from "../../lib/worker/failover_service.ts";
@@ -22,11 +23,17 @@ const SUCCESS = {
   results: { files: [] },
 };
 
+/** A run has its folder before its verdict is written there. */
+function createRunFolder(folder: string): Promise<void> {
+  return Deno.mkdir(join(folder, "jobs", ID), { recursive: true });
+}
+
 Deno.test("a worker corrects the loss of its own run, but not for another member's run with that ID", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);
     const [ann, bob] = [selfOf("ann", "a", "client"), selfOf("bob", "b", "client")];
     await scene.offer(ann, ID, { record: RECORD });
+    await createRunFolder(folder);
     const states = [bob, ann].map((owner) => {
       scene.keeper.correctLoss(specOf(owner, ID), SUCCESS);
       return [...scene.keeper.tasks].map(taskState);
@@ -42,6 +49,7 @@ Deno.test("a worker corrects the loss as soon as the run succeeds", () =>
     try {
       const ann = selfOf("ann", "a", "client");
       await new KeeperScene(service.keeper).offer(ann, ID, { record: RECORD });
+      await createRunFolder(folder);
       const started = { jobId: ID, slots: [0], owner: { client_id: ann.peerId } };
       service.observe({ type: "run", ...started, spec: specOf(ann, ID), reported: undefined });
       deepEqual([...service.keeper.tasks].map(taskState), ["queued"]);

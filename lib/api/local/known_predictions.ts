@@ -28,25 +28,25 @@ const factsSchema = z.object({
   reuse: z.object({ basis: z.string(), warning: z.string().optional() }).optional(),
 });
 /** What is known about one version of a predictions file. */
-export type PredictionFacts = z.infer<typeof factsSchema>;
+export type KnownPrediction = z.infer<typeof factsSchema>;
 
 const FORMAT = cacheFormat("predictions", factsSchema);
 
 /** The facts that one installation has, in a cache for each folder of predictions. */
 export class KnownPredictions {
   readonly #jobsFolder: string;
-  readonly #caches = new Map<string, StampedCache<PredictionFacts>>();
+  readonly #caches = new Map<string, StampedCache<KnownPrediction>>();
 
   constructor(jobsFolder: string) {
     this.#jobsFolder = jobsFolder;
   }
 
-  get(path: string, stamp: string | undefined): PredictionFacts {
+  get(path: string, stamp: string | undefined): KnownPrediction {
     return this.#cacheOf(path).get(basename(path), stamp) ?? {};
   }
 
   /** Adds to the facts about the file with that stamp. */
-  add(path: string, stamp: string | undefined, facts: PredictionFacts): void {
+  add(path: string, stamp: string | undefined, facts: KnownPrediction): void {
     this.#cacheOf(path).set(basename(path), stamp, { ...this.get(path, stamp), ...facts });
   }
 
@@ -73,7 +73,7 @@ export class KnownPredictions {
     for (const cache of this.#caches.values()) cache.save();
   }
 
-  #cacheOf(path: string): StampedCache<PredictionFacts> {
+  #cacheOf(path: string): StampedCache<KnownPrediction> {
     const folder = dirname(path);
     const cache = this.#caches.get(folder) ??
       new StampedCache(

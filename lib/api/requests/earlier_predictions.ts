@@ -17,7 +17,7 @@ import { fileStamp, fileStampSync } from "../../os/disk/file_stamp.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import type { KnownPredictions, PredictionFacts } from "../local/known_predictions.ts";
+import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
 
 /** Checks the existing predictions of one batch. */
@@ -139,11 +139,11 @@ export class EarlierPredictions implements AsyncDisposable {
   }
 
   /** Calls `read` unless the fact is known about this version of the file. */
-  async #fact<Name extends keyof PredictionFacts>(
+  async #fact<Name extends keyof KnownPrediction>(
     predictions: string,
     name: Name,
-    read: () => Promise<NonNullable<PredictionFacts[Name]>>,
-  ): Promise<NonNullable<PredictionFacts[Name]>> {
+    read: () => Promise<NonNullable<KnownPrediction[Name]>>,
+  ): Promise<NonNullable<KnownPrediction[Name]>> {
     const stamp = await fileStamp(predictions);
     const known = this.#known.get(predictions, stamp)[name];
     if (known !== undefined) return known;

@@ -11,7 +11,7 @@ import { formatFrames, parseFrames } from "../../base/frames.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { HandshakeFailure, requireNativeLibrary } from "../../legacy/channel.ts";
-import { PACKAGE_VARIABLE, requireSelfContained } from "../../legacy/client_package.ts";
+import { CLIENT_PACKAGE_VARIABLE, requireSelfContained } from "../../legacy/client_package.ts";
 import { type OldWorkerJobOptions, runOnOldWorker } from "../../legacy/old_worker_job.ts";
 import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { pause } from "../../os/pause.ts";
@@ -57,7 +57,7 @@ export async function runLegacyJob<Flags extends LegacyJobFlags>(
 ): Promise<number> {
   const config = await loadConfig(await roomLayer(flags, io), io.env, io.err);
   const room = legacyRoomAccess(config);
-  const packageFolder = io.env(PACKAGE_VARIABLE);
+  const packageFolder = io.env(CLIENT_PACKAGE_VARIABLE);
   if (packageFolder !== undefined) {
     await using job = await prepare(flags);
     requireSelfContained(job, packageFolder);

@@ -70,7 +70,7 @@ class Lab extends Scene {
   /** Returns the frames of each validation file, each model's overlap, and what the user is told. */
   async outcome(...args: Parameters<Scene["train"]>) {
     const { sent, told, job } = await this.train(...args);
-    const held = Object.entries(sent).filter(([path]) => path.startsWith("validation/"));
+    const held = Object.entries(sent).filter(([path]) => /^(validation|held_out)\//.test(path));
     const overlaps = Object.values(job.models?.split?.validation_overlap ?? {});
     return { split: [held.map(([, frames]) => frames), overlaps.join()], sent, told };
   }

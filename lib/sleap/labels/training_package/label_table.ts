@@ -8,7 +8,7 @@ import { stringAttribute } from "./label_texts.ts";
 import { LabelsRefused } from "./refusal.ts";
 
 /** Maximum rows. Higher: untrusted labels take longer to read; lower: very large projects fail. */
-export const ROWS_MAX = 50_000_000;
+export const TABLE_ROWS_MAX = 50_000_000;
 /**
  * Maximum row size. SLEAP's rows have about 100 bytes. Higher: untrusted labels use more memory.
  */
@@ -59,7 +59,7 @@ export class LabelTable {
    * @param rowsMax A higher limit for naturally long tables, such as the predicted points.
    * @throws {LabelsRefused} If the table is too large.
    */
-  static open(file: File, name: string, rowsMax = ROWS_MAX): LabelTable | undefined {
+  static open(file: File, name: string, rowsMax = TABLE_ROWS_MAX): LabelTable | undefined {
     const table = file.keys().includes(name) ? file.get(name) : null;
     const columns = new Map<string, Column>();
     if (table instanceof Group) {

@@ -1,7 +1,7 @@
 /** Reads the poses that a person has labelled, from only those rows that frames refer to. */
 
 import type { File } from "h5wasm/node";
-import { LabelTable, ROWS_MAX } from "./label_table.ts";
+import { LabelTable, TABLE_ROWS_MAX } from "./label_table.ts";
 import { LabelsRefused } from "./refusal.ts";
 
 /** sleap-io's `InstanceType.USER`. */
@@ -56,7 +56,7 @@ function rangeReader(
   if (table === undefined) return () => [];
   const pages = new Map<number, Float64Array[]>();
   // Valid ranges do not overlap, so each row is loaded once and returned once.
-  let rowsLeft = 2 * (ROWS_MAX + PAGE_ROWS);
+  let rowsLeft = 2 * (TABLE_ROWS_MAX + PAGE_ROWS);
   const spend = (rows: number) => {
     if (rows <= PAGE_ROWS && (rowsLeft -= rows) >= 0) return;
     throw new LabelsRefused(
