@@ -108,6 +108,8 @@ export interface History {
   maySeemForgotten: boolean;
   isReplicated: boolean;
   isCancelled: boolean;
+  /** Whether a keeper has evicted its inputs. That may make it wait for its laptop, but never fails it. */
+  wasEvicted: boolean;
   /** Whether its inputs have changed on some host. */
   isSpoiled: boolean;
   /** The latest expiry that a personal computer could have shown. */
@@ -146,6 +148,7 @@ export class PlanReferee {
       maySeemForgotten: false,
       isReplicated: false,
       isCancelled: false,
+      wasEvicted: false,
       isSpoiled: false,
       shownExpiryMs: 0,
     };
@@ -390,7 +393,7 @@ export class PlanReferee {
       ? []
       : this.histories.filter((history) =>
         !history.isSpoiled && history.runs.length === 0 && history.info.after.length === 0 &&
-        !history.isCancelled &&
+        !history.isCancelled && (!history.wasEvicted || this.#isOnWorker(history.info)) &&
         history.info.runs_max > 1 && [...history.keepers].some(({ state }) => state === "on")
       );
     const offered = room.hosts.filter(({ hasGpu, state, entry }) =>
@@ -405,8 +408,10 @@ export class PlanReferee {
 
   /** Returns whether the room has promised to finish a task without its laptop. */
   isPromised(history: History): boolean {
-    const isKept = ({ info, keepers, isReplicated }: History): boolean =>
-      (isReplicated || [...keepers].some(({ state }) => state !== "lost")) &&
+    const isKept = ({ info, keepers, isReplicated, wasEvicted }: History): boolean =>
+      (!wasEvicted || this.#isOnWorker(info)) && (isReplicated || [...keepers].some(({ state }) =>
+        state !== "lost"
+      )) &&
       this.#dependenciesOf(info).every(isKept);
     return isKept(history) && !history.isCancelled && !this.isStranded(history) &&
       !this.isSpent(history);
@@ -523,6 +528,14 @@ export class PlanReferee {
 
   #dependenciesOf({ after }: TaskInfo): History[] {
     return after.flatMap((id) => this.#histories.get(id) ?? []);
+  }
+
+  /** Returns whether a lasting worker has a task's inputs or a result of it. */
+  #isOnWorker({ id }: TaskInfo): boolean {
+    return this.#room.hosts.some(({ role, state, inputs, copies }) =>
+      (role === "worker" || role === "pool") && state !== "lost" &&
+      (inputs.has(id) || copies.values().some(({ info }) => info.id === id))
+    );
   }
 
   /** Returns whether a run's files are on no disk at all, not even on that of a lost machine. */

@@ -196,7 +196,7 @@ class PlanWorld implements ReplacedWorld {
     for (const request of room.requests) if (request.from === host) room.withdraw(request);
     room.closeLinks();
     if (host.role === "seat" && room.oneIn(2)) {
-      for (const store of [host.journal, host.inputs, host.copies]) store.clear();
+      for (const store of [host.journal, host.inputs, host.evicted, host.copies]) store.clear();
     }
     if (this.#isTroubled) this.#later(() => this.start(host));
   }
@@ -276,6 +276,7 @@ class PlanWorld implements ReplacedWorld {
       owner: { client_id: laptop.id, pass },
       kind: shape === "batch" ? "track" : "train",
       run_name: "",
+      ...(!room.oneIn(4) && { can_resend: true } as const),
       grace_ms: (pick([2, 20, 60], room.random) ?? 0) * SECOND_MS,
     };
     room.note(`### ${laptop.name} submits ${job}: ${shape}, ${JSON.stringify(terms)}`);
@@ -348,6 +349,7 @@ class PlanWorld implements ReplacedWorld {
         return room.closeLinks(host);
       case "disk":
         host.isFull = true;
+        if (!host.isClient && room.oneIn(2)) keeper.evictInputs();
         return room.oneIn(2) ? this.#later(() => host.isFull = false) : undefined;
       default:
         fault satisfies never;

@@ -76,6 +76,8 @@ export class SimHost {
   isShareAway = false;
   /** Tasks whose inputs have changed here. Its keeper notices when it next reads them. */
   readonly spoiled = new Set<JobId>();
+  /** Tasks whose inputs it has evicted under a quota. */
+  readonly evicted = new Set<JobId>();
 
   /** When it last started, resumed or changed sides. */
   steadySince: SimTime = 0;

@@ -4,6 +4,7 @@ import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../lib/files/core/retention.ts";
+import { evictableTasks } from "../../../lib/keeper/core/eviction_choice.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -113,6 +114,7 @@ export class SimKeeper implements Member {
       // A second computer only borrows records. Its disk has no more than what it has downloaded.
       if (role === "desktop" && !isClosedTask(task) && journal.delete(id)) continue;
       this.step({ type: "task", task, hasInputs: drives && inputs.has(id) });
+      if (this.#host.evicted.has(id)) this.step({ type: "inputs_evicted", id });
       const isLost = drives && role === "laptop" && !inputs.has(id) && !isFinished(taskState(task));
       if (isLost) this.step({ type: "inputs_lost", id, reason: DELETED_INPUTS });
     }
@@ -189,6 +191,20 @@ export class SimKeeper implements Member {
   /** Takes a published model from its owner. */
   publish(info: TaskInfo): void {
     this.#take({ info, record: EMPTY_RECORD }, { hasInputs: true });
+  }
+
+  /** Gives up all the inputs that it may, as a worker does whose run has exceeded its quota. */
+  evictInputs(): void {
+    const host = this.#host;
+    const held = [...this.scheduler.tasks].filter(({ hasInputs }) => hasInputs);
+    const ids = evictableTasks(held, host.id, this.scheduler);
+    for (const { info } of held.filter(({ info }) => ids.includes(info.id))) {
+      if (host.work?.info.id === info.id) continue;
+      this.#stage.referee.of(info).wasEvicted = true;
+      host.inputs.delete(info.id);
+      host.evicted.add(info.id);
+      this.step({ type: "inputs_evicted", id: info.id });
+    }
   }
 
   /** Takes no more runs, and starts to hand over. */
@@ -368,6 +384,7 @@ export class SimKeeper implements Member {
     if (!this.#isAlive) return;
     if (info.hasInputs) {
       this.#host.inputs.add(task.info.id);
+      this.#host.evicted.delete(task.info.id);
       if (task.info.model === undefined) {
         this.#stage.referee.of(task.info).recipients.add(this.#host);
       }
@@ -416,6 +433,7 @@ export class SimKeeper implements Member {
         for (const task of [this.scheduler.get(effect.id) ?? []].flat()) {
           this.#stage.referee.releasing(host, task);
         }
+        host.evicted.delete(effect.id);
         return void host.inputs.delete(effect.id);
       case "begin":
         return this.#spawn(this.#operate(effect.id, effect.operation), effect.id);
