@@ -499,7 +499,7 @@ export class LocalKeeper implements AsyncDisposable {
   async #query(worker: PeerId, query: number, first: readonly JobId[]): Promise<void> {
     // The first task that is loaded starts the query, which must cover those that follow it too.
     await Promise.resolve();
-    const ids = [...new Set([...first, ...this.scheduler.openIds])];
+    const ids = [...new Set([...first, ...this.scheduler.queriedIds])];
     try {
       // A worker sends publications only to a client that has asked for them.
       if (ids.some(isPublicationId) && this.scheduler.presence.keepsModels(worker)) {

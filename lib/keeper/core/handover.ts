@@ -41,6 +41,8 @@ export interface DepartureContext {
   readonly self: PeerId;
   readonly presence: RoomPresence;
   readonly departure: Departure;
+  /** Whether each worker that has answered still knows the task. */
+  readonly knownBy?: ReadonlyMap<PeerId, boolean> | undefined;
   /** Returns whether a time has passed. If not, the decision is renewed then. */
   isPast(at: Instant): boolean;
 }
@@ -90,7 +92,8 @@ export class Handover {
 
   /** The workers that may stay and have the task's record. */
   get witnesses(): PeerId[] {
-    return this.#task.record.holders.flatMap(({ worker }) => this.mayStay(worker) ? worker : []);
+    return this.#task.record.holders.map(({ worker }) => worker)
+      .filter((worker) => this.#context.knownBy?.get(worker) !== false && this.mayStay(worker));
   }
 
   /** Returns the state of a closed task (invariant 4). Nobody misses its files, so it is not reported. */

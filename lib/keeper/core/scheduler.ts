@@ -308,8 +308,11 @@ export class TaskScheduler {
   }
 
   /** The tasks that a query asks about. */
-  get openIds(): JobId[] {
-    return Array.from(this.#open.union(this.#dirty), ({ info }) => info.id);
+  get queriedIds(): JobId[] {
+    return Array.from(
+      new Set([...this.#open, ...this.#endings, ...this.#dirty]),
+      ({ info }) => info.id,
+    );
   }
 
   get(id: JobId): KeptTask | undefined {
@@ -626,9 +629,15 @@ export class TaskScheduler {
     }
   }
 
+  /** Queries keep `knownBy` current only for these tasks. */
+  #needsKnownBy(entry: Entry): boolean {
+    return this.isAwaited(entry.info.id) || this.#endings.has(entry);
+  }
+
   #noteKnownBy(entry: Entry, worker: PeerId, isKnown: boolean): void {
-    if (!this.isAwaited(entry.info.id) || entry.knownBy?.get(worker) === isKnown) return;
+    if (!this.#needsKnownBy(entry) || entry.knownBy?.get(worker) === isKnown) return;
     (entry.knownBy ??= new Map()).set(worker, isKnown);
+    this.#dirty.add(entry);
     this.#touchRelated(entry);
   }
 
@@ -865,7 +874,7 @@ export class TaskScheduler {
     const isOpen = this.#isOpen(entry);
     if (isOpen) this.#open.add(entry);
     else this.#open.delete(entry);
-    if (!this.isAwaited(id)) entry.knownBy &&= undefined;
+    if (!this.#needsKnownBy(entry)) entry.knownBy &&= undefined;
     this.#recordHolding(entry, isOpen, now);
     if (this.#owesEnding(entry)) this.#endings.add(entry);
     else this.#endings.delete(entry);
@@ -926,7 +935,7 @@ export class TaskScheduler {
     for (const worker of workers) {
       const query = this.presence.takeQuery(worker, now, this.isLeaving);
       if (query === undefined) continue;
-      this.#effects.push({ type: "query", worker, query, ids: this.openIds });
+      this.#effects.push({ type: "query", worker, query, ids: this.queriedIds });
     }
     return this.#effects.length > before;
   }

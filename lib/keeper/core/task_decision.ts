@@ -50,8 +50,8 @@ export interface KeptTask extends Task {
   /** When this keeper first heard of the newest run. */
   readonly runSeenAt: Instant;
   /**
-   * Whether each worker that has spoken of the task still knows it, for as long as another task awaits it.
-   * Once a task is closed, its record no longer tells an intact holder from a wiped one.
+   * Whether each worker that has spoken of the task still knows it, while another task awaits it or its
+   * ending is handed over. The record of a closed task does not tell an intact holder from a wiped one.
    */
   readonly knownBy?: ReadonlyMap<PeerId, boolean> | undefined;
 }

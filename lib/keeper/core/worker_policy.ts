@@ -149,7 +149,13 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
     const { self, presence, departure, isKeptByOldWorker, owesEnding } = this.context;
     if (departure === undefined || isKeptByOldWorker) return undefined;
     if (!this.isActive && !owesEnding) return undefined;
-    return new Handover(this.task, { self, presence, departure, isPast: (at) => this.isPast(at) });
+    return new Handover(this.task, {
+      self,
+      presence,
+      departure,
+      knownBy: this.task.knownBy,
+      isPast: (at) => this.isPast(at),
+    });
   }
 
   /** A leaving worker offers what it holds, whether or not the task could run. */

@@ -84,6 +84,15 @@ Deno.test("copies: a leaving worker does not rely on a wiped one that has only t
   deepEqual(states(), []);
 });
 
+Deno.test("copies: a leaving worker tells a wiped one again that a task has ended", () => {
+  const cancelled = task({ holders: held("nothing", A, B), request: "cancel" });
+  const bench = new SchedulerBench(a, [cancelled], [A, B], { wiped: [b] });
+  bench.step({ type: "leaving", departure: "retirement" });
+  deepEqual(operations(bench), [`${INFO.id} to ${b}`]);
+  bench.step({ type: "record_update", id: INFO.id, record: bench.task.record, from: b });
+  deepEqual([operations(bench), bench.scheduler.handovers], [[], []]);
+});
+
 Deno.test("copies: a worker that would not fetch a result again is passed over", () => {
   for (const [backup, state] of [[keeper("b"), "lost"], [B, "removed"]] as const) {
     const done = task({ ...ON_BOTH, runs: [withState(b, state, { copies: [a, b] })] });
