@@ -250,7 +250,10 @@ export function keepersOf(task: Task): PeerId[] {
 /** The workers that have stored the task's result, or the files of its failed run. */
 export function resultHolders(task: Task): PeerId[] {
   const { record } = task;
-  const served = taskState(task) === "failed" ? record.runs.slice(-1) : resultRuns(record);
+  const hasFailed = newestRun(record)?.end?.state === "failed" && taskState(task) === "failed";
+  // Nobody copies a result that is known to be outdated, so it makes no keeper.
+  const mayCount = (run: Run) => run.origins === undefined || !isOutdated(run, task);
+  const served = hasFailed ? record.runs.slice(-1) : resultRuns(record).filter(mayCount);
   return served.flatMap(durableCopies);
 }
 

@@ -172,6 +172,14 @@ Deno.test("copies: a closed dependency is sent ahead once, and only if the task 
   deepEqual(offers({ failure: "No inputs" }), [`${INFO.id} to ${b}`, `${INFO.id} to ${b}`]);
 });
 
+Deno.test("copies: an outdated result needs no backup", () => {
+  const runs = [run(1, "succeeded", { copies: [a], origins: [READ] })];
+  for (const failure of [{}, { failure: "Its dependency was cancelled" }]) {
+    const done = task({ holders: held("record", A), runs, ...failure }, { after: [PART] });
+    deepEqual([READ, DOWNLOADED].map((one) => keepersOf({ ...done, accepted: [one] })), [[a], []]);
+  }
+});
+
 Deno.test("copies: an outdated task is queued, and fails if it cannot run again", () => {
   const after = (model: Partial<Run>, { day = 1, runsMax = 3 } = {}) => {
     const bench = new SchedulerBench(

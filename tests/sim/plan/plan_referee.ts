@@ -530,11 +530,11 @@ export class PlanReferee {
     return after.flatMap((id) => this.#histories.get(id) ?? []);
   }
 
-  /** Returns whether a lasting worker has a task's inputs or a result of it. */
+  /** Returns whether a lasting worker has a task's inputs or a valid result of it. */
   #isOnWorker({ id }: TaskInfo): boolean {
     return this.#room.hosts.some(({ role, state, inputs, copies }) =>
       (role === "worker" || role === "pool") && state !== "lost" &&
-      (inputs.has(id) || copies.values().some(({ info }) => info.id === id))
+      (inputs.has(id) || copies.values().some((run) => run.info.id === id && !this.isOutdated(run)))
     );
   }
 
