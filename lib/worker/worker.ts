@@ -148,7 +148,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     slots: options.slots.map(({ device }) =>
       options.slots.length > 1 ? `GPU ${device?.gpu.index}` : undefined
     ),
-    attempt: (slot, ended, version = "") => {
+    attempt: async (slot, ended, version = "") => {
       const { device, memoryMb = 0 } = options.slots[slot] ?? {};
       const trial = {
         ...selfTest,
@@ -163,7 +163,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         hasGpu: memoryMb > 0,
         ended,
       };
-      return testWithSpace(jobService.cleaner, () => tryTrainer(trial));
+      await jobService.keptModels.unload(slot);
+      return await testWithSpace(jobService.cleaner, () => tryTrainer(trial));
     },
     isBusy: (slot) => slots.isBusy(slot),
     runner: selfTest.runner.name,
@@ -261,7 +262,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   // Recover before joining the room, so that no recovered job's slot is leased to another.
   await jobService.recover();
   jobService.maintain(options.manager?.refusal, "pool");
-  await slots.watch(() => [Deno.pid, ...jobService.pids]);
+  await slots.watch(
+    () => [Deno.pid, ...jobService.pids],
+    (slot) => jobService.keptModels.isOn(slot),
+  );
   // A recovered job needs its GPU to itself, so only idle slots are tested.
   const known = options.isTrainerTried ? trainerWatch?.testIdle() : undefined;
   let hold: WorkerDynamicInfo["hold"];

@@ -91,12 +91,20 @@ export class WorkerSlots {
     return (this.work?.[position]?.current_job ?? null) !== null;
   }
 
-  /** Starts polling the GPUs. `own` returns the PIDs of the worker and its jobs. */
-  async watch(own: () => readonly number[]): Promise<void> {
+  /**
+   * Starts polling the GPUs.
+   *
+   * @param own Returns the PIDs of the worker and its jobs.
+   * @param keepsModel Whether a batch uses a GPU although none of its tasks runs there.
+   */
+  async watch(
+    own: () => readonly number[],
+    keepsModel: (position: number) => boolean,
+  ): Promise<void> {
     const { clock, log, changed } = this.#options;
     for (const [position, slot] of this.#slots.entries()) {
       if (slot.device === undefined) continue;
-      const isBusy = () => this.isBusy(position);
+      const isBusy = () => this.isBusy(position) || keepsModel(position);
       const onChange = (status: GpuStatus) => {
         slot.status = status;
         changed();

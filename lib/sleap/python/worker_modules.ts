@@ -8,11 +8,15 @@ import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" 
 import EXACT_FRAMES from "./sleap_rtc_worker/exact_frames.py" with { type: "text" };
 import EXPORT_MEMORY from "./sleap_rtc_worker/export_memory.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "./sleap_rtc_worker/export_predictions.py" with { type: "text" };
+import FORK_GROWTH from "./sleap_rtc_worker/fork_growth.py" with { type: "text" };
+import FORK_POOL from "./sleap_rtc_worker/fork_pool.py" with { type: "text" };
+import FORK_ROLES from "./sleap_rtc_worker/fork_roles.py" with { type: "text" };
 import FORK_SAFETY from "./sleap_rtc_worker/fork_safety.py" with { type: "text" };
 import FRAME_CACHE from "./sleap_rtc_worker/frame_cache.py" with { type: "text" };
 import FRAME_SCORES from "./sleap_rtc_worker/frame_scores.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/gpu_unneeded.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/kept_labels.py" with { type: "text" };
+import KEPT_MODEL from "./sleap_rtc_worker/kept_model.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "text" };
 import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
@@ -26,6 +30,7 @@ import PREDICTION_ENTRY from "./sleap_rtc_worker/prediction_entry.py" with { typ
 import PREDICTION_FILTERS from "./sleap_rtc_worker/prediction_filters.py" with { type: "text" };
 import PREDICTION_SPOOL from "./sleap_rtc_worker/prediction_spool.py" with { type: "text" };
 import PREPARE_CACHES from "./sleap_rtc_worker/prepare_caches.py" with { type: "text" };
+import PROGRAM_STATE from "./sleap_rtc_worker/program_state.py" with { type: "text" };
 import QUICK_EXIT from "./sleap_rtc_worker/quick_exit.py" with { type: "text" };
 import REQUIRED_GPUS from "./sleap_rtc_worker/required_gpus.py" with { type: "text" };
 import RESTORE_VIDEOS from "./sleap_rtc_worker/restore_videos.py" with { type: "text" };
@@ -35,11 +40,15 @@ import SLEAP_NN_ENTRY from "./sleap_rtc_worker/sleap_nn_entry.py" with { type: "
 import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "text" };
 import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "text" };
 import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text" };
+import SPOOLED_PREDICTION from "./sleap_rtc_worker/spooled_prediction.py" with { type: "text" };
 import STREAMED_EXPORT from "./sleap_rtc_worker/streamed_export.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
 import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
+import TRAINER_RELEASE from "./sleap_rtc_worker/trainer_release.py" with { type: "text" };
 import WARM_CLIENT from "./sleap_rtc_worker/warm_client.py" with { type: "text" };
+import WARM_FORK from "./sleap_rtc_worker/warm_fork.py" with { type: "text" };
+import WARM_LINK from "./sleap_rtc_worker/warm_link.py" with { type: "text" };
 import WARM_SERVER from "./sleap_rtc_worker/warm_server.py" with { type: "text" };
 
 /** The source of each module, by its name. */
@@ -50,11 +59,15 @@ export const WORKER_MODULES = {
   exact_frames: EXACT_FRAMES,
   export_memory: EXPORT_MEMORY,
   export_predictions: EXPORT_PREDICTIONS,
+  fork_growth: FORK_GROWTH,
+  fork_pool: FORK_POOL,
+  fork_roles: FORK_ROLES,
   fork_safety: FORK_SAFETY,
   frame_cache: FRAME_CACHE,
   frame_scores: FRAME_SCORES,
   gpu_unneeded: GPU_UNNEEDED,
   kept_labels: KEPT_LABELS,
+  kept_model: KEPT_MODEL,
   live_progress: LIVE_PROGRESS,
   measure_quality: MEASURE_QUALITY,
   memory_request: MEMORY_REQUEST,
@@ -68,6 +81,7 @@ export const WORKER_MODULES = {
   prediction_filters: PREDICTION_FILTERS,
   prediction_spool: PREDICTION_SPOOL,
   prepare_caches: PREPARE_CACHES,
+  program_state: PROGRAM_STATE,
   quick_exit: QUICK_EXIT,
   required_gpus: REQUIRED_GPUS,
   restore_videos: RESTORE_VIDEOS,
@@ -77,10 +91,14 @@ export const WORKER_MODULES = {
   sleap_rtc_rank: SLEAP_RTC_RANK,
   spool_tracker: SPOOL_TRACKER,
   spool_writer: SPOOL_WRITER,
+  spooled_prediction: SPOOLED_PREDICTION,
   streamed_export: STREAMED_EXPORT,
   tracker_input: TRACKER_INPUT,
   tracking_entry: TRACKING_ENTRY,
   tracking_forks: TRACKING_FORKS,
+  trainer_release: TRAINER_RELEASE,
   warm_client: WARM_CLIENT,
+  warm_fork: WARM_FORK,
+  warm_link: WARM_LINK,
   warm_server: WARM_SERVER,
 };

@@ -46,7 +46,7 @@ export function resultStages(
     (spec.video_index !== undefined && spec.frame_filter === undefined);
   const reading = isCounted ? "count" : "seek";
   const exporter = programArgs("export_predictions");
-  // Each format has its own process, so that one that runs out of memory does not cost the others.
+  // Each format is a stage of its own, so that one that runs out of memory does not cost the others.
   const exporting = (format: ExportFormat) =>
     stage(
       exportTitle(format),

@@ -1,5 +1,6 @@
 /** The commands that shorten the start of sleap-nn: caches, and a process that has imported it. */
 
+import type { Manifest } from "../../protocol/job/manifest.ts";
 import { programArgs } from "./python_entry.ts";
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
@@ -75,7 +76,7 @@ function serverArgs(folder: string): string[] {
 
 /**
  * Makes each Python program among the stages run in a fork of the server. If the first is followed only
- * by programs whose failure is just logged, its client runs those too, which saves starting `job-stages`.
+ * by optional programs without a GPU, its client runs those too, which saves starting `job-stages`.
  * A first stage without a GPU needs `job-stages`, which repeats it if it is killed.
  *
  * @param output The task's output folder, if the server cannot write to it.
@@ -86,34 +87,49 @@ export function clientStages(
   { folder, output = "" }: { readonly folder: string; readonly output?: string | undefined },
 ): Stage[] {
   const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
-  const client = ({ args, ...command }: RunnerCommand, extras: readonly object[] = []) => ({
-    ...command,
-    args: [...programArgs("warm_client"), folder, output, JSON.stringify(extras), ...args.slice(1)],
+  const client = (first: Stage, others: readonly Stage[] = []) => ({
+    ...first.command,
+    args: [...programArgs("warm_client"), folder, output, ...[first, ...others].flatMap(stageArgs)],
   });
-  const extras = stages.slice(1).filter(isForked).flatMap(extraOf);
-  const hasOnlyExtras = extras.length > 0 && extras.length === stages.length - 1;
+  const others = stages.slice(1);
+  const areOptional = others.length > 0 &&
+    others.every((stage) =>
+      isForked(stage) && stage.isCpuOnly && stage.optional && !stage.isCleanup
+    );
   return stages.map((stage, index) => {
     if (!isForked(stage)) return stage;
-    const whole = index === 0 && hasOnlyExtras && !stage.isCpuOnly &&
-      { wholeJob: client(stage.command, extras) };
-    return { ...stage, ...whole, command: client(stage.command) };
+    const whole = index === 0 && areOptional && !stage.isCpuOnly &&
+      { wholeJob: client(stage, others) };
+    return { ...stage, ...whole, command: client(stage) };
   });
 }
 
-/** Describes a stage to `warm_client.py`, if it is one that the client can run after another. */
-function extraOf({ title, command, isCpuOnly, optional }: Stage): object[] {
-  if (!isCpuOnly || optional === undefined || optional.warnings !== undefined) return [];
-  const { loss, scratch } = optional;
-  const [killed, failed] = [lossNotice(loss, "SIGKILL"), lossNotice(loss)];
-  return [{
-    title,
-    args: command.args.slice(1),
-    scratch,
-    rerun: RERUN_NOTICE,
-    killed,
-    failed,
-    stopped: stoppedNotice(loss),
-  }];
+/**
+ * Returns the variable that saves `kept_model.py` from hashing each task's copy of the model.
+ *
+ * @param inputs The folder of the files in `manifest`.
+ */
+export function digestVariables(
+  inputs: string,
+  manifest: Manifest | undefined,
+): Record<string, string> {
+  const digests = (manifest?.files ?? []).filter(({ path }) => path.endsWith("/best.ckpt"))
+    .map(({ path, sha256 }) => [`${inputs}/${path}`, sha256]);
+  return { SLEAP_RTC_DIGESTS: JSON.stringify(Object.fromEntries(digests)) };
+}
+
+/** Describes a stage to `warm_client.py`. */
+function stageArgs({ title, command, optional }: Stage): string[] {
+  const { loss = "", scratch = "", warnings = "" } = optional ?? {};
+  const notices = [
+    RERUN_NOTICE,
+    lossNotice(loss, "SIGKILL"),
+    lossNotice(loss, "{end}"),
+    stoppedNotice(loss),
+  ]
+    .map((notice) => optional === undefined ? "" : notice);
+  const fields = [title, scratch, warnings, ...notices, ...command.args.slice(1)];
+  return [String(fields.length), ...fields];
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

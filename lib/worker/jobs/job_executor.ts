@@ -42,6 +42,7 @@ import { awaitHandover } from "./gpu_handover.ts";
 import type { JobGpu } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type JobRunOptions, type RunOrigin } from "./job_run.ts";
+import { KeptModels } from "./kept_models.ts";
 import type { LeftoverWatch } from "./leftover_watch.ts";
 import { MemoryAdmission } from "./memory_admission.ts";
 import { withPaddedPaths, writeNames } from "./result_paths.ts";
@@ -94,6 +95,7 @@ export interface EndedRun extends Pick<ExecutedJob, "spec" | "slots"> {
 export type ExecutedJob = Omit<Extract<JobEffect, { type: "run" }>, "type">;
 
 export class JobExecutor {
+  readonly keptModels: KeptModels;
   readonly #options: JobExecutorOptions;
   readonly #tasks: BackgroundTasks;
   readonly #dispatch: (input: JobInput) => void;
@@ -124,6 +126,7 @@ export class JobExecutor {
     this.#tasks = tasks;
     this.#dispatch = dispatch;
     this.#pythonPackage = new PythonPackage(options);
+    this.keptModels = new KeptModels(options.gpus ?? [], options.leftovers);
   }
 
   /** The PIDs of the trainers and warm processes. */
@@ -169,7 +172,7 @@ export class JobExecutor {
     const { owner, spec, reported } = job;
     if (reported !== undefined) return this.#launch(job, folder, { type: "adopted", reported });
     const { preparation, executables } = this.#options;
-    const gpuMemoryUsedMb = mostUsedMb(this.#gpusOf(job.slots));
+    const takeGpus = this.keptModels.claim(job.jobId, job.slots);
     const prepare = async (ended: AbortSignal) => {
       const labels = await preparation.prepareLabels(owner.client_id, spec, folder, ended);
       const notes = [trainerRemark(spec, executables) ?? [], labels.notes].flat();
@@ -177,7 +180,7 @@ export class JobExecutor {
       await writeNames(folder, labels);
       return folder.pathsWith(await withPaddedPaths(labels.copies, folder, spec));
     };
-    this.#launch(job, folder, { type: "new", prepare, gpuMemoryUsedMb });
+    this.#launch(job, folder, { type: "new", prepare, takeGpus });
   }
 
   /** Stops or cancels a job. */
@@ -189,6 +192,7 @@ export class JobExecutor {
   /** Records that a run has moved to a CPU slot. */
   leftGpu({ jobId, run }: JobFolder): void {
     this.#onCpu.add(jobId);
+    this.keptModels.keep(jobId);
     this.#mark(jobId, run, "on_cpu");
   }
 
@@ -265,7 +269,9 @@ export class JobExecutor {
     this.#mark(jobId, run, "gpu_unneeded");
     this.#tasks.begin("Cannot release a job's GPU", jobId, async () => {
       const isReady = await awaitHandover({
-        isGpuFree: async () => !await this.#options.leftovers.gpuHolderOf(folder, pid, 0),
+        isGpuFree: async () =>
+          this.keptModels.isKeptFor(jobId) ||
+          !await this.#options.leftovers.gpuHolderOf(folder, pid, 0),
         availableBytes: () => this.#memory.unclaimedBytes,
       }, ended);
       if (isReady && !ended.aborted) this.#dispatch({ type: "gpu_use", jobId, isNeeded: false });
@@ -340,13 +346,19 @@ export class JobExecutor {
       ended.abort();
       this.#dispatch({ type: "gpu_use", jobId, isNeeded: true });
       const isOnCpu = this.#onCpu.delete(jobId);
+      const hasSucceeded = verdict?.type === "done" && !verdict.isStoppedEarly;
+      // A run without a trainer has no release of its own to check.
+      const keepsModel = (hasSucceeded || run.trainer === undefined) &&
+        this.keptModels.isKeptFor(jobId);
+      if (keepsModel) this.keptModels.keep(jobId);
+      else this.keptModels.forget(jobId);
       for (const slot of warm) {
         if (verdict === undefined) slot.leave();
-        else await slot.release(jobId, verdict.type === "done" && !verdict.isStoppedEarly);
+        else await slot.release(jobId, hasSucceeded);
       }
       const holder = verdict === undefined
         ? undefined
-        : await this.#options.leftovers.clear(folder);
+        : await this.#options.leftovers.clear(folder, { keepsModel });
       this.#runs.delete(jobId);
       await this.#memory.release(jobId);
       if (verdict === undefined) return;
@@ -381,12 +393,6 @@ export class JobExecutor {
 /** Slots are named by GPU, since positions may change when the worker restarts. */
 function warmSlotName(gpu: string, number: number): string {
   return encodeURIComponent(gpu) + (number === 1 ? "" : `+${number}`);
-}
-
-/** Returns the highest memory use among `gpus` in MB, or `undefined` if none reports it. */
-async function mostUsedMb(gpus: readonly JobGpu[]): Promise<number | undefined> {
-  const used = (await Promise.all(gpus.map((gpu) => gpu.memoryUsedMb()))).flatMap((mb) => mb ?? []);
-  return used.length === 0 ? undefined : Math.max(...used);
 }
 
 /** A user who cancels wants the GPU back, so the verdict says what still holds it. */

@@ -28,6 +28,7 @@ import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
+import { digestVariables } from "../../sleap/runner/warm_command.ts";
 import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
@@ -36,7 +37,8 @@ import type { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
-import type { WarmSlot } from "../trainer/warm_slot.ts";
+import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
+import type { GpuTakeover } from "./kept_models.ts";
 import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
 import { addWarning, rewriteResultPaths } from "./result_paths.ts";
@@ -87,14 +89,14 @@ export type RunOrigin =
   | {
     readonly type: "new";
     readonly prepare: (ended: AbortSignal) => Promise<RunnerPaths>;
-    /** GPU memory in use before the run. */
-    readonly gpuMemoryUsedMb: Promise<number | undefined>;
+    /** Waits until the run's GPUs hold no model, except that of the process in which it runs. */
+    readonly takeGpus: (holder: ModelHolder | undefined) => Promise<GpuTakeover>;
   }
   /** A run from before a restart, whose output has been reported up to `reported`. */
   | { readonly type: "adopted"; readonly reported: ReportedOutput };
 
-/** Ends a run before its trainer starts. */
-class TrainerChanged extends Error {}
+/** Ends a run before its trainer starts, through no fault of the job. */
+class WorkerUnfit extends Error {}
 
 /** A new or adopted run. */
 export class JobRun {
@@ -160,7 +162,7 @@ export class JobRun {
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
     } catch (error) {
-      if (error instanceof TrainerChanged) return this.#lostToChange(error.message);
+      if (error instanceof WorkerUnfit) return this.#lost(error.message);
       return failedToRead(error);
     }
     // The run was ended before its trainer started.
@@ -179,7 +181,7 @@ export class JobRun {
   /** Starts the trainer. Returns `undefined` if the run was ended first. */
   async #begin(
     spec: JobSpec,
-    { prepare, gpuMemoryUsedMb }: Extract<RunOrigin, { type: "new" }>,
+    { prepare, takeGpus }: Extract<RunOrigin, { type: "new" }>,
   ): Promise<JobProcess | undefined> {
     const aborted = this.#aborted.signal;
     let paths: RunnerPaths;
@@ -190,16 +192,19 @@ export class JobRun {
       if (aborted.aborted) return undefined;
       throw error;
     }
-    const usedMb = await gpuMemoryUsedMb;
     const change = await this.#options.trainerChanges?.check(spec);
     if (aborted.aborted) return undefined;
-    if (change !== undefined) throw new TrainerChanged(change);
+    if (change !== undefined) throw new WorkerUnfit(change);
     const { executables, pythonPackage, sandbox, clock, warm, handlers } = this.#options;
     const folder = this.#folder;
     try {
       const own = stagesOf(runnerJobOf(spec), paths, executables);
       this.#needsGpu = own.some(({ isCpuOnly }) => !isCpuOnly);
       const shared = await warm?.attach(own, folder, handlers.remarked);
+      const gpus = await takeGpus(shared?.modelHolder);
+      if (aborted.aborted) return undefined;
+      if (gpus.type === "held") throw new WorkerUnfit(gpus.reason);
+      const { usedMb } = gpus;
       const stages = shared?.stages ?? own;
       for (const note of new Set(own.flatMap(({ note }) => note ?? []))) handlers.remarked(note);
       const hasPlan = stages.length > 1 || stages.some(({ retry }) => retry !== undefined);
@@ -219,6 +224,7 @@ export class JobRun {
         environment: {
           ...planned.environment,
           ...checkpoints,
+          ...shared?.modelHolder && digestVariables(folder.inputs, await folder.manifest()),
           [LIVE_VARIABLE]: folder.live,
           // The sandbox of a warm process does not show the run's own folder.
           [GRANTS_VARIABLE]: shared?.folder ?? folder.run.requestsFolder,
@@ -236,6 +242,7 @@ export class JobRun {
       const confined = await sandbox?.confine(plan, { programs, inputs, outputs });
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
+      if (cause instanceof WorkerUnfit) throw cause;
       throw new Error(`Cannot start the trainer: ${messageOf(cause)}`, { cause });
     }
   }
@@ -328,7 +335,7 @@ export class JobRun {
     if (change !== undefined && request === undefined) {
       // The change may have caused a failure. A finished training is too costly to discard.
       const isPinnedPrediction = spec.kind === "track" && pinnedVersion(spec) !== undefined;
-      if (judged.type === "failed" || isPinnedPrediction) return this.#lostToChange(change);
+      if (judged.type === "failed" || isPinnedPrediction) return this.#lost(change);
     }
     if (judged.type !== "cancelled") await this.#warnOfChangedInputs();
     if (judged.type !== "finished") return judged;
@@ -374,9 +381,9 @@ export class JobRun {
   }
 
   /** The job is not at fault, so it may run elsewhere, or here after a restart. */
-  #lostToChange(change: string): Verdict {
-    this.#options.handlers.remarked(`${change}, so this run does not count`);
-    return { type: "lost", reason: change };
+  #lost(reason: string): Verdict {
+    this.#options.handlers.remarked(`${reason}, so this run does not count`);
+    return { type: "lost", reason };
   }
 
   async #warnOfChangedInputs(): Promise<void> {

@@ -221,6 +221,11 @@ export class JobService {
     return this.#bench.pids;
   }
 
+  /** The models that batches keep on this worker's GPUs between their tasks. */
+  get keptModels(): Pick<JobExecutor["keptModels"], "isOn" | "unload"> {
+    return this.#bench.keptModels;
+  }
+
   /** Bytes of cached inputs and fetched results that would be removed for a new job. */
   async spareableBytes(): Promise<number> {
     await this.#cache.refresh();

@@ -14,7 +14,7 @@ import { groupMembers, isGroupGone } from "../../os/platform/process_group.ts";
 import { isPidReused } from "../../os/process_identity.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { settled } from "../trainer/job_process.ts";
-import { type JobGpu, slotsIn } from "./job_gpu.ts";
+import { type EndedJob, type JobGpu, slotsIn } from "./job_gpu.ts";
 import type { UnreadableJob } from "./job_recovery.ts";
 
 /** Polling interval. Higher: a freed GPU is noticed later; lower: more driver queries. */
@@ -50,12 +50,29 @@ export class LeftoverWatch {
   /**
    * Waits for a finished job to release its resources. If something remains after the timeout,
    * returns its description and blocks the job's slots, also across restarts.
+   *
+   * @param keepsModel Leaves its GPU to {@linkcode clearModel}.
    */
-  async clear({ jobId, run }: JobFolder): Promise<string | undefined> {
-    const holder = await this.#guarded(jobId, () => this.#holderOf(jobId, run));
+  async clear({ jobId, run }: JobFolder, { keepsModel = false } = {}): Promise<string | undefined> {
+    const holder = await this.#guarded(jobId, () => this.#holderOf(jobId, run, { keepsModel }));
     if (holder === undefined) return undefined;
     await this.#obstruct(jobId, run, holder, () => this.#recheck(jobId, run));
     await this.#guarded(jobId, () => run.writeLeftover(holder));
+    return holder;
+  }
+
+  /** Does the same for a model that was kept on a slot's GPU after `jobId`, and is now unloaded. */
+  async clearModel(
+    jobId: JobId,
+    slot: number,
+    ended: Omit<EndedJob, "waitMs">,
+  ): Promise<string | undefined> {
+    const gpu = this.#options.gpus?.[slot];
+    if (gpu === undefined || this.#stopped.signal.aborted) return undefined;
+    const check = (waitMs?: number) =>
+      this.#guarded(jobId, () => gpu.holderOf(jobId, { ...ended, waitMs }));
+    const holder = await check();
+    if (holder !== undefined) this.#block(jobId, [slot], holder, () => check(0));
     return holder;
   }
 
@@ -114,6 +131,10 @@ export class LeftoverWatch {
   ): Promise<void> {
     const plan = await this.#guarded(jobId, () => run.plan());
     const slots = plan === undefined ? [] : slotsIn(plan, this.#options.gpus);
+    this.#block(jobId, slots, reason, check);
+  }
+
+  #block(jobId: JobId, slots: readonly number[], reason: string, check: LeftoverCheck): void {
     const { log, leftoverLookMs = POLL_MS } = this.#options;
     log.write("error", reason, { job_id: jobId });
     this.#dispatch({ type: "obstructed", by: jobId, reason, ...(slots.length > 0 && { slots }) });
@@ -139,23 +160,31 @@ export class LeftoverWatch {
 
   /** Checks once without waiting. If the leftover is gone, its record is removed. */
   async #recheck(jobId: JobId, run: RunFolder): Promise<string | undefined> {
-    const holder = await this.#holderOf(jobId, run, 0);
+    const holder = await this.#holderOf(jobId, run, { waitMs: 0 });
     if (holder === undefined) await run.forgetLeftover();
     return holder;
   }
 
   /** @param waitMs Overrides the release timeout of `gpu_release.ts`. */
-  async #holderOf(jobId: JobId, run: RunFolder, waitMs?: number): Promise<string | undefined> {
+  async #holderOf(
+    jobId: JobId,
+    run: RunFolder,
+    { waitMs, keepsModel }: { readonly waitMs?: number; readonly keepsModel?: boolean },
+  ): Promise<string | undefined> {
     const trainer = await run.trainer();
     // After a reboot, the PID may belong to an unrelated process.
     if (trainer === undefined || await isPidReused(trainer)) return undefined;
     const { pid } = trainer;
-    if (!await isGroupGone(pid)) {
+    // Checking again may mean reading the state of every process on the machine.
+    const end = waitMs === undefined ? await run.end() : undefined;
+    const isKnownGone = end?.type === "exited" && end.is_group_gone;
+    if (!isKnownGone && !await isGroupGone(pid)) {
       const pids = await groupMembers(pid);
       const who = pids.length === 0 ? `Processes of group ${pid}` : `Process ${pids.join(", ")}`;
       return `${who} of ${jobId} survived SIGKILL and may still be using the GPU; check ps -g ` +
         `${pid} on the worker`;
     }
+    if (keepsModel) return undefined;
     // The memory that is now in use there belongs to the next job.
     return run.hasMark("on_cpu") ? undefined : await this.gpuHolderOf({ jobId, run }, pid, waitMs);
   }

@@ -1,5 +1,5 @@
 /**
- * One Python process that has imported sleap-nn, and forks for the tasks of one job.
+ * One Python process that has imported sleap-nn, and whose forks run the tasks of one job.
  *
  * A task keeps its own supervisor and sandbox. Its trainer is a small client, which passes its
  * output streams and signals to the fork and exits as the fork does. The process sees a read-only
@@ -7,7 +7,7 @@
  * client copies the results from there, so nothing that outlives a task can change them.
  *
  * Its standard input is a pipe from the worker, which closes however the worker ends. The process
- * then exits as soon as it has no fork, so only a running task survives a restart of the worker.
+ * then exits as soon as it has no task, so only a running task survives a restart of the worker.
  */
 
 import { existsSync } from "node:fs";
@@ -119,9 +119,11 @@ export class WarmProcess {
   /** Resolves when it has ended, with the reason if it failed. Never rejects. */
   readonly ended: Promise<string | undefined>;
   readonly #child: Deno.ChildProcess;
+  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #outputs: readonly TrainerOutput[];
   #hasImported = false;
   #hasExited = false;
+  #reusesForks = false;
 
   private constructor(
     { sandbox = [], executable, args, environment, folder }: RunPlan,
@@ -138,6 +140,7 @@ export class WarmProcess {
       stderr: "piped",
       detached: true,
     }).spawn();
+    this.#input = this.#child.stdin.getWriter();
     const listening = Promise.withResolvers<void>();
     const complaint = new FailureLine();
     this.listening = listening.promise;
@@ -178,6 +181,17 @@ export class WarmProcess {
     return this.#hasImported;
   }
 
+  /**
+   * Sets whether its forks stay for the next task, one of them with the model on the GPU. If not, an
+   * idle fork ends now, and a busy one with its program.
+   */
+  async reuseForks(isWanted: boolean): Promise<void> {
+    if (isWanted === this.#reusesForks) return;
+    this.#reusesForks = isWanted;
+    // The write fails only if the process has ended, which `ended` reports.
+    await Promise.allSettled([this.#input.write(new TextEncoder().encode(isWanted ? "1" : "0"))]);
+  }
+
   /** Kills it, with any fork. */
   async end(): Promise<void> {
     if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
@@ -206,6 +220,6 @@ export class WarmProcess {
 
   async #disconnect(): Promise<void> {
     for (const output of this.#outputs) output.stop();
-    await this.#child.stdin.abort();
+    await this.#input.abort();
   }
 }

@@ -33,8 +33,8 @@ import { mountedFiles, type Sandbox } from "./sandbox.ts";
 import { findWarmProcess, removeWarmProcess, WarmFolder, WarmProcess } from "./warm_process.ts";
 
 /**
- * How long to wait for the job's next task. Higher: 1 GB of RAM stays in use; lower: a task with a
- * slow upload starts cold.
+ * How long to wait for the job's next task. Higher: 1 GB of RAM and the model's GPU memory stay in
+ * use; lower: a task with a slow upload starts cold.
  */
 const IDLE_MS = 30 * SECOND_MS;
 /** Timeout for Python to open its socket, which it does before the slow imports. */
@@ -61,12 +61,17 @@ export interface WarmJob {
   readonly hasSiblings: boolean;
 }
 
+/** A process that keeps a batch's model between its tasks. */
+export type ModelHolder = Pick<WarmProcess, "pid" | "ended" | "reuseForks">;
+
 /** A task whose Python programs run in forks of the warm process. */
 export interface WarmTask {
   readonly stages: readonly Stage[];
   /** A folder that the task's own sandbox must be able to write to. */
   readonly folder: string;
   readonly pid: number | undefined;
+  /** Set if the model may stay on the GPU after the task. */
+  readonly modelHolder?: ModelHolder;
 }
 
 /** The files of a task. */
@@ -206,6 +211,7 @@ export class WarmSlot {
     const running = this.#running;
     if (running?.isStandby && !this.#isStopped) return Promise.resolve();
     if (running !== undefined) running.isRetired ||= !hasSucceeded;
+    if (running?.isRetired) running.process.reuseForks(false);
     const hide = () => this.#tidy(() => this.#folder.hide(runId));
     if (this.isBusy) return hide();
     const endIdle = () => this.#endIf(() => !this.isBusy && this.#running === running);
@@ -269,6 +275,7 @@ export class WarmSlot {
       stages: clientStages(stages, server, { folder: shared, output }),
       folder: shared,
       pid: running.process.pid,
+      ...this.#job?.hasSiblings && { modelHolder: running.process },
     };
   }
 

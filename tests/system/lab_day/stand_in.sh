@@ -130,10 +130,16 @@ run() {
   echo "$digest" | save "$3/digest.txt" || exit 1
 }
 
-# `-c PROGRAM` comes first. The client of the warm process adds `FOLDER "" EXTRAS PROGRAM`.
-if [ "$1" = -c ]; then shift 2; fi
-extras=[]
-if [ "$#" -gt 4 ] && [ -z "$2" ]; then extras=$3 && shift 4; fi
+# `-c PROGRAM` comes first. The real client of the warm process finds no server, and starts this
+# script for each stage. In earlier releases, PROGRAM is the client's source.
+if [ "$1" = -c ]; then
+  program=$2
+  shift 2
+  case $program in *".warm_client import"* | *"def run_in_new_python"*)
+    exec python3 -B -c "import sys; sys.executable = sys.argv.pop(1)
+$program" "$0" "$@" ;;
+  esac
+fi
 # In earlier releases, these programs are files of the job.
 case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py | */measure_quality.py) shift ;; esac
 case "$1 $2" in
@@ -150,9 +156,3 @@ case "$1 $2" in
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
 esac
 note finished
-[ "$extras" != "[]" ] || exit 0
-# The client runs the quality stage in another process. It succeeds if that is killed or stopped.
-trap 'kill $! 2>/dev/null; is_stopped && exit 0; trap - TERM; kill $$' INT TERM
-give_up_gpu && sleep 0.2
-"$0" '{"range":null}' "$input" "$output" &
-wait $! || echo "The quality was not measured"

@@ -42,7 +42,11 @@ function startRun(
       gpuUnneeded: silent,
       askedForMemory: silent,
     },
-    from: { type: "new", prepare, gpuMemoryUsedMb: Promise.resolve(undefined) },
+    from: {
+      type: "new",
+      prepare,
+      takeGpus: () => Promise.resolve({ type: "free", usedMb: undefined }),
+    },
   });
 }
 

@@ -5,166 +5,30 @@
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { z } from "zod";
-import type { JobId } from "../../../lib/base/id.ts";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
-import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
-import { selfPlaces } from "../../../lib/os/self_command.ts";
 import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { RERUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
 import { WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
 import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
-import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
 import { pythonWith } from "../trainer/python_stand_in.ts";
 import { isAlive } from "../trainer/trainer_scene.ts";
-import { jobOf, JobServiceLab, type LabClient, SPEC } from "./job_service_lab.ts";
 import { OTHER } from "./job_service_scene.ts";
-
-/** The batch size tells the stand-in what to do. */
-const [SUCCEEDS, FAILS, CRASHES, WAITS] = [1, 2, 3, 4];
-const CLI = `
-import json, os, signal, sys, time, uuid
-IMPORT, IMPORTER, calls = uuid.uuid4().hex, os.getpid(), []
-print("a warning", file=sys.stderr)
-def cli():
-    option = lambda name: sys.argv[sys.argv.index(name) + 1]
-    calls.append(1)
-    action = int(option("--batch_size"))
-    try:
-        print("begun", flush=True)
-        if action == ${FAILS}:
-            print("ValueError: no frames", file=sys.stderr)
-            sys.exit(3)
-        if action == ${CRASHES}:
-            os.kill(os.getpid(), signal.SIGKILL)
-        while action == ${WAITS} and not os.path.exists(os.path.dirname(__file__) + "/go"):
-            time.sleep(0.01)
-    except KeyboardInterrupt:
-        print("interrupted")
-    with open(option("-o"), "w") as file:
-        json.dump({
-            "import": IMPORT,
-            "is_fork": IMPORTER != os.getpid(),
-            "calls": len(calls),
-            "input": open(option("--data_path")).read(6),
-            "is_input_writable": os.access(option("--data_path"), os.W_OK),
-            "jobs": os.listdir(".."),
-        }, file)
-`;
-/** The first import of the quality stage ends it, since the stand-in writes no real predictions. */
-const PACKAGES = { "sleap_nn/cli.py": CLI, "h5py.py": "", "numpy.py": "raise SystemExit" };
-const resultSchema = z.object({
-  import: z.string(),
-  is_fork: z.boolean(),
-  calls: z.int(),
-  input: z.string(),
-  is_input_writable: z.boolean(),
-  jobs: z.array(z.string()),
-});
-
-const PRINTED = new Set(["a warning", "begun", "Measuring the quality"]);
-
-/** A secret in a folder that jobs can read. */
-const INVITE = "sleap_nn/lab.invite";
-
-const task = (number: number, job = "a") => jobOf(`job-${job.repeat(12)}t${number}`);
-const SINGLE = jobOf("job-cccccccccccc");
-
-class Scene {
-  readonly lab: JobServiceLab;
-  readonly packages: string;
-
-  constructor(lab: JobServiceLab, packages: string) {
-    this.lab = lab;
-    this.packages = packages;
-  }
-
-  get warmFolder(): string {
-    return join(this.lab.folder, "worker", "warm", "cpu");
-  }
-
-  async warmPid(): Promise<number> {
-    const leader = await new RunFolder(join(this.warmFolder, "run")).trainer();
-    ok(leader !== undefined && isAlive(leader.pid));
-    return leader.pid;
-  }
-
-  /** Waits for a standby other than `earlier`, and returns its ID. */
-  async standby(earlier?: number): Promise<number> {
-    const pid = await eventually(
-      "a standby",
-      () => this.lab.service.pids.find((one) => one !== earlier && this.#isRecorded(one)),
-    );
-    await until("its socket", () => existsSync(join(this.warmFolder, "shared", "socket")));
-    return pid;
-  }
-
-  #isRecorded(pid: number): boolean {
-    const record = join(this.warmFolder, "run", "trainer.json");
-    try {
-      return Deno.readTextFileSync(record).includes(`"pid":${pid},`);
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return false;
-      throw error;
-    }
-  }
-
-  async start(client: LabClient, id: JobId, action: number): Promise<void> {
-    const { runner, package: labels, run_name } = SPEC;
-    const spec = { runner, package: labels, run_name, models: [labels], batch_size: action };
-    await client.run(id, { kind: "track", ...spec });
-    await until("the stand-in", () => this.log(id).includes("begun"));
-  }
-
-  async result(client: LabClient, id: JobId): Promise<z.infer<typeof resultSchema>> {
-    await client.next("job_done", id);
-    const path = join(this.lab.jobFolder(id), "output", "predictions.slp");
-    return resultSchema.parse(JSON.parse(await Deno.readTextFile(path)));
-  }
-
-  async predict(client: LabClient, id: JobId): Promise<z.infer<typeof resultSchema>> {
-    await this.start(client, id, SUCCEEDS);
-    return await this.result(client, id);
-  }
-
-  log(id: JobId): string[] {
-    const text = Deno.readTextFileSync(join(this.lab.jobFolder(id), "events.jsonl"));
-    return [...text.matchAll(/"text":"([^"]*)"/g)].map(([, line = ""]) => line);
-  }
-}
-
-function test(
-  what: string,
-  body: (scene: Scene) => Promise<void>,
-  { isSandboxed = true, files = {}, cpuSlotCount = 0 } = {},
-): void {
-  const ignore = Deno.build.os !== "linux" || lacks("python", "bwrap", "user namespaces");
-  Deno.test(`warm process: ${what}`, { ignore }, () =>
-    withFolder(async (folder) => {
-      const { python, packages } = await pythonWith(folder, { ...PACKAGES, ...files });
-      const sandbox = isSandboxed && await Sandbox.open((name) => Deno.env.get(name), {
-        self: selfPlaces((name) => Deno.env.get(name)),
-        commands: undefined,
-        secrets: { folders: [join(folder, "worker")], files: [join(packages, INVITE)] },
-      });
-      const lab = await JobServiceLab.open(folder, "", {
-        python,
-        cpuSlotCount,
-        ...(sandbox && { sandbox }),
-      });
-      const scene = new Scene(lab, packages);
-      try {
-        await body(scene);
-      } finally {
-        await lab.close();
-      }
-      deepEqual([existsSync(scene.warmFolder), lab.warnings], [false, []]);
-    }));
-}
+import {
+  CLI,
+  CRASHES,
+  FAILS,
+  INVITE,
+  PRINTED,
+  SINGLE,
+  SUCCEEDS,
+  task,
+  test,
+  WAITS,
+} from "./warm_scene.ts";
 
 test("only the tasks of one job and owner share it, and each sees only itself", async (scene) => {
   const client = await scene.lab.client();

@@ -6,7 +6,6 @@ timestamps of the video's packets, or else by decoding from the start.
 """
 
 import bisect
-import contextlib
 import functools
 import itertools
 import os
@@ -14,6 +13,8 @@ import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
+
+from .program_state import patch, retire_process
 
 # Clients print the lines that begin with this.
 FRAME_NOTE = "Note on frames:"
@@ -29,6 +30,8 @@ SEEK_MARGINS = (2, 64, 1_024)
 DAMAGED_MAX = 256
 # Jumps that are repeated with sleap-io, to see whether it would have read another frame.
 COMPARED_JUMPS = 8
+# A decoder may have corrupted the memory of its process.
+DAMAGED = "the video is damaged"
 
 
 class OpenCvDecoder:
@@ -59,7 +62,12 @@ class OpenCvDecoder:
 
     @staticmethod
     def _advance(capture: Any) -> bool:
-        return any(capture.grab() for _ in range(DAMAGED_MAX))
+        for failures in range(DAMAGED_MAX):
+            if capture.grab():
+                if failures > 0:
+                    retire_process(DAMAGED)
+                return True
+        return False
 
 
 class PyAvDecoder:
@@ -95,8 +103,10 @@ class PyAvDecoder:
 
     def _decode(self) -> Iterator[Any]:
         for packet in self._container.demux(self._stream):
-            with contextlib.suppress(self._av.error.InvalidDataError):
+            try:
                 yield from packet.decode()
+            except self._av.error.InvalidDataError:
+                retire_process(DAMAGED)
 
 
 class ExactVideo:
@@ -267,11 +277,12 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
             return read_many(backend, frames)
         return np.stack([read_frame(backend, frame) for frame in frames])
 
-    MediaVideo._read_frame, MediaVideo._read_frames = read_frame, read_frames
+    def count_frames(backend: Any) -> Any:
+        return video.stop if is_ours(backend.filename) else count.fget(backend)
+
+    patch(MediaVideo, _read_frame=read_frame, _read_frames=read_frames)
     if video.stop > video.claimed:
-        MediaVideo.num_frames = property(
-            lambda backend: video.stop if is_ours(backend.filename) else count.fget(backend)
-        )
+        patch(MediaVideo, num_frames=property(count_frames))
 
 
 def note_length(video: ExactVideo, wanted_stop: int) -> None:
@@ -300,7 +311,7 @@ def describe_every_video() -> None:
             entry["backend"] = {"type": kind, "filename": entry["filename"], **facts}
         return entry
 
-    slp.video_to_dict = describe
+    patch(slp, video_to_dict=describe)
 
 
 def run_sleap_nn(args: Sequence[str]) -> None:
@@ -377,4 +388,5 @@ def predict_exactly(
                 raise
         else:
             return
+        retire_process(DAMAGED)
         video.note("Some frames are damaged and do not decode. Predicting again without them.")

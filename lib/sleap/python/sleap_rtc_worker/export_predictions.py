@@ -27,6 +27,7 @@ from .exact_frames import open_exactly, replace_reader
 from .export_memory import admit_export
 from .memory_request import Size, admit_stage
 from .nwb_names import fit_names_to_nwb
+from .program_state import patch, retire_process
 from .streamed_export import NotStreamable, StreamedPredictions
 
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
@@ -212,9 +213,8 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
             options["timestamps"] = options.pop("starting_time") + offsets
         return plain_series(**options)
 
-    vars(nwb_predictions).update(
-        build_pose_estimation_container_for_track=build, PoseEstimationSeries=series, int=float
-    )
+    patch(nwb_predictions, build_pose_estimation_container_for_track=build)
+    patch(nwb_predictions, PoseEstimationSeries=series, int=float)
     nwb_predictions.write_nwb(labels, path)
     if renamed:
         warn(order, f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
@@ -254,6 +254,7 @@ def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | N
         os.replace(unfinished, path)
     except Exception as error:  # noqa: BLE001 - the other files are still written
         traceback.print_exc()
+        retire_process("an export has failed")
         return " ".join(f"writing it failed with {type(error).__name__}: {error}".split())[:300]
     return None
 

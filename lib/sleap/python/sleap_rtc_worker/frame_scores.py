@@ -9,6 +9,9 @@ import gc
 from collections.abc import Callable
 from typing import Any
 
+from .program_state import patch
+from .trainer_release import is_release_among
+
 # Add a version or a method only after `frame_scores_slow_test.ts` has passed with it.
 COMPARED_TRACKERS = ("0.3.3", "0.3.4", "0.3.5")
 COMPARED_METHODS = (
@@ -84,18 +87,6 @@ def has_compared_options(tracker: Any) -> bool:
     )
 
 
-def has_compared_version() -> bool:
-    """An installation from git or from a folder may differ from the release that it names."""
-    from importlib import metadata
-
-    import sleap_nn
-
-    if getattr(sleap_nn, "__version__", None) not in COMPARED_TRACKERS:
-        return False
-    origins = (one.read_text("direct_url.json") for one in metadata.distributions(name="sleap-nn"))
-    return all(origin is None or "archive_info" in origin for origin in origins)
-
-
 def collect_garbage_rarely() -> None:
     """Saves a tracker a tenth of its time. A prediction must not do this: garbage may hold tensors."""
     gc.set_threshold(50_000)
@@ -103,7 +94,7 @@ def collect_garbage_rarely() -> None:
 
 def score_frames_at_once() -> None:
     """Patches the trackers of this process and of its later forks. The log says how they score."""
-    if not has_compared_version():
+    if not is_release_among(COMPARED_TRACKERS):
         print("Scoring pose by pose: fast scoring is untested with this sleap-nn", flush=True)
         return
     import numpy as np
@@ -115,7 +106,7 @@ def score_frames_at_once() -> None:
 
     def turn_off(reason: str) -> None:
         print(f"Scoring pose by pose: fast scoring {reason}", flush=True)
-        Tracker.get_scores = plain_scores
+        patch(Tracker, get_scores=plain_scores)
 
     def fast_scores(tracker: Any, current: Any, candidates: Any) -> Any:
         return score_frame(tracker, current, candidates, count)
@@ -129,7 +120,7 @@ def score_frames_at_once() -> None:
             turn_off("has failed its self-test")
         elif np.isfinite(scores).any() and (tested := tested + 1) == TESTED_FRAMES:
             print("Scoring whole frames: fast scoring has passed its self-test", flush=True)
-            Tracker.get_scores = fast_scores
+            patch(Tracker, get_scores=fast_scores)
         return scores
 
-    Tracker.get_scores = tested_scores
+    patch(Tracker, get_scores=tested_scores)

@@ -4,6 +4,6 @@ import os
 
 
 def give_up_gpu() -> None:
-    """No process of the job may have a CUDA context. The worker checks that with the driver."""
+    """Only the fork that keeps a batch's model may have a CUDA context. The worker can end that."""
     os.environ["CUDA_VISIBLE_DEVICES"] = "-1"
     print("sleap-rtc: the GPU is no longer needed", flush=True)

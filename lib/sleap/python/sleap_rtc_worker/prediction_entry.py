@@ -12,6 +12,7 @@ from .exact_frames import predict_exactly, value_of, with_frames
 from .frame_scores import collect_garbage_rarely, score_frames_at_once
 from .kept_labels import keep_labels
 from .memory_request import LABELS_COST, admit_stage
+from .program_state import PROCESS
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
 from .tracker_input import record_tracker_input
@@ -42,7 +43,8 @@ def run_prediction(predict: Callable[[list[str]], object], args: list[str]) -> N
     if "--tracking" in args:
         score_frames_at_once()
         record_tracker_input(args[0], value_of(args, "-o") or "")
-    gc.freeze()
+    if not PROCESS.is_reused:
+        gc.freeze()
     gc.enable()
     frames = value_of(args, "--frames") or ""
     if frames.startswith("@"):

@@ -7,12 +7,17 @@ import sys
 import threading
 from collections.abc import Callable
 
+from .program_state import PROCESS
+
 
 def run_and_exit(program: Callable[[], object]) -> None:
     """Threads and exit handlers still finish, but the program must close its own files.
 
-    A program that fails ends in the usual way.
+    A program that fails ends in the usual way. In a reused fork, a successful one returns.
     """
+    if PROCESS.is_reused:
+        program()
+        return
     try:
         program()
     except BaseException as end:

@@ -17,6 +17,7 @@ from .prediction_spool import (
     Spool,
     pack_frames,
 )
+from .program_state import patch
 
 
 def drop_decoders(labels: Any) -> Any:
@@ -73,7 +74,8 @@ class SpoolWriter:
             else:
                 plain_save(labels, *args, **options)
 
-        predictor.apply_tracking, run.save_predictions = track, save
+        patch(predictor, apply_tracking=track)
+        patch(run, save_predictions=save)
 
     def divert_batches(self) -> None:
         """Passes on the frames of one video as they are predicted."""
@@ -101,8 +103,8 @@ class SpoolWriter:
             n_objects += sum(size.animals for size in sizes)
             plain_summary(predictor, n_frames=n_frames, n_objects=n_objects, **options)
 
-        Predictor._make_provider, Predictor._batch_iter = make_provider, batches
-        Predictor._log_inference_summary = summarize
+        patch(Predictor, _make_provider=make_provider, _batch_iter=batches)
+        patch(Predictor, _log_inference_summary=summarize)
 
     def _spool_batches(self, batches: Iterable[Any], predictor: Any, videos: Any) -> Iterator[Any]:
         """From the first batch that is out of order or has more than poses, sleap-nn gets all."""

@@ -10,6 +10,8 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
+from .program_state import patch
+
 # Beside the predictions. `result_files.ts` has the same name.
 TRACKER_INPUT_NAME = ".tracker-input"
 # A row has these counts, after its video and frame. All are 32-bit integers.
@@ -53,10 +55,11 @@ def record_tracker_input(command: str, beside: str) -> None:
             plain = predictor.apply_tracking
             # An embedding model calls it in the module that defines it.
             for module in (predictor, sys.modules[plain.__module__]):
-                vars(module).update(apply_tracking=apply_tracking)
+                patch(module, apply_tracking=apply_tracking)
         else:
             from sleap_nn.tracking.tracker import Tracker
 
-            plain, Tracker.track = Tracker.track, track
+            plain = Tracker.track
+            patch(Tracker, track=track)
     except (ImportError, AttributeError):
         print("[patch_skipped] Dropped detections are not counted with this sleap-nn", flush=True)

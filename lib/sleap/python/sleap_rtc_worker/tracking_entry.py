@@ -8,10 +8,10 @@ from .exact_frames import open_exactly, parse_frames, predict_exactly, value_of
 from .fork_safety import is_cuda_initialized, postpone_cuda
 from .gpu_unneeded import give_up_gpu
 from .prediction_entry import run_prediction
-from .prediction_spool import Spool
+from .program_state import PROCESS, NeedsOwnFork, patch
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
-from .spool_writer import SpoolWriter
+from .spooled_prediction import predict_into
 from .tracking_forks import import_for_forks, track_beside
 
 # These take a few seconds to track. Lower: short videos pay for two forks, and gain nothing.
@@ -30,14 +30,6 @@ def is_long(args: Sequence[str]) -> bool:
     return video is not None and video.claimed >= LONG_FRAMES_MIN
 
 
-def predict_into(spool: Spool, args: Sequence[str]) -> None:
-    writer = SpoolWriter(spool)
-    writer.divert_batches()
-    writer.divert_calls()
-    require_gpus()
-    predict_exactly(args, writer.use_reader)
-
-
 def give_up_gpu_at_tracking() -> None:
     """A prediction on the CPU has no CUDA context to free, so it needs no fork for that."""
     try:
@@ -52,11 +44,13 @@ def give_up_gpu_at_tracking() -> None:
         give_up_gpu()
         return plain_track(*args, **options)
 
-    predictor.apply_tracking = track
+    patch(predictor, apply_tracking=track)
 
 
 def predict_and_track(args: Sequence[str]) -> None:
     if sys.platform == "linux" and is_long(args):
+        if PROCESS.is_reused:
+            raise NeedsOwnFork
         import_for_forks()
         if not is_cuda_initialized():
             track_beside(lambda spool: predict_into(spool, args), args)

@@ -2,6 +2,7 @@
 
 A CUDA context is freed safely only with its process, so the GPU is free once the first fork has
 exited. This process keeps the spool between the two, so a tracker that dies costs no prediction.
+In a batch, the fork that keeps the model takes the place of the first.
 """
 
 import contextlib
@@ -19,6 +20,7 @@ from .frame_scores import collect_garbage_rarely
 from .gpu_unneeded import give_up_gpu
 from .memory_request import LABELS_COST, reserve_memory, spare_predictions
 from .prediction_spool import Spool
+from .program_state import PROCESS
 from .quick_exit import run_and_exit
 from .spool_tracker import (
     can_track_in_blocks,
@@ -26,6 +28,8 @@ from .spool_tracker import (
     track_in_blocks,
     track_whole,
 )
+from .spooled_prediction import PROGRAM
+from .warm_link import connect, run_in_fork
 
 PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)
@@ -171,7 +175,10 @@ def track_beside(predict: Callable[[Spool], None], args: Sequence[str]) -> None:
     with tempfile.TemporaryFile(dir=os.path.dirname(value_of(args, "-o") or "")) as file:
         spool = Spool(file.fileno())
         tracking = Tracking(spool, args)
-        code = exit_code_of(start_fork(lambda: predict(spool)))
+        if link := PROCESS.model_server and connect(PROCESS.model_server):
+            code = run_in_fork(link, [PROGRAM, *args], file.fileno())
+        else:
+            code = exit_code_of(start_fork(lambda: predict(spool)))
         if code == 0 and spool.is_complete():
             tracking.finish()
             return

@@ -1,58 +1,33 @@
-"""Stands in for `python -c PROGRAM ARG...`, which runs in a fork of `warm_server.py`.
+"""Runs the stages of a task in forks of `warm_server.py`. Arguments: FOLDER OUTPUT STAGE...
 
-Arguments: FOLDER OUTPUT EXTRAS PROGRAM ARG...
+Output, signals and the exit status are those of the first stage. The others need no GPU, and their
+failure only causes a notice. A STAGE is a count, and that many arguments for `Stage`.
 
-Output, signals and the exit status are the fork's. A server in another sandbox cannot see the
-task's OUTPUT folder, and writes to FOLDER/output-TASK instead. OUTPUT is empty without a sandbox.
+A server in another sandbox cannot see the task's OUTPUT folder, and writes to FOLDER/output-TASK
+instead. OUTPUT is empty without a sandbox.
 
-EXTRAS is a JSON list of further programs, which need no GPU and whose failure is only logged.
-
-The GPU is idle while this program starts, so it imports slow modules only when it needs them.
+This program starts for each video, while the GPU is idle. Importing `json`, `shutil`, `signal` and
+`socket` would more than double its cost.
 """
 
-import marshal
+import _signal
+import _socket
 import os
-import signal
-import socket
 import sys
 
 from .gpu_unneeded import give_up_gpu
+from .warm_link import SIGNALS, connect, run_in_fork
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-SIGNALS = (signal.SIGINT, signal.SIGTERM)
+COPIED_BYTES = 2**20
 
 
-def connect(folder: str) -> "socket.socket | None":
-    """Waits until the server has finished its imports. Returns None if it has ended."""
-    link = socket.socket(socket.AF_UNIX)
-    own = os.getcwd()
-    try:
-        # A socket's path may have only about 100 bytes.
-        os.chdir(folder)
-        link.connect("socket")
-        return link if link.recv(1) else None
-    except (ConnectionError, FileNotFoundError):
-        return None
-    finally:
-        os.chdir(own)
+class Stage:
+    """`warm_command.ts` lists the same fields. `args` are those of `python -c`."""
 
-
-def run_in_fork(link: socket.socket, args: list[str]) -> int:
-    request = {"args": args, "folder": os.getcwd(), "environment": dict(os.environ)}
-    try:
-        socket.send_fds(link, [b"."], [1, 2])
-        link.sendall(marshal.dumps(request))
-        # The server takes signals only after it has read the request.
-        link.recv(1)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
-        answer = link.makefile("rb").readline()
-    except ConnectionError:
-        answer = b""
-    # The kernel kills the fork when its server dies.
-    return int(answer) if answer else -signal.SIGKILL
+    def __init__(self, fields: "tuple[str, ...]") -> None:
+        self.title, self.scratch, self.warnings = fields[:3]
+        self.rerun, self.killed, self.failed, self.stopped = fields[3:7]
+        self.args = list(fields[7:])
 
 
 def run_in_new_python(args: list[str]) -> int:
@@ -62,18 +37,31 @@ def run_in_new_python(args: list[str]) -> int:
     return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
+def remove(path: str) -> None:
+    if os.path.isdir(path) and not os.path.islink(path):
+        for name in os.listdir(path):
+            remove(f"{path}/{name}")
+        os.rmdir(path)
+    elif os.path.lexists(path):
+        os.unlink(path)
+
+
 def mirror(source: str, target: str) -> None:
     os.makedirs(target, exist_ok=True)
-    if not os.listdir(source) and not os.listdir(target):
-        return
-    import shutil
-
-    for entry in os.scandir(target):
-        if entry.is_dir(follow_symlinks=False):
-            shutil.rmtree(entry)
+    for name in os.listdir(target):
+        remove(f"{target}/{name}")
+    for entry in os.scandir(source):
+        copy = f"{target}/{entry.name}"
+        if entry.is_symlink():
+            os.symlink(os.readlink(entry), copy)
+        elif entry.is_dir():
+            mirror(entry.path, copy)
+        elif entry.is_file():
+            with open(entry, "rb") as original, open(copy, "wb") as file:
+                while block := original.read(COPIED_BYTES):
+                    file.write(block)
         else:
-            os.unlink(entry)
-    shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
+            raise OSError(f"The result {entry.name} is not a regular file")
 
 
 def is_asked_to_stop() -> bool:
@@ -86,36 +74,37 @@ class Task:
     def __init__(self, folder: str, output: str) -> None:
         self._folder, self._output = folder, output
         self._transit = f"{folder}/output-{os.path.basename(os.path.dirname(output))}"
-        self._link: socket.socket | None = None
-        self._has_result = False
-        self.is_signalled = False
+        self._is_transit_current = False
+        self._link: _socket.socket | None = None
+        self.last_signal = 0
 
-    def run(self, args: list[str], succeeded: "Callable[[], None] | None" = None) -> int:
+    def run(self, stage: Stage, gives_up_gpu: bool = False) -> int:
         """Returns the exit code, which is negative after a signal."""
-        link = self._link = connect(self._folder)
+        link = connect(self._folder)
         is_mirrored = link is not None and self._output != ""
-        if is_mirrored:
+        if is_mirrored and not self._is_transit_current:
             mirror(self._output, self._transit)
-        signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
+        # From here on, no signal ends this process, so that the results are copied in full.
+        _signal.pthread_sigmask(_signal.SIG_BLOCK, SIGNALS)
         for number in SIGNALS:
-            signal.signal(number, self._forward)
-        code = run_in_new_python(args) if link is None else run_in_fork(link, args)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
-        self._has_result |= code == 0
-        if code == 0 and succeeded is not None and not self.is_signalled:
-            succeeded()
-        # A signal does not interrupt this, so that the results are copied in full.
+            _signal.signal(number, self._forward)
+        self._link = link
+        if self.last_signal:
+            code = -self.last_signal
+        else:
+            code = run_in_new_python(stage.args) if link is None else run_in_fork(link, stage.args)
+        self._link = None
+        _signal.pthread_sigmask(_signal.SIG_UNBLOCK, SIGNALS)
+        if code == 0 and gives_up_gpu and not self.last_signal:
+            give_up_gpu()
         if is_mirrored:
             mirror(self._transit, self._output)
-        for number in SIGNALS:
-            signal.signal(number, self._end)
+        # A failure is followed by changes to the output.
+        self._is_transit_current = is_mirrored and code == 0
         return code
 
-    def _end(self, number: int, _frame: object) -> None:
-        exit_with(0 if self._has_result and is_asked_to_stop() else -number)
-
     def _forward(self, number: int, _frame: object) -> None:
-        self.is_signalled = True
+        self.last_signal = number
         if self._link is not None:
             try:
                 self._link.send(bytes([number]))
@@ -125,42 +114,71 @@ class Task:
 
 def exit_with(code: int) -> None:
     if code < 0:
-        if code != -signal.SIGKILL:
-            signal.signal(-code, signal.SIG_DFL)
-        signal.raise_signal(-code)
+        if code != -_signal.SIGKILL:
+            _signal.signal(-code, _signal.SIG_DFL)
+        _signal.raise_signal(-code)
     sys.exit(code)
 
 
-def run_extras(task: Task, extras: str) -> None:
-    import json
+def warn(stage: Stage, line: str) -> None:
+    print(line, flush=True)
+    if not stage.warnings:
+        return
+    try:
+        with open(stage.warnings, "a", encoding="utf-8") as file:
+            print(line, file=file)
+    except OSError as error:
+        # A full disk must not cost the results either.
+        print(f"Cannot save this warning: {error}", flush=True)
 
-    for extra in json.loads(extras):
-        if task.is_signalled:
-            return
-        print(extra["title"], flush=True)
-        code = task.run(extra["args"])
-        if code == -signal.SIGKILL and not task.is_signalled and not is_asked_to_stop():
-            print(extra["rerun"], flush=True)
-            os.environ["SLEAP_RTC_ALONE"] = "1"
-            code = task.run(extra["args"])
-            del os.environ["SLEAP_RTC_ALONE"]
-        if code != 0 and os.path.lexists(extra["scratch"]):
-            os.unlink(extra["scratch"])
-        if code != 0 and is_asked_to_stop():
-            print(extra["stopped"], flush=True)
-            return
+
+def failure_notice(stage: Stage, code: int) -> str:
+    import signal
+
+    if code == -signal.SIGKILL:
+        return stage.killed
+    names = {-number: number.name for number in signal.Signals}
+    return stage.failed.replace("{end}", names.get(code, f"exit code {code}"))
+
+
+def run_optional(task: Task, stage: Stage) -> None:
+    if is_asked_to_stop():
+        if stage.warnings:
+            warn(stage, stage.stopped)
+        return
+    print(stage.title, flush=True)
+    code = task.run(stage)
+    if code == -_signal.SIGKILL and not task.last_signal and not is_asked_to_stop():
+        print(stage.rerun, flush=True)
+        os.environ["SLEAP_RTC_ALONE"] = "1"
+        code = task.run(stage)
+        del os.environ["SLEAP_RTC_ALONE"]
+    if code == 0:
+        return
+    remove(stage.scratch)
+    if is_asked_to_stop():
+        warn(stage, stage.stopped)
+    elif -code in SIGNALS:
         # A signal to the whole job, as at a time limit, still ends it, so that it can run again.
-        if -code in SIGNALS:
-            exit_with(code)
-        if code != 0:
-            print(extra["killed" if code == -signal.SIGKILL else "failed"], flush=True)
+        exit_with(code)
+    else:
+        warn(stage, failure_notice(stage, code))
 
 
-def main(folder: str, output: str, extras: str, *args: str) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
+def main(folder: str, output: str, *fields: str) -> None:
+    _signal.signal(_signal.SIGINT, _signal.SIG_DFL)
+    stages = []
+    while fields:
+        end = 1 + int(fields[0])
+        stages.append(Stage(fields[1:end]))
+        fields = fields[end:]
+    first, *others = stages
+    # A job of one step does not announce it. A stage whose loss is only logged is no further step.
+    if any(stage.warnings for stage in others):
+        print(first.title, flush=True)
     task = Task(folder, output)
-    has_extras = extras != "[]"
-    code = task.run(list(args), give_up_gpu if has_extras else None)
-    if code == 0 and has_extras:
-        run_extras(task, extras)
+    code = task.run(first, gives_up_gpu=bool(others))
+    if code == 0:
+        for stage in others:
+            run_optional(task, stage)
     exit_with(code)

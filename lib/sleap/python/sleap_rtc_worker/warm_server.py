@@ -1,44 +1,40 @@
 """Imports modules once, then runs each task's program in a fork. Arguments: FOLDER MODULE...
 
-`warm_client.py` connects to the socket in FOLDER. The server sends one byte when it is ready, and
-another once it has the client's stdout, stderr and request. The client then sends one byte for
-each signal to pass on. The last answer is the fork's exit code, which is negative after a signal.
+`warm_client.py` connects to the socket in FOLDER. The server itself never initializes CUDA, so it can
+always replace a fork.
 
-Several forks may run at once: one on the GPU, and others in CPU slots. The server exits when its
-standard input closes, but not while it has a client.
+The worker writes `1` to the standard input to let forks be reused, and `0` to end the reused ones,
+which frees the GPU. Closing it also counts as `0`, and the server exits once it has no client.
 """
 
 import contextlib
-import ctypes
 import gc
 import hashlib
 import importlib
 import inspect
-import marshal
 import os
 import pickle
 import select
-import signal
 import socket
 import sys
 import tempfile
 import threading
-import types
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from .fork_pool import Fork, ForkPool
 from .fork_safety import is_cuda_initialized, postpone_cuda
 from .quick_exit import run_and_exit
+from .warm_fork import run_fork
 
 # How often an idle server checks that its packages are still the installed ones.
 RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
 POLL_S = 0.01
-PR_SET_PDEATHSIG = 1
 # These are on the stack when a model is loaded, so the index in `preload` must have their files.
 PREDICTING_PROGRAMS = ("prediction_entry", "tracking_entry", "predict_shard")
-STREAMS = (1, 2)
+WORKER = 0
 
 
 @contextlib.contextmanager
@@ -109,94 +105,43 @@ def parse_configs_once() -> None:
     OmegaConf.load = staticmethod(load)
 
 
-def signal_group(pid: int, number: int) -> None:
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(pid, number)
-
-
-def start_fork(link: socket.socket) -> tuple[int, Any]:
-    """Reads a client's request, and returns it with the result of `os.fork`."""
-    streams = socket.recv_fds(link, 1, len(STREAMS))[1]
-    try:
-        with link.makefile("rb") as file:
-            request = marshal.load(file)
-        link.sendall(b".")
-        pid = os.fork()
-        # Both sides do this, so that the group exists whichever runs first.
-        with contextlib.suppress(PermissionError):
-            os.setpgid(pid, pid)
-        if pid == 0:
-            ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-            with open(os.devnull) as nothing:
-                os.dup2(nothing.fileno(), 0)
-            for stream, target in zip(streams, STREAMS):
-                os.dup2(stream, target)
-        return pid, request
-    finally:
-        for stream in streams:
-            os.close(stream)
-
-
-def end_fork(pid: int, link: socket.socket) -> None:
-    """Reports its exit code. Nothing of its group survives."""
-    signal_group(pid, signal.SIGKILL)
-    code = os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
-    with contextlib.suppress(ConnectionError):
-        link.sendall(f"{code}\n".encode())
-
-
-def keeps_running(pid: int, link: socket.socket, is_readable: bool) -> bool:
-    """Passes on a client's signal. Returns False if the fork has exited or its client is gone."""
-    if is_readable:
-        number = b""
-        with contextlib.suppress(ConnectionError):
-            number = link.recv(1)
-        if not number:
-            return False
-        signal_group(pid, number[0])
-    return os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None
-
-
-def serve_clients(server: socket.socket, packages: set[tuple[str, int]]) -> Any:
-    """Returns a request in its fork, and None in the server once it has no client."""
-    # The fork of each client that has sent its request.
-    forks: dict[socket.socket, int | None] = {}
+def serve_clients(
+    server: socket.socket, pool: ForkPool, packages: set[tuple[str, int]]
+) -> "Fork | None":
+    """Returns in each new fork, and with None in the server once it has no client."""
+    sources: list[Any] = [server, WORKER]
     while True:
-        readable = select.select([server, *forks], [], [], POLL_S)[0]
-        for link, pid in list(forks.items()):
-            if pid is not None:
-                if keeps_running(pid, link, link in readable):
-                    continue
-                end_fork(pid, link)
-            elif link not in readable:
-                continue
-            else:
-                with contextlib.suppress(ConnectionError, EOFError):
-                    forks[link], request = start_fork(link)
-                    if forks[link] != 0:
-                        continue
-                    for inherited in forks:
-                        inherited.close()
-                    return request
-            link.close()
-            del forks[link]
+        readable = select.select([*sources, *pool.links], [], [], POLL_S)[0]
+        if WORKER in readable:
+            order = os.read(WORKER, 1)
+            pool.allow_reuse(order == b"1")
+            if not order:
+                sources.remove(WORKER)
+            # The worker's orders apply to the requests that it has caused since.
+            continue
+        if fork := pool.step(readable):
+            return fork
         if server in readable:
             link = server.accept()[0]
             if installed_packages() == packages:
-                forks[link] = None
-                with contextlib.suppress(ConnectionError):
-                    link.sendall(b".")
-            elif forks:
-                link.close()
+                pool.add_client(link)
             else:
+                # The client starts its own Python, which needs the GPU.
+                pool.allow_reuse(False)
+                if not pool.links:
+                    os._exit(0)
+                link.close()
+        if not pool.links:
+            if WORKER not in sources:
                 os._exit(0)
-        if not forks:
             return None
 
 
 def exit_with_worker(serving: threading.Lock) -> None:
-    while os.read(0, 1):
-        pass
+    """Ends the server during its imports too."""
+    hang_up = select.poll()
+    hang_up.register(WORKER, select.POLLHUP)
+    hang_up.poll()
     with serving:
         os._exit(0)
 
@@ -222,7 +167,7 @@ def killed_first() -> Iterator[None]:
         OOM_SCORE.write_text(usual)
 
 
-def serve(folder: str, modules: list[str]) -> tuple[Any, dict[int, bytes]]:
+def serve(folder: str, modules: list[str]) -> Fork:
     """Returns only in a fork."""
     serving = threading.Lock()
     threading.Thread(target=exit_with_worker, args=[serving], daemon=True).start()
@@ -234,35 +179,23 @@ def serve(folder: str, modules: list[str]) -> tuple[Any, dict[int, bytes]]:
         print("listening", flush=True)
         packages = installed_packages()
         with killed_first():
-            printed = preload(modules)
+            pool = ForkPool(preload(modules))
         if is_cuda_initialized():
             gc.unfreeze()
             sys.exit("An import initialized CUDA, which a fork cannot use")
         print("imported", flush=True)
         while True:
             with killed_first():
-                has_client = select.select([server], [], [], RECHECK_S)[0]
-            if has_client:
+                has_work = select.select([server.fileno(), WORKER], [], [], RECHECK_S)[0]
+            if has_work:
                 with serving:
-                    request = serve_clients(server, packages)
-                if request is not None:
-                    return request, printed
+                    fork = serve_clients(server, pool, packages)
+                if fork is not None:
+                    return fork
             elif installed_packages() != packages:
                 os._exit(0)
 
 
-def run(request: Any, printed: dict[int, bytes]) -> None:
-    """Behaves like `python -c`."""
-    for stream, text in printed.items():
-        os.write(stream, text)
-    os.chdir(request["folder"])
-    # Variables that the imports have set stay, as they would in a new process.
-    os.environ.update(request["environment"])
-    program, *args = request["args"]
-    sys.argv = ["-c", *args]
-    sys.modules["__main__"] = module = types.ModuleType("__main__")
-    run_and_exit(lambda: exec(program, vars(module)))  # noqa: S102 - the worker's own program
-
-
 def main(folder: str, *modules: str) -> None:
-    run(*serve(folder, list(modules)))
+    fork = serve(folder, list(modules))
+    run_and_exit(lambda: run_fork(fork.link, fork.role))

@@ -1,0 +1,74 @@
+"""Makes sleap-nn load each network once in this process.
+
+Only the networks are kept, which a prediction does not change. sleap-nn still builds everything
+else for each video: configurations, preprocessing, skeletons and the tracker.
+"""
+
+import functools
+import hashlib
+import json
+import os
+from typing import Any
+
+from .fork_roles import COMPARED_MODELS
+from .program_state import retire_process
+
+MODEL_FILES = ("best.ckpt", "training_config.yaml")
+# The digests of uploaded checkpoints, by path. The worker has verified them.
+DIGESTS_VARIABLE = "SLEAP_RTC_DIGESTS"
+BLOCK_BYTES = 2**20
+# Files whose digests are remembered.
+DIGESTS_MAX = 64
+
+
+class KeptModel:
+    def __init__(self) -> None:
+        self._digests: dict[tuple[int, ...], str] = {}
+        # The key, network and backbone of each type of model.
+        self._networks: dict[str, tuple[object, Any, str]] = {}
+
+    def install(self) -> None:
+        from sleap_nn import system_info
+        from sleap_nn.inference import loaders
+
+        # For each video's provenance, these would start nvidia-smi and parse packages' metadata.
+        for name in ("get_nvidia_driver_version", "get_package_info"):
+            setattr(system_info, name, functools.cache(getattr(system_info, name)))
+        plain = loaders._load_lightning_module
+        loaders._load_lightning_module = functools.partial(self._load, plain)
+
+    def _load(self, plain: Any, kind: type, folder: str, **options: Any) -> Any:
+        from sleap_nn.inference.loaders import _load_training_config
+
+        name, paths = options["model_type"], [os.path.join(folder, one) for one in MODEL_FILES]
+        if name not in COMPARED_MODELS or not all(map(os.path.isfile, paths)):
+            retire_process("keeping this kind of model is untested")
+            return plain(kind, folder, **options)
+        # Each task has the model at another path, and one on shared storage may be replaced.
+        key = (kind, options, [self._digest(path) for path in paths])
+        if name not in self._networks:
+            network, config, backbone = plain(kind, folder, **options)
+            self._networks[name] = (key, network, backbone)
+            return network, config, backbone
+        kept_key, network, backbone = self._networks[name]
+        if key != kept_key:
+            retire_process("the model has changed")
+            return plain(kind, folder, **options)
+        print(f"Reusing the loaded {name} model", flush=True)
+        return network, _load_training_config(folder)[0], backbone
+
+    def _digest(self, path: str) -> str:
+        uploaded: dict[str, str] = json.loads(os.environ.get(DIGESTS_VARIABLE, "{}"))
+        if known := uploaded.get(os.path.realpath(path)):
+            return known
+        with open(path, "rb") as file:
+            status = os.fstat(file.fileno())
+            identity = (status.st_dev, status.st_ino, status.st_size, status.st_ctime_ns)
+            if identity not in self._digests:
+                if len(self._digests) == DIGESTS_MAX:
+                    self._digests.clear()
+                digest = hashlib.sha256()
+                while block := file.read(BLOCK_BYTES):
+                    digest.update(block)
+                self._digests[identity] = digest.hexdigest()
+        return self._digests[identity]

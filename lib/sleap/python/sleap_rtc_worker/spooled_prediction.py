@@ -1,0 +1,25 @@
+"""Predicts into the spool that came with the request to the server. Arguments: those of sleap-nn."""
+
+from collections.abc import Sequence
+
+from .exact_frames import predict_exactly
+from .prediction_entry import run_prediction
+from .prediction_spool import Spool
+from .program_state import PROCESS
+from .required_gpus import require_gpus
+from .spool_writer import SpoolWriter
+
+PROGRAM = f"import sys\nfrom {__name__} import main\nmain(*sys.argv[1:])\n"
+
+
+def predict_into(spool: Spool, args: Sequence[str]) -> None:
+    writer = SpoolWriter(spool)
+    writer.divert_batches()
+    writer.divert_calls()
+    require_gpus()
+    predict_exactly(args, writer.use_reader)
+
+
+def main(*args: str) -> None:
+    spool = Spool(PROCESS.descriptors[0])
+    run_prediction(lambda given: predict_into(spool, given), list(args))
