@@ -29,7 +29,10 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     for (const head of heads) models.push(await lab.model(head));
     const worker = await lab.addWorkerWithStandby();
     await awaitStandby(worker, 1);
-    report(await compareBatch(lab, { videos, models, folder: lab.path("batch"), loop: "shell" }));
+    const folder = lab.path("batch");
+    const measured = await compareBatch(lab, { videos, models, folder, loop: "shell" });
+    report(measured);
+    equal(measured["model_loads"], 1);
     doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
     match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip1\.mp4",40,40,1,/);
     const printed = jobFolders(lab.path("home", "workers"))
