@@ -3,6 +3,7 @@
  * paths exist, and `sandbox_view.ts` decides how they are mounted.
  */
 
+import { existsSync, readdirSync } from "node:fs";
 import { readdir, realpath, stat } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -129,16 +130,19 @@ export class Sandbox {
     const fonts = (await modelsIn(fontCache(environment, home)))
       .filter((path) => FONT_LIST.test(basename(path)));
     const { folders, files } = this.#options.secrets;
+    const programs = await allNamesOf([...needs.programs, ...models.flat(), ...fonts]);
     const seen = seenPaths({
       ...needs,
       homes: [home, ...await allNamesOf([home])],
-      programs: await allNamesOf([...needs.programs, ...models.flat(), ...fonts]),
-      devices: devicesFor(await readdir("/dev"), environment, this.#options.gpus ?? []),
+      programs,
+      devices: devicesFor(readdirSync("/dev"), environment, this.#options.gpus ?? []),
       secrets: { folders: await allNamesOf(folders), files: await allNamesOf(files) },
     });
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
-      return as === "empty" || needs.inputs.includes(path) || (await namesOf(path)).length > 0;
+      if (as === "empty" || needs.inputs.includes(path) || programs.includes(path)) return true;
+      // A synchronous call is far cheaper, but other paths may be on a share that hangs.
+      return path.startsWith("/etc/") ? existsSync(path) : (await namesOf(path)).length > 0;
     }));
     const paths = [...seen.filter((_, at) => isThere[at]), ...views];
     return [this.#bubblewrap, ...bubblewrapArgs(paths, folder)];
@@ -208,7 +212,7 @@ function namesOf(path: string): Promise<readonly string[]> {
 }
 
 async function allNamesOf(paths: readonly string[]): Promise<readonly string[]> {
-  return (await Promise.all(paths.map(namesOf))).flat();
+  return (await Promise.all([...new Set(paths)].map(namesOf))).flat();
 }
 
 /** Lists `folder`, without hidden files. */
