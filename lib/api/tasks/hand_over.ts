@@ -1,7 +1,7 @@
 /** Waits until workers hold a job's tasks, so that the computer that submitted them can be switched off. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
+import { FAR_PAST, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   isClosedTask,
@@ -70,10 +70,19 @@ export async function awaitKeeper(
   const isUploading = () =>
     !scheduler.isHeldBack(id) &&
     scheduler.operationsOf(id).some(({ type }) => type === "replicate");
+  // A task with dependencies is offered once their keeper has confirmed that it still has them.
+  const isAboutToUpload = () => {
+    const task = scheduler.get(id);
+    if (task === undefined || isStored(task)) return false;
+    return scheduler.dependenciesOf(task).flatMap((one) => one?.record.holders ?? [])
+      .some(({ worker }) =>
+        systemClock.now() < (scheduler.presence.pendingSync(worker)?.giveUpAt ?? FAR_PAST)
+      );
+  };
   const isDecided = () =>
     scheduler.presence.isWatching || scheduler.get(id)?.record.runs.length !== 0;
   for (;;) {
-    while (isUploading()) await keeper.next(signal);
+    while (isUploading() || isAboutToUpload()) await keeper.next(signal);
     const limitMs = OUTAGE_MS_MAX - keeper.outageMs;
     if (isDecided() || limitMs <= 0) return;
     await keeper.waitFor("the room to be reachable again", isDecided, { limitMs, signal });

@@ -61,16 +61,12 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
 
   /** Each link costs time, so it asks all workers only if no holder is online. */
   #peers(): PeerId[] {
-    const { presence, dependencies } = this.context;
+    const { presence } = this.context;
     const holders = this.holders.filter((worker) => presence.keepsTasks(worker));
     if (holders.length > 0) return holders;
     if (!this.task.isNew || this.task.record.holders.length > 0) return this.otherKeepers;
     const worker = this.newest?.worker;
-    // A worker that has lost a dependency would fail the task, so it must answer before it gets it.
-    const asked = worker !== undefined ? [worker] : dependencies
-      .flatMap((one) => one === undefined || one.info.model ? [] : one.record.holders)
-      .map((holder) => holder.worker);
-    return [...new Set(asked)].filter((one) => presence.keepsTasks(one));
+    return worker !== undefined && presence.keepsTasks(worker) ? [worker] : [];
   }
 
   /** The keeper of a job's other tasks must hear that this one has failed, or it never sees the job end. */
@@ -116,7 +112,13 @@ export class LaptopPolicy extends TaskPolicy<LaptopContext> {
       return [];
     }
     const offers = this.offer({ keepers: [], needed: dependencies });
-    // Only a worker has the results of other tasks.
-    return offers.length > 0 || info.after.length > 0 ? offers : [this.start];
+    if (info.after.length === 0) return offers.length > 0 ? offers : [this.start];
+    // Only a worker has the results of other tasks. One that has lost them would fail this task.
+    return offers.filter((offer) => offer.type !== "replicate" || !this.#owesAnswer(offer.to));
+  }
+
+  #owesAnswer(worker: PeerId): boolean {
+    const pending = this.context.presence.pendingSync(worker);
+    return pending !== undefined && !this.isPast(pending.giveUpAt);
   }
 }

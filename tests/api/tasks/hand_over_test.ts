@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { awaitKeeper, awaitParts } from "../../../lib/api/tasks/hand_over.ts";
 import { instant, MINUTE_MS } from "../../../lib/base/time.ts";
-import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { type SchedulerInput, TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { systemClock } from "../../../lib/os/clock.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
 import { held, INFO, keeper, task } from "../../keeper/core/tasks.ts";
@@ -57,4 +58,27 @@ Deno.test("a submission notices if workers have stored only some parts of a job"
   assert.deepEqual(await outcome(2), { hasWaited: false, isWhole: true });
   assert.deepEqual(await outcome(1, true), { hasWaited: true, isWhole: true });
   assert.deepEqual(await outcome(1), { hasWaited: true, isWhole: false });
+});
+
+Deno.test("a submission waits for the answer of a dependency's keeper, and then for the upload", async () => {
+  const [worker, part] = [keeper("a"), taskIdIn(INFO.id, 1)];
+  const kept = { holders: held("inputs", worker) };
+  const scheduler = new TaskScheduler(undefined);
+  const now = systemClock.now();
+  const step = (input: SchedulerInput) => scheduler.step(input, now, 0);
+  step({ type: "room", workers: [worker] });
+  for (const one of [task(kept, { id: part }), task({}, { after: [part] })]) {
+    step({ type: "task", task: one, hasInputs: true, isNew: true });
+  }
+  const answers: SchedulerInput[] = [
+    { type: "synced", worker: worker.peer_id, query: 1, unknown: [] },
+    { type: "record_update", id: INFO.id, record: kept, from: worker.peer_id },
+  ];
+  await awaitKeeper(INFO.id, {
+    scheduler,
+    outageMs: 0,
+    next: () => Promise.resolve(void step(answers.shift() ?? assert.fail("It is stored"))),
+    waitFor: () => assert.fail("The room is in view"),
+  }, new AbortController().signal);
+  assert.deepEqual(answers, []);
 });
