@@ -21,7 +21,6 @@ from typing import Any
 
 import numpy as np
 import sleap_io as sio
-import sleap_nn
 from sleap_nn.cli import cli
 from sleap_rtc_worker import tracking_entry, warm_server
 from sleap_rtc_worker.fork_roles import COMPARED_OPTIONS
@@ -42,9 +41,7 @@ OPTIONS = [
         "--tracking_pre_cull_to_target 1 --tracking_pre_cull_iou_threshold 0.5 "
         "--tracking_clean_instance_count 2 --tracking_clean_iou_threshold 0.5"
     ),
-]
-TRACKERS = [
-    f"--tracking --tracker {name} --link_tracklets" for name in ("sort", "bytetrack", "ocsort")
+    *(f"--tracking --tracker {name} --link_tracklets" for name in ("sort", "bytetrack", "ocsort")),
 ]
 REUSED = "Reusing the loaded"
 
@@ -196,14 +193,9 @@ def result_of(path: Path) -> object:
 
 def compare_options(folder: str, models: str) -> None:
     assert set(COMPARED_OPTIONS) <= {
-        *command("", models, " ".join([*OPTIONS, *TRACKERS, "--video_index"]))
+        *command("", models, " ".join([*OPTIONS, "--video_index"]))
     }
-    has_trackers = sleap_nn.__version__ not in ("0.3.3", "0.3.4")
-    cases = [
-        (video, options)
-        for options in OPTIONS + TRACKERS * has_trackers
-        for video in ("wide.mp4", "small.mp4")
-    ]
+    cases = [(video, options) for options in OPTIONS for video in ("wide.mp4", "small.mp4")]
     for video, options in [*cases, *(("project.slp", f"--video_index {at}") for at in (1, 0))]:
         assert REUSED in compare(folder, video, models, options)[0], options
     for video in ("wide.mp4", "small.mp4"):

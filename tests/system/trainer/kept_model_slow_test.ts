@@ -12,7 +12,7 @@ const TESTED = [
   PIPELINES["top-down"],
   PIPELINES["bottom-up"],
   PIPELINES["single-instance"],
-  ...sized([], [["multi_class_bottomup"], ["centroid", "multi_class_topdown"]]),
+  ...sized([], [["multi_class_bottomup"]]),
 ];
 
 Deno.env.set("OMP_NUM_THREADS", "1");

@@ -8,14 +8,13 @@ from collections.abc import Sequence
 from .trainer_release import is_release_among
 
 # Add a version, a model or an option only after `kept_model_slow_test.ts` has passed with it.
-COMPARED_VERSIONS = ("0.3.3", "0.3.4", "0.3.5")
+COMPARED_VERSIONS = ("0.3.5",)
 COMPARED_MODELS = (
     "single_instance",
     "centroid",
     "centered_instance",
     "bottomup",
     "multi_class_bottomup",
-    "multi_class_topdown",
 )
 COMPARED_OPTIONS = (
     "--batch_size",
