@@ -34,7 +34,8 @@ MEASURES = {
     },
 }
 
-if sys.argv[0].endswith("measure_quality.py"):
+# In earlier releases, the program is a file of the job.
+if "sleap_rtc_worker.measure_quality" in sys.modules or sys.argv[0].endswith("measure_quality.py"):
     _order, video, _predictions, _names, record = sys.argv[1:]
     videos = [{"name": Path(video).name, **MEASURES}]
     Path(record).write_text(json.dumps({"format": 1, "videos": videos}))
