@@ -426,14 +426,16 @@ export class PlanReferee {
 
   /**
    * Returns whether a task's result is on a lost machine, and nobody may make it again: the task has a
-   * single run, or only a laptop has its inputs, and its deadline has passed or it seems forgotten.
+   * single run, or only a laptop has its or a dependency's inputs, and its deadline has passed or it seems
+   * forgotten.
    */
   isSpent({ info, runs, maySeemForgotten }: History): boolean {
     const isKept = this.#room.hosts.some(({ isClient, state, inputs }) =>
       !isClient && state === "on" && inputs.has(info.id)
     );
     const isLate = maySeemForgotten || this.#room.wallMs >= this.deadlineMs(info);
-    return (info.runs_max === 1 || (isLate && !isKept)) &&
+    const lacksDependency = this.#dependenciesOf(info).some((one) => this.isSpent(one));
+    return (info.runs_max === 1 || (isLate && (!isKept || lacksDependency))) &&
       runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
   }
 

@@ -157,6 +157,11 @@ class PlanWorld implements ReplacedWorld {
     );
 
     this.#phase("the deadline passes");
+    if (room.oneIn(20)) {
+      room.takesRuns = false;
+      this.#submit();
+      for (let second = 0; second < 60; second++) this.tick();
+    }
     for (let round = 1; this.#unfinished() !== undefined; round++) {
       this.#passDeadline();
       const { info, reason } = this.#unfinished() ?? {};
@@ -519,7 +524,7 @@ class PlanWorld implements ReplacedWorld {
     const workers = room.workersAt(pool).map(({ entry }) => entry);
     const snapshot = { workers, waiting: room.queueAt(pool), workersMax: 10 };
     const needed = this.code.workersNeeded(snapshot, pool.entry);
-    this.referee.demanded(this.#isTroubled ? undefined : needed);
+    this.referee.demanded(this.#isTroubled || !room.takesRuns ? undefined : needed);
     for (const [at, seat] of seats.filter(({ state }) => state === "off").entries()) {
       const startAt = this.#pending.get(seat) ?? now + this.#slurmWaitMs;
       if (at >= needed) this.#pending.delete(seat);

@@ -38,6 +38,8 @@ export class SimRoom {
   readonly requests = new Set<SimRequest>();
   /** The tasks whose trainer fails. */
   readonly doomed = new Set<JobId>();
+  /** Unset once no worker takes a run any more, so that only its deadline can end a job. */
+  takesRuns = true;
   /** For each open link, when its last message arrives. */
   readonly #links = new Map<string, { ends: readonly [SimHost, SimHost]; busyUntil: SimTime }>();
   readonly #latencyMsMax: number;
@@ -158,7 +160,7 @@ export class SimRoom {
 
   /** Gives each free GPU to the first request that waits for it. */
   grant(onGrant: (request: SimRequest, rivals: SimRequest[], worker: SimHost) => void): void {
-    if (this.requests.size === 0) return;
+    if (this.requests.size === 0 || !this.takesRuns) return;
     const free = this.hosts.filter((host) =>
       host.hasGpu && host.state === "on" && !host.work && !host.isLeaving
     );
