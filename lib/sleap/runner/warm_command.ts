@@ -89,7 +89,7 @@ export function clientStages(
   const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
   const client = (first: Stage, others: readonly Stage[] = []) => ({
     ...first.command,
-    args: [...programArgs("warm_client"), folder, output, ...[first, ...others].flatMap(stageArgs)],
+    args: [...programArgs("warm_client"), folder, output, ...clientArgs(first, others)],
   });
   const others = stages.slice(1);
   const areOptional = others.length > 0 &&
@@ -118,6 +118,12 @@ export function digestVariables(
   return { SLEAP_RTC_DIGESTS: JSON.stringify(Object.fromEntries(digests)) };
 }
 
+/** The first stage ends the command and has no count, because a retry appends its smaller batch size. */
+function clientArgs(first: Stage, others: readonly Stage[]): string[] {
+  const counted = others.map(stageArgs).flatMap((args) => [String(args.length), ...args]);
+  return [...counted, "--", ...stageArgs(first)];
+}
+
 /** Describes a stage to `warm_client.py`. */
 function stageArgs({ title, command, optional }: Stage): string[] {
   const { loss = "", scratch = "", warnings = "" } = optional ?? {};
@@ -128,8 +134,7 @@ function stageArgs({ title, command, optional }: Stage): string[] {
     stoppedNotice(loss),
   ]
     .map((notice) => optional === undefined ? "" : notice);
-  const fields = [title, scratch, warnings, ...notices, ...command.args.slice(1)];
-  return [String(fields.length), ...fields];
+  return [title, scratch, warnings, ...notices, ...command.args.slice(1)];
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

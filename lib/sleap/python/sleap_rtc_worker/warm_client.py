@@ -1,7 +1,7 @@
-"""Runs the stages of a task in forks of `warm_server.py`. Arguments: FOLDER OUTPUT STAGE...
+"""Runs a task's stages in forks of `warm_server.py`. Arguments: FOLDER OUTPUT LATER... -- FIRST
 
 Output, signals and the exit status are those of the first stage. The others need no GPU, and their
-failure only causes a notice. A STAGE is a count, and that many arguments for `Stage`.
+failure only causes a notice. FIRST is the arguments for `Stage`. In LATER, their count comes first.
 
 A server in another sandbox cannot see the task's OUTPUT folder, and writes to FOLDER/output-TASK
 instead. OUTPUT is empty without a sandbox.
@@ -167,12 +167,12 @@ def run_optional(task: Task, stage: Stage) -> None:
 
 def main(folder: str, output: str, *fields: str) -> None:
     _signal.signal(_signal.SIGINT, _signal.SIG_DFL)
-    stages = []
-    while fields:
+    others = []
+    while fields[0] != "--":
         end = 1 + int(fields[0])
-        stages.append(Stage(fields[1:end]))
+        others.append(Stage(fields[1:end]))
         fields = fields[end:]
-    first, *others = stages
+    first = Stage(fields[1:])
     # A job of one step does not announce it. A stage whose loss is only logged is no further step.
     if any(stage.warnings for stage in others):
         print(first.title, flush=True)
