@@ -4,8 +4,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import type { Program } from "../../lib/demo/lab/program.ts";
+import { parentJobId } from "../../lib/protocol/job/task.ts";
 import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { waitingSchema } from "../../lib/protocol/worker/queue_message.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
+import { trackerScene } from "./harness/slow_tracker.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { trained } from "./harness/training_outcome.ts";
@@ -15,6 +18,7 @@ const jobsSchema = z.object({
     z.object({ job_id: z.string(), standing: z.string(), position: z.int().nullable() }),
   ),
 });
+const queueSchema = z.object({ waiting: z.array(waitingSchema).optional() });
 const whySchema = z.object({
   standing: z.string(),
   position: z.int().nullable(),
@@ -143,4 +147,25 @@ Deno.test("e2e: cancelling a queued job from another terminal ends its train com
     assert.deepEqual(jobs.map(({ standing }) => standing), ["running", "cancelled"]);
     first.signal("SIGINT");
     await endsWith(first, 130, HANG_MS);
+  }));
+
+Deno.test("e2e: cancelling a job removes the request that its killed command has left in the queue", () =>
+  onStage("auto", async (stage) => {
+    const scene = await trackerScene(stage, ["a.mp4", "huge.mp4"], 6_000);
+    // No worker keeps this video, so the command queues it itself.
+    await Deno.writeFile(scene.videos[1] ?? "", new Uint8Array(2_000_000));
+    await stage.worker("gpu", [...scene.trainer, "--inputs-max", "1MB"]);
+    const track = stage.lab.start(["track", ...scene.videos, "--model", scene.model]);
+    const requests = async () => (await ask(stage, ["discover"], queueSchema)).waiting ?? [];
+    const second = (isPresent: boolean) =>
+      eventually("the second video's request", async () => {
+        const all = await requests();
+        return all.find((one) => one.job_id.endsWith("t2") && one.is_present === isPresent);
+      }, HANG_MS);
+    await second(true);
+    track.signal("SIGKILL");
+    const { job_id } = await second(false);
+
+    await endsWith(stage.lab.start(["cancel", parentJobId(job_id)]), 0, HANG_MS);
+    assert.deepEqual(await requests(), []);
   }));

@@ -9,9 +9,7 @@ import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { msBetween, SECOND_MS } from "../../base/time.ts";
 import type { ProgressWatcher } from "../../client/job/event.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
-import { withdrawJob } from "../../client/job/withdrawal.ts";
 import { linkedEvent } from "../../client/job/worker_session.ts";
-import { LinkedSession } from "../../client/room/linked_session.ts";
 import { expiryMs, keepDaysOf } from "../../files/core/retention.ts";
 import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/core/task_record.ts";
 import { headerOf } from "../../keeper/task_order.ts";
@@ -136,20 +134,6 @@ export function oldBatchEntry(record: SavedRun): SubmittedTask {
     stem: output_folder.replace(/\.predictions$/, ""),
     ...(request_sha256 && { request_sha256 }),
   };
-}
-
-/**
- * Removes a job from the queue that a client of an earlier release has queued.
- *
- * @returns The worker that recorded the removal, or `undefined` if it is not this person's queued
- *   job.
- */
-export async function withdrawOldJob(
-  id: JobId,
-  { options }: JobContext,
-): Promise<PeerId | undefined> {
-  await using linked = await LinkedSession.open(options);
-  return await withdrawJob(id, linked, options);
 }
 
 function adopt(

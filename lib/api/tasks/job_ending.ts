@@ -7,6 +7,7 @@ import { JobState } from "../../client/core/job_state.ts";
 import { driveJob } from "../../client/job/job_driver.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { rejectionBy } from "../../client/job/rejection.ts";
+import { withdrawJob } from "../../client/job/withdrawal.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import {
   failureReason,
@@ -24,7 +25,6 @@ import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
-import { withdrawOldJob } from "../compat/old_jobs.ts";
 import { askOldKeepers } from "../compat/old_keepers.ts";
 import { type JobContext, type Observer, operationSignal } from "../connection/job_context.ts";
 import { findModel, type JobModel, type MissingModels } from "../view/job_models.ts";
@@ -103,7 +103,8 @@ export async function endJob(
 ): Promise<EndReport> {
   const tasks = await findTasks(id, context);
   if (tasks.length === 0) {
-    const worker = how === "cancel" ? await withdrawOldJob(id, context) : undefined;
+    // An earlier release has queued this job, so it has only a request.
+    const worker = how === "cancel" ? await withdrawJob(id, context.options) : undefined;
     if (worker === undefined) throw stillQueued(id);
     return { type: "job", worker, ending: { type: "withdrawn" }, missing: undefined };
   }
@@ -355,9 +356,10 @@ async function awaitEndings(
  */
 async function cancelTasks(
   ids: readonly JobId[],
-  { keeper, store }: JobContext,
+  context: JobContext,
   signal: AbortSignal,
 ): Promise<PeerId> {
+  const { keeper, store } = context;
   const old: PeerId[] = [];
   const tasks = ids.flatMap((id) => keeper.scheduler.get(id) ?? []);
   for (const id of ids) old.push(...await askOldKeepers(id, "cancel", keeper, signal));
@@ -377,6 +379,7 @@ async function cancelTasks(
     for (const id of taskIds(cancelled).filter((id) => id === parentJobId(id))) {
       await store.tasks.recordEnd(id, "cancelled");
     }
+    await withdrawAbandonedRequests(cancelled, context);
     return worker;
   }
   throw new Failure(
@@ -384,4 +387,22 @@ async function cancelTasks(
     "The job is cancelled on this computer, but no worker that keeps it is responding. " +
       "Run `sleap-rtc jobs` when one is back, to tell it.",
   );
+}
+
+/** A process that was killed while it waited has left its request in the queue. */
+async function withdrawAbandonedRequests(
+  tasks: readonly Task[],
+  { keeper, options }: JobContext,
+): Promise<void> {
+  const ids = new Set(taskIds(tasks));
+  for (const { job_id, is_present } of keeper.list.waiting ?? []) {
+    if (is_present || !ids.has(jobOfRunId(job_id))) continue;
+    try {
+      await withdrawJob(job_id, options);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      // The task is cancelled all the same, and an abandoned request delays nobody.
+      options.log.write("warning", error.message);
+    }
+  }
 }

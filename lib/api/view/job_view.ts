@@ -4,7 +4,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import { queueStatuses } from "../../client/job/queue_status.ts";
 import { keepDaysOf } from "../../files/core/retention.ts";
 import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
-import { summarizeJob } from "../../keeper/core/job_summary.ts";
+import { expectedTasks, highest, summarizeJob } from "../../keeper/core/job_summary.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";
 import { workersWith } from "../../keeper/core/run_copies.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
@@ -75,7 +75,7 @@ export function jobViews(sources: ViewSources): JobView[] {
       if (first === undefined) return [];
       const [tasks = [], submission] = [tasksOf.get(jobId), submissions.get(jobId)];
       const rejected = tasks.length > 0 && submission ? rejectedViews(submission) : [];
-      const own = group.map((view) => ({
+      const own = withoutWithdrawn(group, tasks).map((view) => ({
         ...view,
         jobId: jobOfRunId(view.jobId),
         runId: view.jobId,
@@ -92,6 +92,16 @@ export function jobViews(sources: ViewSources): JobView[] {
       return [{ ...job, title, model: infos[0]?.model_name, models, ...(missing && { missing }) }];
     })
     .toSorted(compareJobs);
+}
+
+/**
+ * Leaves out tasks that were cancelled before any worker had them. Only the submitting computer has
+ * their records, and the queue may still list their requests.
+ */
+function withoutWithdrawn(views: readonly TaskView[], tasks: readonly Task[]): readonly TaskView[] {
+  if (highest(tasks, "job_withdrawn") === 0 || tasks.length < expectedTasks(tasks)) return views;
+  const recorded = new Set(tasks.map(({ info }) => info.id));
+  return views.filter(({ jobId, state }) => state !== "queued" || recorded.has(jobOfRunId(jobId)));
 }
 
 /** The order of {@linkcode jobViews}. */

@@ -8,9 +8,8 @@ import { delay } from "../../os/pause.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { ownerOf } from "../../protocol/worker/queue_message.ts";
-import type { LinkedSession } from "../room/linked_session.ts";
+import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
-import type { WorkerLinkOptions } from "../room/worker_link.ts";
 import { withWorker } from "../room/worker_request.ts";
 import { holderOf, waitingJob } from "./queue_status.ts";
 
@@ -27,9 +26,9 @@ const POLL_EVERY_MS = 100;
  */
 export async function withdrawJob(
   jobId: JobId,
-  linked: LinkedSession,
-  options: WorkerLinkOptions,
+  options: LinkedOptions,
 ): Promise<PeerId | undefined> {
+  await using linked = await LinkedSession.open(options);
   const { session } = linked;
   const { list } = await session.discover({});
   const request = waitingJob(list, jobId);

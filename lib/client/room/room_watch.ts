@@ -62,7 +62,6 @@ export class RoomWatch {
   readonly #startedAt = systemClock.now();
   readonly #over: Promise<void>;
   #watch: WorkerWatch | undefined;
-  #keepsPlace = false;
 
   constructor(session: Session, backend: LinkBackend, options: RoomWatchOptions) {
     this.#session = session;
@@ -89,9 +88,8 @@ export class RoomWatch {
     return { ...BLANK_LIST, stale: true, stale_ms: msBetween(this.#startedAt, now) };
   }
 
-  /** Ends the watch. A queued job leaves the queue unless `keepsPlace` is set. */
-  async close(keepsPlace = false): Promise<void> {
-    this.#keepsPlace = keepsPlace;
+  /** Ends the watch. A queued job leaves the queue. */
+  async close(): Promise<void> {
     this.#closing.abort();
     await this.#over;
   }
@@ -121,7 +119,7 @@ export class RoomWatch {
     } finally {
       const watch = this.#watch;
       this.#watch = undefined;
-      await watch?.close(this.#keepsPlace);
+      await watch?.close({ keepsPlace: false });
     }
   }
 
@@ -131,7 +129,7 @@ export class RoomWatch {
     const watch = await this.#open(await this.#candidates(attempt));
     const former = this.#watch;
     this.#watch = watch;
-    await former?.close();
+    await former?.close({ keepsPlace: true });
     const { worker, backend: rtc } = watch;
     const watchedAt = systemClock.now();
     const tookMs = msBetween(startedAt, watchedAt);

@@ -90,7 +90,7 @@ export class WorkerWatch {
       await watch.#begin(options.signal);
       return watch;
     } catch (error) {
-      await watch.close();
+      await watch.close({ keepsPlace: !options.signal.aborted });
       throw error;
     }
   }
@@ -109,7 +109,7 @@ export class WorkerWatch {
    * Closes the link and frees the replica. A queued job leaves the queue unless `keepsPlace` is
    * set.
    */
-  async close(keepsPlace = true): Promise<void> {
+  async close({ keepsPlace }: { readonly keepsPlace: boolean }): Promise<void> {
     const { request } = this.#options;
     if (this.#link !== undefined) {
       if (request !== undefined && !keepsPlace) {

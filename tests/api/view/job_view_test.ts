@@ -87,6 +87,17 @@ Deno.test("job view: a success that is outdated hides neither a failure nor a ca
   assert.deepEqual(states({ request: "cancel" }), ["succeeded", "cancelled"]);
 });
 
+Deno.test("job view: a request that a withdrawn task has left in the queue does not count", () => {
+  const request = { ...waiting("b"), job_id: taskIdIn(INFO.id, 2) };
+  const counts = (notice: Partial<TaskRecord>) => {
+    const tasks = batch(2, [{ ...HELD, request: "cancel", ...notice }]);
+    const [job] = rows(tasks, { list: list([KEEPER], [request]) });
+    return [job?.state, job?.counts?.queued, job?.counts?.cancelled];
+  };
+  assert.deepEqual(counts({}), ["queued", 1, 1]);
+  assert.deepEqual(counts({ job_size: 2, job_withdrawn: 1 }), ["cancelled", 0, 2]);
+});
+
 const DONE = { runs: [run(1, "succeeded")] };
 const FAILED = { runs: [run(1, "failed")] };
 const BATCHES: readonly [string, Task[], string][] = [

@@ -10,7 +10,9 @@ import type { LinkedOptions } from "../../../lib/client/room/linked_session.ts";
 import { RoomWatch, type WatchEvent } from "../../../lib/client/room/room_watch.ts";
 import type { Session } from "../../../lib/client/room/session.ts";
 import { WorkerClient } from "../../../lib/client/room/worker_client.ts";
+import { WorkerWatch } from "../../../lib/client/room/worker_watch.ts";
 import { sendToPeer } from "../../../lib/net/room/link_sending.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
 import type { LinkMessage } from "../../../lib/protocol/link/link_message.ts";
 import type { FromWorker } from "../../../lib/protocol/link/link_message.ts";
 import {
@@ -19,6 +21,7 @@ import {
   type WorkerList,
 } from "../../../lib/protocol/worker/query.ts";
 import type { Metadata } from "../../../lib/protocol/worker/worker.ts";
+import { ANY } from "../../mesh/queued.ts";
 import { eventually, until } from "../../support/condition.ts";
 import { MemoryRoom } from "./memory_room.ts";
 
@@ -163,6 +166,22 @@ Deno.test("a watch follows changes, and moves to another worker when its worker 
       w2.tell([{ status: "busy", current_job: null }]);
       await until("a later status", () => statusOf(w2) === "busy");
       await watch.close();
+    })));
+
+Deno.test("a job that gives up before its replica has caught up leaves the queue", () =>
+  MemoryRoom.with(WORKERS.slice(0, 1), (room) =>
+    room.withClient(async (session, options) => {
+      const worker = room.workers[0]?.view.self;
+      assert.ok(worker !== undefined);
+      const cancel = new AbortController();
+      const request = { jobId: newJobId(), needs: ANY, refused: assert.fail };
+      const own = { ...options, request, signal: cancel.signal, changed: () => cancel.abort() };
+      await assert.rejects(WorkerWatch.open(worker, room.backend, session, own), {
+        name: "AbortError",
+      });
+      await withLink(room, worker, session, options, async (link) => {
+        assert.deepEqual((await link.discover({})).waiting ?? [], []);
+      });
     })));
 
 Deno.test("a watch can receive measurements of the worker's links", () =>
