@@ -201,6 +201,15 @@ for (
   });
 }
 
+const LOADERS = "sleap_nn/inference/loaders.py";
+
+gpuTest("a model with an untested backbone is loaded for each video", async (scene, client) => {
+  for (const id of [task(1), task(2)]) {
+    equal(await calls(scene, client, id), 1);
+    match(scene.log(id).join("\n"), /the backbone swint is untested/);
+  }
+}, { files: { [LOADERS]: FILES[LOADERS].replace("unet", "swint") } });
+
 gpuTest(
   "other weights are loaded, and an untested option gets a new fork",
   async (scene, client) => {

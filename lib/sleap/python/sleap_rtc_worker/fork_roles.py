@@ -16,6 +16,7 @@ COMPARED_MODELS = (
     "bottomup",
     "multi_class_bottomup",
 )
+COMPARED_BACKBONES = ("unet",)
 COMPARED_OPTIONS = (
     "--batch_size",
     "--candidates_method",

@@ -10,7 +10,7 @@ import json
 import os
 from typing import Any
 
-from .fork_roles import COMPARED_MODELS
+from .fork_roles import COMPARED_BACKBONES, COMPARED_MODELS
 from .program_state import retire_process
 
 MODEL_FILES = ("best.ckpt", "training_config.yaml")
@@ -48,6 +48,8 @@ class KeptModel:
         key = (kind, options, [self._digest(path) for path in paths])
         if name not in self._networks:
             network, config, backbone = plain(kind, folder, **options)
+            if backbone not in COMPARED_BACKBONES:
+                retire_process(f"keeping a model with the backbone {backbone} is untested")
             self._networks[name] = (key, network, backbone)
             return network, config, backbone
         kept_key, network, backbone = self._networks[name]
