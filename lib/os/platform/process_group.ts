@@ -15,6 +15,8 @@ import { WindowsPipe } from "./windows_pipe.ts";
 /** Time for killed processes to exit. One that is blocked on disk I/O can be slow. */
 const GROUP_GONE_MS = 5_000;
 const GROUP_POLL_MS = 20;
+/** A sandbox's first process ends just after its leader. Waiting saves reading every process's state. */
+const GROUP_EXIT_MS = 5;
 const HAS_GROUPS = PLATFORM.processTrees === "group";
 
 /** The job objects that this process has made, by their first process. */
@@ -189,6 +191,7 @@ function signalIfAlive(target: number, signal: Deno.Signal): void {
  * because they remain forever in a container whose first process does not reap them.
  */
 export async function isGroupGone(pid: number): Promise<boolean> {
+  if (groupExists(pid)) await new Promise((resolve) => setTimeout(resolve, GROUP_EXIT_MS));
   for (let waitedMs = 0; groupExists(pid); waitedMs += GROUP_POLL_MS) {
     if (PLATFORM.hasProc && (await groupMembers(pid)).length === 0) return true;
     if (waitedMs >= GROUP_GONE_MS) return false;

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, readdirSync } from "node:fs";
-import { readdir, realpath, stat } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
@@ -186,7 +186,7 @@ export async function mountedFiles({ sandbox = [] }: RunPlan, ignored: string): 
   const identities = [...paths].map((path) =>
     ifAccessible(async () => {
       // A mount keeps its inode in use, so no other file can get that number.
-      const { dev, ino } = await stat(path);
+      const { dev, ino } = await Deno.stat(path);
       return [`${dev} ${ino} ${path}`];
     })
   );
@@ -208,7 +208,7 @@ async function makeMemoryDevice(env: (name: string) => string | undefined): Prom
 
 /** Returns `path` and its real path, or nothing if it is missing or inaccessible. */
 function namesOf(path: string): Promise<readonly string[]> {
-  return ifAccessible(async () => [path, await realpath(path)]);
+  return ifAccessible(async () => [path, await Deno.realPath(path)]);
 }
 
 async function allNamesOf(paths: readonly string[]): Promise<readonly string[]> {

@@ -31,8 +31,7 @@ export async function installedPackages(path: string, name: string): Promise<Ins
   const prefix = `${name.replaceAll("-", "_")}-`;
   const environment = dirname(dirname(await realpath(path)));
   const found: InstalledPackage[] = [];
-  for (const library of LIBRARIES) {
-    const folder = join(environment, library);
+  for (const folder of await libraryFolders(environment)) {
     const pythons = (await namesIn(folder)).filter((name) => /^python3\.\d+$/.test(name));
     for (const packages of [folder, ...pythons.map((name) => join(folder, name))]) {
       for (const entry of await namesIn(join(packages, "site-packages"))) {
@@ -47,16 +46,28 @@ export async function installedPackages(path: string, name: string): Promise<Ins
   return found;
 }
 
+/** Returns each folder once. In a venv, `lib64` is a link to `lib`. */
+async function libraryFolders(environment: string): Promise<Set<string>> {
+  const folders = LIBRARIES.map((name) =>
+    ifReadable(async () => [await Deno.realPath(join(environment, name))])
+  );
+  return new Set((await Promise.all(folders)).flat());
+}
+
 /** Installers write `direct_url.json` for anything that is not from an index. */
 async function isFromSource(metadata: string): Promise<boolean> {
   if (!(await namesIn(metadata)).includes("direct_url.json")) return false;
   return !(await Deno.readTextFile(join(metadata, "direct_url.json"))).includes('"archive_info"');
 }
 
-/** Lists `folder`. Returns nothing if it is missing or unreadable. */
-async function namesIn(folder: string): Promise<string[]> {
+function namesIn(folder: string): Promise<string[]> {
+  return ifReadable(() => Array.fromAsync(Deno.readDir(folder), ({ name }) => name));
+}
+
+/** Returns nothing if the path that `read` needs is missing or unreadable. */
+async function ifReadable(read: () => Promise<string[]>): Promise<string[]> {
   try {
-    return (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name);
+    return await read();
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return [];
     if (error instanceof Deno.errors.NotADirectory) return [];

@@ -136,7 +136,9 @@ class ExactVideo:
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
         packets = sorted(itertools.islice(self._decoder.packet_times(), stop + EXTRA_PACKETS))
-        decoded = list(itertools.islice(iter(self._open().grab, None), NEAR_FRAMES))
+        # Reading past the end is slow, and needless if the header and the packets agree on it.
+        end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
+        decoded = list(itertools.islice(iter(self._open().grab, None), min(end, NEAR_FRAMES)))
         # An edit list hides the first packets, and in AVI a frame has the time of a later packet.
         times = [time for time in packets if time >= decoded[0]]
         if times[: len(decoded)] == decoded and len(set(times)) == len(times):
@@ -147,7 +149,7 @@ class ExactVideo:
             self.stop = min(stop, len(packets))
             return
         self._move_to(max(0, min(stop, len(self._times)) - NEAR_FRAMES))
-        self._decode_to(stop)
+        self._decode_to(min(stop, end))
         self.stop = self._position
 
     def read(self, frame: int) -> Any:
