@@ -103,7 +103,7 @@ test("videos are found under the worker's mount, and the training labels point t
   match(JSON.stringify(events), /Using lab:fly\/day2\/other\.mp4 for \/home\/ann/);
 });
 
-test("files on a shared mount are linked, and those that the worker lacks are uploaded", async (scene) => {
+test("on a shared mount, videos are linked, labels are copied, and only missing files are uploaded", async (scene) => {
   const { signaling, folder, mount, worker } = scene;
   const ours = join(folder, "ours");
   const [packagePath, video] = [join(ours, "day1", "labels.slp"), join(ours, "day1", "clip.mp4")];
@@ -116,10 +116,14 @@ test("files on a shared mount are linked, and those that the worker lacks are up
   await Deno.copyFile(packagePath, join(mount, "day1", "labels.slp"));
   // Same name, different content: the worker must verify a shared file before using it.
   await Deno.writeTextFile(join(mount, "day1", "clip.mp4"), "others");
-  await submit(signaling, { folder, packagePath, others, mounts, spec: SPEC });
+  const uploads = new Set<number>();
+  const watch = (event: SubmissionEvent) =>
+    event.type === "uploaded" && uploads.add(event.bytesMax);
+  await submit(signaling, { folder, packagePath, others, mounts, watch, spec: SPEC });
+  deepEqual([...uploads], ["frames".length]);
   const [job = ""] = await namesIn(join(worker.folder, "jobs"));
   const inputs = join(worker.folder, "jobs", job, "seen");
-  equal(await Deno.readLink(join(inputs, "labels.slp")), join(mount, "day1", "labels.slp"));
+  equal((await Deno.lstat(join(inputs, "labels.slp"))).isFile, true);
   equal((await Deno.lstat(join(inputs, "videos", "clip.mp4"))).isFile, true);
   equal(await Deno.readTextFile(join(inputs, "videos", "clip.mp4")), "frames");
 
@@ -135,7 +139,7 @@ test("files on a shared mount are linked, and those that the worker lacks are up
   await Deno.remove(join(folder, "results"), { recursive: true });
   await submit(signaling, { folder, packagePath, others, mounts, spec: SPEC, isFresh: true });
   const last = (await namesIn(join(worker.folder, "jobs"))).find((name) => !jobs.includes(name));
-  const fresh = join(worker.folder, "jobs", last ?? "", "seen", "labels.slp");
+  const fresh = join(worker.folder, "jobs", last ?? "", "seen", "videos", "clip.mp4");
   equal((await Deno.lstat(fresh)).isSymlink, false);
 });
 
