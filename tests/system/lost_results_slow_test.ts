@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
+import { parentJobId } from "../../lib/protocol/job/task.ts";
+import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { HANDED_OVER } from "../../lib/worker/handover_report.ts";
 import { lacks } from "../requirements.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
@@ -126,7 +128,7 @@ Deno.test("e2e: a job whose results were lost can be cancelled, and does not run
   }));
 
 Deno.test(
-  "e2e: finished shards and a pair with its prediction run again after all workers are wiped",
+  "e2e: finished shards, a batch and a pair with its prediction run again after all workers are wiped",
   {
     ignore: lacks("sleap-io"),
   },
@@ -135,27 +137,27 @@ Deno.test(
       const program = await installPacedSleapNn(stage.folder, PYTHON);
       const trainer = ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"];
       let workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
-      await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "1", "100");
+      await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "3", "100");
+      const model = await pacedModel(stage.folder, 1e9);
       const configs = ["centroid", "centered_instance"].flatMap((head) => {
         const path = join(stage.folder, `${head}.yaml`);
         Deno.writeTextFileSync(path, configFor(head, { epochs: 1, steps: 1 }));
         return ["--config", path];
       });
       const jobs = {
-        shards: [
-          "track",
-          "clip1.mp4",
-          "--model",
-          await pacedModel(stage.folder, 1e9),
-          "--shards",
-          "2",
-        ],
+        shards: ["track", "clip1.mp4", "--model", model, "--shards", "2"],
+        batch: ["track", "clip1.mp4", "clip2.mp4", "clip3.mp4", "--model", model],
         pair: ["train", await stage.package(), ...configs, "--predict"],
       };
       for (const [name, args] of Object.entries(jobs)) {
         const held = holdPaced(program);
         const submit = onLaptop(stage, ...args, "--output", name);
-        const jobId = String((await said(submit, "started"))["job_id"]);
+        const jobId = parentJobId(jobIdSchema.parse((await said(submit, "started"))["job_id"]));
+        const stems = name === "batch" ? ["clip1.", "clip2.", "clip3."] : [""];
+        if (name === "batch") {
+          const handovers = () => submit.lines.filter(({ event }) => event === "handed_over");
+          await eventually("the last handover", () => handovers()[2], HANG_MS);
+        }
         submit.signal("SIGKILL");
         held[Symbol.dispose]();
         await heardOfSuccess(stage, `${jobId}t3`);
@@ -163,7 +165,9 @@ Deno.test(
         workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer })));
         assert.equal(await shownState(stage, `${jobId}t3`), "queued");
         await endsWith(onLaptop(stage, "follow", jobId), 0, LONG_HANG_MS);
-        assert.ok(existsSync(join(stage.folder, name, "predictions.slp")), name);
+        for (const stem of stems) {
+          assert.ok(existsSync(join(stage.folder, name, `${stem}predictions.slp`)), name);
+        }
       }
     }),
 );

@@ -1,0 +1,39 @@
+/** Tests when a copy of a result may replace the folder that a worker has for its run. */
+
+import { equal } from "node:assert/strict";
+import { join } from "node:path";
+import { RunResults } from "../../lib/keeper/run_results.ts";
+import { runEndOf } from "../../lib/keeper/task_order.ts";
+import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
+import type { RunOutcome } from "../../lib/protocol/job/task.ts";
+import { roomIdSchema } from "../../lib/protocol/name/name.ts";
+import { withFolder } from "../support/condition.ts";
+import { INPUTS, SPEC } from "../worker/core/slot/slot_scene.ts";
+import { INFO, run, task } from "./core/tasks.ts";
+
+const ROOM = roomIdSchema.parse("aaaaaaaaaaaa");
+const REPEATED = {
+  type: "job_done" as const,
+  job_id: INFO.id,
+  sequence: 1,
+  attempt: 1,
+  duration_ms: 1,
+  stopped_early: false,
+  results: { files: [] },
+};
+
+Deno.test("the recorded result replaces that of a run that a wiped worker has repeated", () =>
+  withFolder(async (folder) => {
+    const results = new RunResults(folder, ROOM);
+    const canAdd = (end: RunOutcome) =>
+      results.canAdd(INFO.id, task({ runs: [run(1, undefined, { end })] }));
+    const [own, recorded] = [runEndOf(REPEATED, 0), runEndOf({ ...REPEATED, results: INPUTS }, 0)];
+    const job = new JobFolder(join(folder, "jobs"), INFO.id);
+    await job.create(SPEC, { ...INFO.owner, room_id: ROOM }, INPUTS);
+    equal(await canAdd(recorded), false, "the repeated run has not ended");
+
+    job.events.append(REPEATED);
+    equal(results.copyState(INFO.id, recorded), "lost");
+    equal(await canAdd(recorded), true);
+    equal(await canAdd(own), false, "the record lists this worker's result");
+  }));
