@@ -4,7 +4,7 @@
 export type DiskShortage = "full" | "quota";
 
 /**
- * Frees space after a write has exceeded the user's quota. Returns whether there was any to free.
+ * Frees space after a write has exceeded the user's quota. Returns whether it freed any space.
  *
  * @param missingBytes What running work has yet to write, or 0 if that is little or unknown. Only if it
  * is given may the inputs of waiting tasks be evicted.

@@ -13,7 +13,7 @@ const FORMAT = cacheFormat("settled", z.number().or(z.literal("open")));
 
 /** Returns each settled job with its {@linkcode latestStartMs}. */
 export async function settledJobs(jobsFolder: string): Promise<Map<JobId, number>> {
-  // A journal that cannot be read is not settled, and whoever loads it reports that.
+  // An unreadable journal counts as unsettled. The keeper reports the error when it loads the job.
   const index = await indexJobFiles({
     folder: join(jobsFolder, "tasks"),
     ending: ".jsonl",
