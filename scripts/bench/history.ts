@@ -1,0 +1,186 @@
+/** Measures how the cost of commands grows with a lab's past jobs, results and labels. Linux only. */
+
+import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { z } from "zod";
+import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
+import { CACHE_FOLDER } from "../../lib/files/stamped_cache.ts";
+import { STAMP_TICK_MS } from "../../lib/os/disk/file_stamp.ts";
+import { removeTree } from "../../lib/os/folder_content.ts";
+import { QUALITY_TABLE } from "../../lib/sleap/quality/quality_table.ts";
+import { rounded } from "../../tests/support/statistics.ts";
+import { startDashboard } from "../../tests/system/harness/dashboard.ts";
+import { endsWith, Stage } from "../../tests/system/harness/stage.ts";
+import { type TrackerScene, trackerScene } from "../../tests/system/harness/slow_tracker.ts";
+import type { Bench, Measurement } from "./bench.ts";
+import { installBundle } from "./lab/bundles.ts";
+import { pastJobId, type RealBatch, writeFinishedStudy, writePastJobs } from "./lab/past_work.ts";
+import { childrenProcessorMs, processorMs } from "./lab/processor_time.ts";
+import { FRAMES_PER_VIDEO, writeWidePackage } from "./lab/wide_package.ts";
+
+const VIDEOS_PER_JOB = 10;
+const LIMIT_MS = 5 * MINUTE_MS;
+/** Time for the garbage collection that follows loading the jobs. */
+const SETTLE_MS = 15 * SECOND_MS;
+const IDLE_MS = 20 * SECOND_MS;
+const MODEL_CONFIG = new URL(
+  "../../tests/fixtures/sleap-nn-0.3.5/single_instance-training_config.yaml",
+  import.meta.url,
+);
+
+/** A lab with one worker, in which a laptop has run one batch. */
+interface Scene {
+  readonly stage: Stage;
+  readonly tracker: TrackerScene;
+  readonly real: RealBatch;
+}
+
+/** Fails unless each command shows that it has seen the history. */
+export const bench: Bench = {
+  summary: "CPU time of commands beside many past jobs, finished videos and labelled videos",
+  rounds: 1,
+  options: {
+    shrink: { value: "N", summary: "Divide all sizes by N, at most 100 (default: 1)" },
+    bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
+  },
+  async *run({ rounds, options }) {
+    const shrink = z.coerce.number().min(1).max(100).parse(options.get("shrink") ?? 1);
+    const sized = (full: number) => Math.round(full / shrink);
+    await using stack = new AsyncDisposableStack();
+    const bin = resolve(options.get("bin") ?? await installBundle(stack));
+    for (let round = 1; round <= rounds; round++) {
+      await using stage = await Stage.open({ bin });
+      const scene = await runRealBatch(stage);
+      for await (const measured of lookups(scene, sized(5_000))) yield { round, ...measured };
+      yield { round, ...await idleDashboard(scene, sized(500)) };
+      yield { round, ...await resume(scene, sized(10_000)) };
+      for (const videos of [200, 2_000]) yield { round, ...await dryRun(stage, sized(videos)) };
+    }
+  },
+};
+
+async function runRealBatch(stage: Stage): Promise<Scene> {
+  const project = stage.folder;
+  const tracker = await trackerScene(stage, ["first.mp4", "second.mp4"], 0);
+  // Small videos keep their thousands of copies small.
+  for (const video of tracker.videos) await Deno.truncate(video, 1_000);
+  await Deno.copyFile(MODEL_CONFIG, join(tracker.model, "training_config.yaml"));
+  cpSync(tracker.model, join(project, "models", "mice"), { recursive: true });
+  await stage.worker("a", tracker.trainer);
+  const args = ["track", join(project, "videos"), "--model", "latest", "--json"];
+  const { lines } = await timed(stage, "new", args);
+  const jobId = z.string().parse(lines.find(({ event }) => event === "submitted")?.["job_id"]);
+  return { stage, tracker, real: { project, jobsFolder: join(project, "new", "jobs"), jobId } };
+}
+
+/** Each command runs first without any cache, as after an upgrade, and then again. */
+async function* lookups({ stage, real }: Scene, jobs: number): AsyncGenerator<Measurement> {
+  const jobsFolder = copyLaptop(stage, "old");
+  writePastJobs(real, jobsFolder, { jobs, videos: VIDEOS_PER_JOB });
+  await ageFiles();
+  const ids = [real.jobId, ...Array.from({ length: jobs }, (_, at) => pastJobId(at + 1))];
+  const lists = (count: number) => (text: string) =>
+    deepEqual(text.match(/^job-\w+(?= +done )/gm), ids.slice(0, count));
+  const checks = {
+    "jobs --limit 5": lists(5),
+    "jobs": lists(ids.length),
+    "status": lists(5),
+    "track videos/first.mp4 --model latest --dry-run": (text: string) => {
+      match(text, /models\/mice/);
+      // The output names no past job, but the search for trainings leaves a summary of each.
+      const index = Deno.readTextFileSync(join(jobsFolder, CACHE_FOLDER, "submitted.all.jsonl"));
+      deepEqual(new Set(index.match(/job-\w+/g)), new Set(ids));
+    },
+  };
+  for (const [command, check] of Object.entries(checks)) {
+    const run = (laptop: string) => timed(stage, laptop, command.split(" "));
+    await removeTree(join(jobsFolder, CACHE_FOLDER));
+    const [fresh, first, again] = [await run("new"), await run("old"), await run("old")];
+    for (const { text } of [first, again]) check(text);
+    yield {
+      command,
+      past_jobs: jobs,
+      new_laptop_cpu_s: fresh.cpuS,
+      first_cpu_s: first.cpuS,
+      repeated_cpu_s: again.cpuS,
+    };
+  }
+}
+
+/** No page is open during the measurement. */
+async function idleDashboard({ stage, real }: Scene, jobs: number): Promise<Measurement> {
+  writePastJobs(real, copyLaptop(stage, "idle"), { jobs, videos: VIDEOS_PER_JOB });
+  const { program, at } = await startDashboard(stage, [], homeOf(stage, "idle"));
+  await awaitText(at("/events").replace("#", "?token="), pastJobId(jobs));
+  await sleep(SETTLE_MS);
+  const beforeMs = processorMs(program.pid);
+  await sleep(IDLE_MS);
+  const idle_percent = rounded(100 * (processorMs(program.pid) - beforeMs) / IDLE_MS);
+  await program.end();
+  return { command: "dashboard", past_jobs: jobs, idle_percent };
+}
+
+/** Each run gets one new video. The first also compares every provenance record with the job. */
+async function resume({ stage, tracker, real }: Scene, videos: number): Promise<Measurement> {
+  const folder = writeFinishedStudy(real, copyLaptop(stage, "study"), videos);
+  const figures: Record<string, number> = {};
+  for (const [at, run] of ["first", "repeated"].entries()) {
+    const [name, before] = [`added${at}.mp4`, await tracker.predictedOn()];
+    await Deno.writeTextFile(join(folder, name), name);
+    await ageFiles();
+    const args = ["track", folder, "--model", "latest", "--resume"];
+    figures[`${run}_cpu_s`] = (await timed(stage, "study", args)).cpuS;
+    deepEqual(await tracker.predictedOn(), [...before, name]);
+    const table = await Deno.readTextFile(join(folder, "predictions", QUALITY_TABLE));
+    equal(
+      table.trimEnd().split("\n").slice(1).length,
+      videos + at + 1,
+      "Rows of the quality table",
+    );
+  }
+  return { command: "track --resume", finished_videos: videos, ...figures };
+}
+
+async function dryRun(stage: Stage, videos: number): Promise<Measurement> {
+  const path = join(stage.folder, `sessions${videos}.pkg.slp`);
+  await writeWidePackage(path, videos);
+  await ageFiles();
+  const { text, cpuS } = await timed(stage, "new", ["train", path, "--dry-run"]);
+  match(text.replaceAll(",", ""), new RegExp(` ${videos * FRAMES_PER_VIDEO} labelled frames`));
+  return { command: "train --dry-run", labelled_videos: videos, cpu_s: cpuS };
+}
+
+async function timed(stage: Stage, laptop: string, args: readonly string[]) {
+  const [beforeMs, program] = [childrenProcessorMs(), stage.lab.start(args, homeOf(stage, laptop))];
+  const { stdout, stderr } = await endsWith(program, 0, LIMIT_MS);
+  const cpuS = rounded((childrenProcessorMs() - beforeMs) / SECOND_MS);
+  return { cpuS, text: stdout + stderr, lines: program.lines };
+}
+
+function homeOf({ folder }: Stage, laptop: string): Record<string, string> {
+  return { SLEAP_RTC_HOME: join(folder, laptop) };
+}
+
+/** Copies the laptop that has run the real batch, and returns the copy's folder of jobs. */
+function copyLaptop({ folder }: Stage, name: string): string {
+  cpSync(join(folder, "new"), join(folder, name), { recursive: true });
+  return join(folder, name, "jobs");
+}
+
+/** Commands cache nothing about a file that has just changed. */
+function ageFiles(): Promise<void> {
+  return sleep(STAMP_TICK_MS);
+}
+
+async function awaitText(url: string, wanted: string): Promise<void> {
+  const { body } = await fetch(url, { signal: AbortSignal.timeout(LIMIT_MS) });
+  ok(body, "The dashboard sent no events");
+  let text = "";
+  for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
+    text = text.slice(-wanted.length) + chunk;
+    if (text.includes(wanted)) return;
+  }
+  fail(`The dashboard did not list ${wanted}`);
+}
