@@ -13,6 +13,7 @@ import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { indexJobFiles } from "../../files/job_file_index.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesInSync } from "../../os/folder_content.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -28,6 +29,8 @@ import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { SavedFlags } from "./saved_flags.ts";
 
 const taskSchemaFor = compiledForMany(submittedTaskSchema);
+/** Many short submissions repay compiling the schema as much as a long one. */
+let tasksRead = 0;
 
 const summarySchema = z.object({
   runName: z.string(),
@@ -87,7 +90,7 @@ export class LocalStore {
     const header = read(first, submissionHeaderSchema);
     const tasks: SubmittedTask[] = [];
     for (const text of rest) {
-      tasks.push(withSharedParts(read(text, taskSchemaFor(rest.length)), tasks.at(-1)));
+      tasks.push(withSharedParts(read(text, taskSchemaFor(++tasksRead)), tasks.at(-1)));
     }
     return { ...header, tasks };
   }
@@ -101,15 +104,14 @@ export class LocalStore {
     onUnreadable: (reason: string) => void,
     isWanted = (_id: JobId) => true,
   ): Promise<Submission[]> {
-    const found: Submission[] = [];
     const ids = namesInSync(this.#folder).map((name) => basename(name, ".jsonl"));
-    for (const id of ids.filter(isJobId).filter(isWanted)) {
-      const submission = await this.submission(id).catch((error: unknown) =>
-        onUnreadable(errorMessage(error))
-      );
-      if (submission) found.push(submission);
-    }
-    return found.toSorted((one, other) => other.submitted_at_ms - one.submitted_at_ms);
+    const found = await mapInGroups(
+      ids.filter(isJobId).filter(isWanted),
+      (id) => this.submission(id).catch((error: unknown) => errorMessage(error)),
+    );
+    for (const reason of found.filter((one) => typeof one === "string")) onUnreadable(reason);
+    return found.filter((one) => typeof one === "object")
+      .toSorted((one, other) => other.submitted_at_ms - one.submitted_at_ms);
   }
 
   /** Like {@linkcode submissions}, for the jobs whose summary matches. */
