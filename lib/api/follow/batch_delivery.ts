@@ -25,7 +25,7 @@ import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
-import { saveBatchQuality } from "./batch_quality.ts";
+import { makersOf, readPlacedVideos, saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
 import type { TaskDriver } from "./task_driver.ts";
@@ -212,16 +212,19 @@ export class BatchDelivery implements Delivery {
 
   async conclude(): Promise<FollowResult> {
     if (this.#videos.length === 0) return { type: "downloaded", folder: undefined };
+    const placed = await readPlacedVideos(this.#videos, this.#places);
     const videos = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
-      const warnings = video.state === "succeeded" && await this.#places[index]?.warnings() || [];
+      const results = placed[index]?.results;
+      const warnings = results ? await readWarnings(results) : [];
       return warnings.length === 0 ? video : { ...video, warnings };
     });
     const { options: { log }, store } = this.#context;
     const study = studyOf(this.#description ?? (await store.submission(this.#id))?.description);
     const table = { log, study, isAppended: this.#observer.appendsQuality };
-    const quality = await saveBatchQuality(this.#id, videos, this.#places, table);
+    const quality = await saveBatchQuality(this.#id, placed, table);
     for (const id of this.#unassessed) await store.tasks.markAssessed(id);
-    return { type: "videos", jobId: this.#hasTasks ? this.#id : undefined, videos, quality };
+    const jobId = this.#hasTasks ? this.#id : undefined;
+    return { type: "videos", jobId, videos, quality, makers: makersOf(placed) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -20,7 +20,7 @@ import {
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { type Study, trackAdvice } from "../requests/study.ts";
-import type { VideoPlace } from "../local/video_place.ts";
+import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import type { BatchQuality } from "../view/follow_result.ts";
 
@@ -35,25 +35,48 @@ interface TableOptions {
   readonly isAppended?: boolean | undefined;
 }
 
-/** Assesses the videos that have a place. A table that cannot be written is only logged. */
-export async function saveBatchQuality(
-  id: JobId,
+/** A video that has a place, and the results that are there if it has succeeded. */
+interface PlacedVideo {
+  readonly found: BatchVideoView["found"];
+  readonly place: VideoPlace;
+  readonly results: VideoResults | undefined;
+  readonly input: QualityInput;
+}
+
+/** Reads the records of the videos that have a place, once for the table, the warnings and the flags. */
+export function readPlacedVideos(
   videos: readonly Pick<BatchVideoView, "name" | "state" | "found">[],
   places: readonly VideoPlace[],
-  { log, study, isAppended }: TableOptions,
-): Promise<BatchQuality> {
+): Promise<PlacedVideo[]> {
   const placed = videos.flatMap((video, index) =>
     places[index] ? { ...video, place: places[index] } : []
   );
-  const inputs = await mapInGroups(
-    placed,
-    async ({ name, state, place }): Promise<QualityInput> => {
-      const found = state === "succeeded"
-        ? await downloadedQuality(await place.results())
-        : withoutResults(state);
-      return { video: name, taskId: undefined, ...found };
-    },
+  return mapInGroups(placed, async ({ name, state, found, place }): Promise<PlacedVideo> => {
+    const row = { video: name, taskId: undefined };
+    if (state !== "succeeded") {
+      return { found, place, results: undefined, input: { ...row, ...withoutResults(state) } };
+    }
+    const results = await place.results();
+    return { found, place, results, input: { ...row, ...await downloadedQuality(results) } };
+  });
+}
+
+/** Returns the task that made each predictions file. */
+export function makersOf(videos: readonly PlacedVideo[]): Map<string, JobId> {
+  return new Map(
+    videos.flatMap(({ input: { predictions }, results }) =>
+      predictions && results?.maker ? [[predictions, results.maker]] : []
+    ),
   );
+}
+
+/** Assesses the videos. A table that cannot be written is only logged. */
+export async function saveBatchQuality(
+  id: JobId,
+  videos: readonly PlacedVideo[],
+  { log, study, isAppended }: TableOptions,
+): Promise<BatchQuality> {
+  const inputs = videos.map(({ input }) => input);
   const rows = assessQuality(inputs, study.ignoredFlags);
   const advice = trackAdvice(study, videos.flatMap(({ found }) => found ?? []));
   if (!isAnyMeasured(rows)) return { rows, advice, file: undefined };
@@ -67,7 +90,7 @@ export async function saveBatchQuality(
       return undefined;
     }
   };
-  const [folders, { top }] = [places.map(({ stem }) => dirname(stem)), study];
+  const [folders, { top }] = [videos.map(({ place }) => dirname(place.stem)), study];
   const usual = tableFolder(folders);
   // A watch may find subfolders later. `follow --output` may have sent the results elsewhere.
   const isNested = top !== undefined && top !== usual && commonFolder([top, ...folders]) === top &&

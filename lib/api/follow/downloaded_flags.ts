@@ -3,7 +3,6 @@
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { mapInGroups } from "../../os/in_groups.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { assessQuality } from "../../sleap/quality/quality_rules.ts";
 import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
@@ -39,14 +38,10 @@ async function rowsByTask(
   if (end.type === "videos") {
     // A resumed batch also has the videos of earlier jobs.
     const files = Map.groupBy(end.quality?.rows ?? [], (row) => row.predictions);
-    const made = await mapInGroups(
-      [...files],
-      async ([file, rows]) => ({
-        rows,
-        task: file === undefined ? undefined : await store.tasks.maker(file),
-      }),
-    );
-    for (const { task, rows } of made) if (task !== undefined) tasks.set(task, rows);
+    for (const [file, rows] of files) {
+      const task = file === undefined ? undefined : end.makers?.get(file);
+      if (task !== undefined) tasks.set(task, rows);
+    }
   }
   // One video of a batch cannot be compared with the others.
   const isWhole = end.type === "results" && id === parentJobId(id);

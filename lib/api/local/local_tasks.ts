@@ -30,8 +30,7 @@ import { TaskStore } from "../../keeper/task_store.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { jobIdSchema } from "../../protocol/name/name.ts";
-import { resultListing, VideoPlace } from "./video_place.ts";
+import { VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
   localState,
@@ -191,11 +190,6 @@ export class LocalTasks {
     this.#records.save({ ...record, standing });
   }
 
-  /** Returns the task that made a predictions file, if its provenance says so. */
-  maker(predictions: string): Promise<JobId | undefined> {
-    return makerOf(predictions);
-  }
-
   /** Records that a watch has yet to add a task to its quality table. */
   markUnassessed(id: JobId): void {
     const path = this.#markerOf(id);
@@ -262,12 +256,7 @@ async function isStaged({ stagingFolder }: ResultFolder): Promise<boolean> {
 
 async function originOf(place: VideoPlace, id: JobId): Promise<PredictionsOrigin> {
   if (!await place.isFilled()) return "absent";
-  const maker = await makerOf(place.predictions);
+  const maker = await place.maker();
   if (maker === undefined) return "unrecorded";
   return maker === id ? "own" : "foreign";
-}
-
-async function makerOf(predictions: string): Promise<JobId | undefined> {
-  const runId = jobIdSchema.safeParse((await resultListing(predictions))?.runId).data;
-  return runId && jobOfRunId(runId);
 }

@@ -2,37 +2,20 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import type { JobId } from "../../base/id.ts";
+import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
-import { fileStamp } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
+import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
-/** Listings that are remembered. Lower: the summary of a large batch reads each record three times. */
-const LISTINGS_MAX = 100_000;
-
-/** The run that a provenance record names, and its results. */
-interface ResultListing {
-  readonly runId: string;
-  readonly files: readonly { readonly path: string }[];
-}
-
-const listings = new Map<string, ResultListing & { readonly stamp: string }>();
-
-/** Returns the listing in the provenance record of some predictions, if it has a readable one. */
-export async function resultListing(predictions: string): Promise<ResultListing | undefined> {
-  const path = provenancePathOf(predictions);
-  const [stamp, known] = [await fileStamp(path), listings.get(path)];
-  if (known !== undefined && known.stamp === stamp) return known;
-  const record = await readProvenance(path);
-  if (record === undefined) return undefined;
-  const listing = { runId: record.job_id, files: record.results };
-  if (listings.size === LISTINGS_MAX) listings.clear();
-  if (stamp !== undefined) listings.set(path, { ...listing, stamp });
-  return listing;
+/** The downloaded results of one video. */
+export interface VideoResults extends ResultFiles {
+  /** The task that made them, if their provenance says so. */
+  readonly maker: JobId | undefined;
 }
 
 /** The destination of one video's results. */
@@ -65,14 +48,20 @@ export class VideoPlace {
     return info?.isFile === true && info.size > 0;
   }
 
+  /** Returns the task that made the predictions, if their provenance says so. */
+  async maker(): Promise<JobId | undefined> {
+    return makerIn(await readProvenance(provenancePathOf(this.predictions)));
+  }
+
   /** Returns the results that came with the predictions. A user may have deleted some. */
-  async results(): Promise<ResultFiles> {
-    const record = await resultListing(this.predictions);
+  async results(): Promise<VideoResults> {
+    const record = await readProvenance(provenancePathOf(this.predictions));
     const folder = dirname(this.predictions);
     // Only the computer that submitted the job writes a provenance record.
-    const listed = record?.files ??
+    const listed = record?.results ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
-    return { folder, files: listed.filter(({ path }) => existsSync(join(folder, path))) };
+    const files = listed.filter(({ path }) => existsSync(join(folder, path)));
+    return { folder, files, maker: makerIn(record) };
   }
 
   /**
@@ -90,11 +79,6 @@ export class VideoPlace {
     return { folder, files: [{ path: basename(this.predictions) }, ...exports] };
   }
 
-  /** Returns the warnings of the job that made the predictions. */
-  async warnings(): Promise<string[]> {
-    return await readWarnings(await this.results());
-  }
-
   /** @throws {Error} If downloaded predictions had to be saved under another name. */
   requirePredictions({ folder, files }: SavedResults): void {
     const paths = files.map(({ path }) => join(folder, path));
@@ -105,4 +89,9 @@ export class VideoPlace {
       `${this.predictions} already exists and was not replaced. The new results are in ${saved}.`,
     );
   }
+}
+
+function makerIn(record: Provenance | undefined): JobId | undefined {
+  const runId = jobIdSchema.safeParse(record?.job_id).data;
+  return runId && jobOfRunId(runId);
 }

@@ -7,7 +7,7 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
-import { saveBatchQuality } from "../follow/batch_quality.ts";
+import { makersOf, readPlacedVideos, saveBatchQuality } from "../follow/batch_quality.ts";
 import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { studyOf } from "../requests/study.ts";
@@ -48,8 +48,10 @@ export async function submitAndFollow(
   if (videos !== undefined) {
     const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
     const table = { log: connection.options.log, study: studyOf(submitter.plan.description) };
-    const quality = await saveBatchQuality(submitter.jobId, videos, places, table);
-    const end = { type: "videos", jobId: undefined, videos, quality } as const;
+    const placed = await readPlacedVideos(videos, places);
+    const quality = await saveBatchQuality(submitter.jobId, placed, table);
+    const makers = makersOf(placed);
+    const end = { type: "videos", jobId: undefined, videos, quality, makers } as const;
     await saveDownloadedFlags(submitter.jobId, end, connection.store, table.log);
     return end;
   }

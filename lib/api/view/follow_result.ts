@@ -36,6 +36,8 @@ export type FollowResult =
     readonly videos: readonly BatchVideoView[];
     /** Absent if the batch was not followed. */
     readonly quality?: BatchQuality;
+    /** The task that made each predictions file in `quality`, which may be of an earlier job. */
+    readonly makers?: ReadonlyMap<string, JobId>;
   }
   /** Another command has downloaded the results: to `folder`, if that is known here. */
   | { readonly type: "downloaded"; readonly folder: string | undefined };

@@ -4,17 +4,23 @@ import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
 import {
   appendQualityTable,
+  makersOf,
+  readPlacedVideos,
   saveBatchQuality,
   saveQualityTable,
 } from "../../../lib/api/follow/batch_quality.ts";
+import { saveDownloadedFlags } from "../../../lib/api/follow/downloaded_flags.ts";
+import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { studyOf } from "../../../lib/api/requests/study.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
+import { type Provenance, provenancePathOf } from "../../../lib/client/job/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { framesFrom, measured, PICTURE } from "../../sleap/quality/sample_measures.ts";
 import { withFolder } from "../../support/condition.ts";
+import { spyOn } from "../../support/file_reads.ts";
 import { failWrites, QUOTA_ERROR } from "../../support/quota.ts";
 
 const [A, B] = [measured("a.mp4"), measured('b "2",.mp4')];
@@ -124,12 +130,64 @@ for (const [name, given, results, tables] of LAYOUTS) {
       const videos = results.map((name) => ({ name, state: "succeeded" as const }));
       const options = { study, log: { write: () => fail("a table was not written") } };
       const id = jobIdSchema.parse("job-12345678");
-      const { file, studyFile } = await saveBatchQuality(id, videos, places, options);
+      const placed = await readPlacedVideos(videos, places);
+      const { file, studyFile } = await saveBatchQuality(id, placed, options);
       const files = [file, studyFile].flatMap((one) => one ?? []);
       deepEqual(files, tables.map((below) => join(folder, below, "quality.csv")));
       equal(new Set(files.map((one) => Deno.readTextFileSync(one))).size, 1);
     }));
 }
+
+Deno.test("a resumed batch examines each record once, and saves flags under the earlier task", () =>
+  withFolder(async (folder) => {
+    const [earlier, id] = [
+      jobIdSchema.parse("job-aaaaaaaaaaaa"),
+      jobIdSchema.parse("job-12345678"),
+    ];
+    const [place, store] = [new VideoPlace(join(folder, "a")), new LocalStore(folder)];
+    const [qualityPath, recordPath] = [
+      place.pathOf(QUALITY_NAME),
+      provenancePathOf(place.predictions),
+    ];
+    const none = { files: [] };
+    const provenance: Provenance = {
+      format: 1,
+      job_id: `${earlier}t7run2`,
+      request: {
+        submitted_at: new Date(0).toISOString(),
+        sleap_rtc_version: "0.2.0",
+        inputs: none,
+        models: none,
+        videos: none,
+        worker_videos: [],
+        options: {},
+      },
+      worker: { id: "gpu-1" },
+      results: [place.predictions, qualityPath].map((path) => ({
+        path: basename(path),
+        bytes: 1,
+        sha256: "",
+      })),
+    };
+    const { record } = measured("a.mp4", { picture: { ...PICTURE, blank: framesFrom(0, 499) } });
+    await Deno.writeTextFile(place.predictions, "poses");
+    await Deno.writeTextFile(qualityPath, JSON.stringify({ format: 1, ...record }));
+    await Deno.writeTextFile(recordPath, JSON.stringify(provenance));
+    const examined: unknown[] = [];
+    using _spy = spyOn(Deno, "stat", ([path]) => examined.push(path));
+    const log = { write: () => fail("a file was not written") };
+    const placed = await readPlacedVideos([{ name: "a.mp4", state: "succeeded" }], [place]);
+    const quality = await saveBatchQuality(id, placed, { log, study: studyOf(undefined) });
+    const makers = makersOf(placed);
+    await saveDownloadedFlags(
+      id,
+      { type: "videos", jobId: id, videos: [], quality, makers },
+      store,
+      log,
+    );
+    deepEqual([...await store.flags.read(earlier)], [[`${earlier}t7`, ["blank"]]]);
+    equal(examined.filter((path) => path === recordPath).length, 1);
+  }));
 
 const KEPT: Readonly<Record<string, (text: string) => string>> = {
   "an edited table": (text) => text.replace(",,,,", ',"checked",,,'),
