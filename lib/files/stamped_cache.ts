@@ -18,7 +18,7 @@ type Entry<Value> = readonly [key: string, stamp: string, value: Value];
 /** The format of a cache. Give it another name when the meaning of its values changes. */
 export interface CacheFormat<Value> {
   readonly name: string;
-  entrySchema(entries: number): z.ZodType<Entry<Value>>;
+  entrySchema(): z.ZodType<Entry<Value>>;
 }
 
 export function cacheFormat<Value>(name: string, schema: z.ZodType<Value>): CacheFormat<Value> {
@@ -82,10 +82,9 @@ export class StampedCache<Value> {
   #load(): Map<string, Entry<Value>> {
     if (this.#entries !== undefined) return this.#entries;
     const lines = this.#lines();
-    const schema = this.#format.entrySchema(lines.length);
     const entries = new Map<string, Entry<Value>>();
     for (const line of lines) {
-      const entry = decodeJson(line, schema);
+      const entry = decodeJson(line, this.#format.entrySchema());
       if (entry.ok) entries.set(entry.value[0], entry.value);
     }
     this.#needsRewrite = lines.length > 2 * entries.size;

@@ -40,9 +40,7 @@ const lineSchema = z.object({
   record: taskRecordSchema,
 });
 
-const lineSchemaFor = compiledForMany(lineSchema);
-/** Many short journals repay compiling the schema as much as a long one. */
-let linesRead = 0;
+const nextLineSchema = compiledForMany(lineSchema);
 
 const JOURNAL_ENDING = ".jsonl";
 
@@ -131,7 +129,7 @@ export class TaskStore {
       at += lineBytes.length + 1;
       if (lineBytes.length === 0) continue;
       const text = decoder.decode(lineBytes);
-      const line = decodeJson(text, lineSchemaFor(++linesRead));
+      const line = decodeJson(text, nextLineSchema());
       if (!line.ok) {
         // A power cut can truncate the last line. Its change was never sent to anyone.
         this.#log.write("info", `Skipping a damaged line in ${path}: ${line.reason}`);

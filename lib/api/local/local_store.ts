@@ -28,9 +28,7 @@ import {
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { SavedFlags } from "./saved_flags.ts";
 
-const taskSchemaFor = compiledForMany(submittedTaskSchema);
-/** Many short submissions repay compiling the schema as much as a long one. */
-let tasksRead = 0;
+const nextTaskSchema = compiledForMany(submittedTaskSchema);
 
 const summarySchema = z.object({
   runName: z.string(),
@@ -90,7 +88,7 @@ export class LocalStore {
     const header = read(first, submissionHeaderSchema);
     const tasks: SubmittedTask[] = [];
     for (const text of rest) {
-      tasks.push(withSharedParts(read(text, taskSchemaFor(++tasksRead)), tasks.at(-1)));
+      tasks.push(withSharedParts(read(text, nextTaskSchema()), tasks.at(-1)));
     }
     return { ...header, tasks };
   }

@@ -7,7 +7,7 @@ import type { Log } from "../../base/log.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
@@ -193,10 +193,12 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
   });
 }
 
+const nextProvenanceSchema = compiledForMany(provenanceSchema);
+
 /** Returns the record at `path`, or `undefined` if there is no readable one. */
 export async function readProvenance(path: string): Promise<Provenance | undefined> {
   try {
-    const decoded = decodeJson(await readText(path, RECORD), provenanceSchema);
+    const decoded = decodeJson(await readText(path, RECORD), nextProvenanceSchema());
     return decoded.ok ? decoded.value : undefined;
   } catch (error) {
     if (error instanceof TextFileError) return undefined;

@@ -55,8 +55,9 @@ export function lazilyCompiled<T>(schema: z.ZodType<T>): () => z.ZodType<T> {
   return () => compiled ??= z.compile(schema);
 }
 
-/** Returns a function that gives the schema for decoding that many values: compiled only if that pays. */
-export function compiledForMany<T>(schema: z.ZodType<T>): (values: number) => z.ZodType<T> {
+/** Returns a function that gives the schema for the next value. It is compiled once many were decoded. */
+export function compiledForMany<T>(schema: z.ZodType<T>): () => z.ZodType<T> {
   const compiled = lazilyCompiled(schema);
-  return (values) => values < MANY_VALUES ? schema : compiled();
+  let values = 0;
+  return () => ++values < MANY_VALUES ? schema : compiled();
 }

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { TextFileError } from "../../os/disk/text_file.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { readResultText, type ResultFiles } from "../labels/model_metrics.ts";
 import { isQualityFile } from "../runner/result_files.ts";
@@ -102,12 +102,17 @@ export type QualityRecord =
 /** Why results may have no record. */
 const NO_QUALITY_RECORD = "the worker is older, runs no standard sleap-nn, or could not measure it";
 
+const nextRecordSchema = compiledForMany(recordSchema);
+
 /** Returns the record among a prediction's results. */
 export async function readQualityRecord(results: ResultFiles): Promise<QualityRecord> {
   const path = results.files.find(({ path }) => isQualityFile(path))?.path;
   if (path === undefined) return { unmeasured: NO_QUALITY_RECORD };
   try {
-    const decoded = decodeJson(await readResultText(results, path, RECORD_TEXT), recordSchema);
+    const decoded = decodeJson(
+      await readResultText(results, path, RECORD_TEXT),
+      nextRecordSchema(),
+    );
     return decoded.ok
       ? decoded.value
       : { unmeasured: cleanText(`${path} is damaged or from a later release: ${decoded.reason}`) };
