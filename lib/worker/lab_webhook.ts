@@ -150,13 +150,21 @@ export class LabWebhook {
         if (!this.#posts.take(1, systemClock.now())) throw new Error("too many jobs have finished");
         await postWebhook(url, notificationOf(notice), this.#stopped.signal);
         await writeWhole(join(posted, job_id), "");
-        for (const { path, sinceMs } of await datedEntries(posted)) {
-          if (systemClock.wallMs() - sinceMs > 2 * NOTICE_MS) await removeTree(path);
-        }
+        await removeOldMarkers(posted, job_id);
       } finally {
         this.#underway.delete(job_id);
       }
     });
+  }
+}
+
+/** Measures ages from the newest post's marker, because a file server has a clock of its own. */
+async function removeOldMarkers(folder: string, newest: JobId): Promise<void> {
+  const markers = await datedEntries(folder);
+  const nowMs = markers.find(({ name }) => name === newest)?.sinceMs;
+  if (nowMs === undefined) return;
+  for (const { path, sinceMs } of markers) {
+    if (nowMs - sinceMs > 2 * NOTICE_MS) await removeTree(path);
   }
 }
 
