@@ -66,7 +66,6 @@ export const PRINTED = new Set([
   "a warning",
   "begun",
   "Measuring the quality",
-  "Loading the model for each video: reuse is untested with this sleap-nn",
 ]);
 
 /** A secret in a folder that jobs can read. */

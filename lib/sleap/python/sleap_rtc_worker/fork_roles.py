@@ -77,17 +77,15 @@ def module_of(program: str) -> "str | None":
 
 
 def choose_role(program: str, args: Sequence[str]) -> "tuple[Role, str | None]":
-    """Also returns what keeps a prediction from reusing its model, if anything."""
+    """Also returns the option that keeps a prediction from reusing its model, if any."""
     module = module_of(program)
     # If the imports have failed, the program must report that, and not the server.
     is_imported = "sleap_nn.inference.loaders" in sys.modules
     is_compared = is_imported and is_release_among(COMPARED_VERSIONS)
     if module in RESULT_PROGRAMS and is_compared:
         return Role.RESULTS, None
-    if module not in PREDICTING_PROGRAMS or "--model_paths" not in args:
+    if not is_compared or module not in PREDICTING_PROGRAMS or "--model_paths" not in args:
         return Role.SINGLE, None
-    if not is_compared:
-        return Role.SINGLE, "this sleap-nn"
     for arg in args:
         if arg.startswith("--") and arg not in COMPARED_OPTIONS:
             return Role.SINGLE, arg
