@@ -36,6 +36,12 @@ export interface PossibleSwap {
   readonly kind: "contact" | "crossing" | "reappearance";
   /** The frames to look at. */
   readonly range: QualityRange;
+  /** 1 for the video's likeliest place. Older workers record neither this nor the next two fields. */
+  readonly rank?: number;
+  /** The frame of `range` from which the identities are most likely exchanged. */
+  readonly frame?: number;
+  /** The animals concerned, the most doubtful first. `index` is among the tracks of the predictions. */
+  readonly tracks?: readonly { readonly index: number; readonly name: string }[];
 }
 
 /** The measurements of one video. A figure is null if it does not apply. */
@@ -66,6 +72,8 @@ export interface QualityFigures {
   readonly droppedDetections?: number | null;
   /** The number of places where identities may have swapped. Older workers do not look for them. */
   readonly possibleSwaps?: number | null;
+  /** The share of frames that lie in those places, from 0 to 1. Older workers do not measure it. */
+  readonly swapFrames?: number | null;
 }
 
 /** The quality of the predictions on one video. */
@@ -91,6 +99,15 @@ export interface VideoQuality {
   readonly possibleSwaps?: readonly PossibleSwap[];
   /** Higher is worse, and 0 means no flags. Only for sorting. */
   readonly severity: number;
+}
+
+/** Places without a rank are ordered by how often their kind holds a swap. */
+const LIKELIEST_KINDS = ["crossing", "reappearance", "contact"];
+
+/** Returns the places of one video, the likeliest first. */
+export function likeliestFirst(places: readonly PossibleSwap[]): PossibleSwap[] {
+  const order = ({ rank, kind }: PossibleSwap) => rank ?? LIKELIEST_KINDS.indexOf(kind);
+  return places.toSorted((one, other) => order(one) - order(other));
 }
 
 /** Returns each kind once, most serious first. */
