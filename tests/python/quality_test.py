@@ -5,7 +5,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from sleap_rtc_client import PossibleSwap, QualityFlag, Room, SleapRtcError
+from sleap_rtc_client import PossibleSwap, QualityFlag, Room, SleapRtcError, SwapTrack
 
 FIGURES = "frames_expected frames_read animals_per_frame missing_points score_mean score_p5 jumps"
 GOOD = {
@@ -43,6 +43,15 @@ class QualityTest(unittest.TestCase):
         new, old = quality_after({"event": "quality", "videos": [{**GOOD, **found}, GOOD]}, FAILED)
         self.assertEqual((new.possible_swaps, new.swap_places), (1, [PossibleSwap("contact", (4, 9))]))
         self.assertEqual((old.complete_frames, old.swap_places), (None, None))
+
+    def test_a_place_has_its_rank_and_its_animals(self):
+        tracks = [{"index": 3, "name": "intruder"}]
+        ranked = {"kind": "contact", "range": [4, 9], "rank": 1, "frame": 6, "tracks": tracks}
+        found = {**GOOD, "swap_frames": 0.25, "swap_places": [ranked]}
+        (row,) = quality_after({"event": "quality", "videos": [found]}, FAILED)
+        (place,) = row.swap_places
+        self.assertEqual((place.rank, place.frame, place.tracks), (1, 6, (SwapTrack(3, "intruder"),)))
+        self.assertEqual(row.swap_frames, 0.25)
 
     def test_a_job_that_has_failed_as_a_whole_raises(self):
         with self.assertRaisesRegex(SleapRtcError, "c.mp4 failed"):

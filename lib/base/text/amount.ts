@@ -39,6 +39,12 @@ export function share(done: number, max: number): number {
   return max <= 0 ? 1 : Math.min(1, Math.max(0, done / max));
 }
 
+/** Formats a share from 0 to 1, such as `98.9%`. Only none shows as 0%, and only all as 100%. */
+export function formatShare(part: number): string {
+  if (part > 0 && part < 0.001) return "under 0.1%";
+  return `${Math.floor(1_000 * part) / 10}%`;
+}
+
 /** Formats a frame rate with at least three significant digits: `12.5 frames/s`. */
 export function formatFrameRate(perSecond: number): string {
   const digits = perSecond >= 100 ? perSecond.toFixed(0) : perSecond.toPrecision(3);

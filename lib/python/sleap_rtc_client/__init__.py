@@ -9,7 +9,7 @@
 from .error import SleapRtcError
 from .job import Job
 from .model import Epoch, ModelProgress
-from .quality import PossibleSwap, QualityFlag, QualityTable, VideoQuality
+from .quality import PossibleSwap, QualityFlag, QualityTable, SwapTrack, VideoQuality
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
 from .review import Review, ReviewFrame
@@ -36,6 +36,7 @@ __all__ = [
     "ReviewFrame",
     "Room",
     "SleapRtcError",
+    "SwapTrack",
     "TaskFailure",
     "TrainedModel",
     "VideoQuality",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
@@ -26,16 +26,36 @@ class QualityFlag:
 
 
 @dataclass(frozen=True)
+class SwapTrack:
+    """An animal that a possible swap concerns.
+
+    Attributes:
+        index: Its position among the tracks of the predictions.
+        name: The track's name.
+    """
+
+    index: int
+    name: str
+
+
+@dataclass(frozen=True)
 class PossibleSwap:
     """A stretch in which the tracker may have exchanged identities. It is not a flag.
 
     Attributes:
         kind: ``contact``, ``crossing`` or ``reappearance``.
         range: Its first and last frame.
+        rank: 1 for the video's likeliest place. Older workers record only the kind and range.
+        frame: The frame from which the identities are most likely exchanged.
+        tracks: The animals concerned, the most doubtful first.
     """
 
     kind: str
     range: tuple[int, int]
+    # Programs compare places with ones that they build from a kind and a range.
+    rank: int | None = field(default=None, compare=False)
+    frame: int | None = field(default=None, compare=False)
+    tracks: tuple[SwapTrack, ...] = field(default=(), compare=False)
 
 
 @dataclass(frozen=True)
@@ -51,6 +71,7 @@ class VideoQuality:
         dropped_detections: Those that the tracker removed, or left without a track.
         possible_swaps: The number of places where identities may have swapped.
         swap_places: At most 1,000 of those places, in the order of their frames.
+        swap_frames: The share of frames that lie in a place.
     """
 
     video: str
@@ -70,6 +91,7 @@ class VideoQuality:
     dropped_detections: int | None = None
     possible_swaps: int | None = None
     swap_places: list[PossibleSwap] | None = None
+    swap_frames: float | None = None
 
 
 class QualityTable(Table[VideoQuality]):
@@ -103,5 +125,10 @@ def _video_quality(row: dict[str, Any]) -> VideoQuality:
         for flag in row["flags"]
     ]
     if (places := row.get("swap_places")) is not None:
-        values["swap_places"] = [PossibleSwap(one["kind"], tuple(one["range"])) for one in places]
+        values["swap_places"] = [_possible_swap(one) for one in places]
     return VideoQuality(**values)
+
+
+def _possible_swap(place: dict[str, Any]) -> PossibleSwap:
+    tracks = tuple(SwapTrack(one["index"], one["name"]) for one in place.get("tracks", ()))
+    return PossibleSwap(place["kind"], tuple(place["range"]), place.get("rank"), place.get("frame"), tracks)

@@ -28,6 +28,15 @@ const countsSchema = z.array(stretchesSchema.extend({
   peak_at_least: amount.optional(),
 })).max(32);
 
+/** Earlier releases refuse any other kind, and record only the first two fields. */
+const swapSchema = z.object({
+  kind: z.enum(["contact", "crossing", "reappearance"]),
+  range: rangeSchema,
+  rank: amount.exactOptional(),
+  frame: amount.exactOptional(),
+  tracks: z.array(z.object({ index: amount, name: z.string().max(1024) })).max(32).exactOptional(),
+});
+
 const measuresSchema = z.object({
   /** The video's file name, and its index in the predictions. */
   name: z.string().max(1024),
@@ -57,9 +66,9 @@ const measuresSchema = z.object({
   /** Null without tracked poses. `places` has only the likeliest if there are very many. */
   possible_swaps: z.object({
     count: amount,
-    places: z.array(
-      z.object({ kind: z.enum(["contact", "crossing", "reappearance"]), range: rangeSchema }),
-    ).max(1_000),
+    /** The frames in all places, listed or not. Older workers do not count them. */
+    frames: amount.optional(),
+    places: z.array(swapSchema).max(1_000),
   }).nullish(),
   missing_points: z.number().nullable(),
   score_mean: z.number().nullable(),

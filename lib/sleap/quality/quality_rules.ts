@@ -109,7 +109,14 @@ function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {
     completeFrames: video.counts_every_frame ? completeShare(video, batch) : null,
     droppedDetections: video.dropped?.detections ?? null,
     possibleSwaps: video.possible_swaps?.count ?? null,
+    swapFrames: swapShare(video),
   };
+}
+
+/** Rounds up, so that 0 means no frame. */
+function swapShare({ possible_swaps: swaps, frames_read: read }: VideoMeasures): number | null {
+  if (swaps?.frames === undefined) return null;
+  return Math.ceil(1e4 * swaps.frames / Math.max(1, read)) / 1e4;
 }
 
 /** Rounds down, so that 1 means every frame. */

@@ -23,6 +23,7 @@ const LATER_FIGURES = [
   ["complete_frames", "completeFrames"],
   ["dropped_detections", "droppedDetections"],
   ["possible_swaps", "possibleSwaps"],
+  ["swap_frames", "swapFrames"],
 ] as const satisfies readonly (readonly [string, keyof QualityFigures])[];
 
 /** Returns each flag's reason and worst range, such as `the picture is blank … (frames 10-49)`. */
@@ -37,13 +38,15 @@ export function flagsText(flags: readonly QualityFlag[]): string {
 /** The columns that a table has besides those of every release. */
 export interface QualityColumns {
   readonly hasFlagNames: boolean;
-  readonly hasLaterFigures: boolean;
+  /** How many figures follow `flag_names`. */
+  readonly laterFigures: number;
 }
 
-const ALL_COLUMNS: QualityColumns = { hasFlagNames: true, hasLaterFigures: true };
+const ALL_COLUMNS: QualityColumns = { hasFlagNames: true, laterFigures: LATER_FIGURES.length };
 const EARLIER_COLUMNS: readonly QualityColumns[] = [
-  { hasFlagNames: true, hasLaterFigures: false },
-  { hasFlagNames: false, hasLaterFigures: false },
+  { hasFlagNames: true, laterFigures: 3 },
+  { hasFlagNames: true, laterFigures: 0 },
+  { hasFlagNames: false, laterFigures: 0 },
 ];
 
 /** Returns the columns of a table that an earlier release has written, or else the current ones. */
@@ -55,9 +58,9 @@ export function columnsOf(table: string): QualityColumns {
 /** Returns the table as CSV. The worst range has two columns: spreadsheets read `1-12` as a date. */
 export function qualityCsv(
   rows: readonly VideoQuality[],
-  { hasFlagNames, hasLaterFigures } = ALL_COLUMNS,
+  { hasFlagNames, laterFigures } = ALL_COLUMNS,
 ): string {
-  const later = hasLaterFigures ? LATER_FIGURES : [];
+  const later = LATER_FIGURES.slice(0, laterFigures);
   const head = [
     "video",
     ...FIGURES.map(([name]) => name),

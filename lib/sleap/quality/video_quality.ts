@@ -13,6 +13,7 @@ export const QUALITY_FLAG_KINDS = [
   "lost_animal",
   "extra_animal",
   "low_scores",
+  "unusable_identities",
   "fragmented_tracks",
   "jumps",
   "unlike_batch",

@@ -82,7 +82,7 @@ Deno.test("a released table gets the new column when resumed, and keeps its own 
       `${RELEASED}"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,\r\n`,
     );
     equal(await save(folder, NEST, A, B), "quality.csv");
-    match(await Deno.readTextFile(path), /,possible_swaps\r\n"nest.*,0,299,,"lost_animal",0,,\r\n/);
+    match(await Deno.readTextFile(path), /,swap_frames\r\n"nest.*,0,299,,"lost_animal",0,,,\r\n/);
   }));
 
 Deno.test("a table that ends with the flag names is appended to, and resumed", () =>

@@ -202,11 +202,11 @@ Deno.test("the table has a row for each video, and no name in it is a formula", 
   deepEqual(qualityCsv(rows).split("\r\n"), [
     "video,frames_expected,frames_read,animals_per_frame,missing_points,score_mean,score_p5,jumps," +
     "tracks,track_breaks,flags,worst_first,worst_last,unmeasured,flag_names,complete_frames," +
-    "dropped_detections,possible_swaps",
-    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,,"blank",1,,`,
-    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,,,1,,',
-    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,,1,,',
-    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed","no_predictions",,,`,
+    "dropped_detections,possible_swaps,swap_frames",
+    `"'=cmd(""x"").mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,"the picture is blank in 12 frames (frames 1-12)",1,12,,"blank",1,,,`,
+    '"mice.slp: top.mp4",1000,1000,2,0.05,0.9,0.7,,2,,,,,,,1,,,',
+    '"mice.slp: side.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,,1,,,',
+    `"'-b.mp4",,,,,,,,,,"it has no predictions",,,"it has failed","no_predictions",,,,`,
     "",
   ]);
   equal(rows[2]?.videoIndex, 3);
