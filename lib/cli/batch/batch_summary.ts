@@ -31,13 +31,13 @@ const WARNINGS_MAX = 10;
 const COLUMNS: readonly Column<BatchVideoView>[] = [
   { head: "VIDEO", droppedAt: 0, cell: ({ name }) => name },
   {
-    head: "ANIMALS PER FRAME",
+    head: "USUAL ANIMALS",
     droppedAt: 0,
     align: "right",
     cell: ({ found }) => `${found?.perFrame ?? "-"}`,
   },
   {
-    head: "IN FRAMES",
+    head: "FRAMES WITH ANY",
     droppedAt: 0,
     align: "right",
     cell: ({ found }) => `${found?.frames ?? "-"}`,
@@ -82,13 +82,13 @@ export function printBatchSummary(
 
 /** Names the flagged videos, or prints the `quality` event if any video was measured. */
 export function printBatchQuality(
-  quality: BatchQuality,
+  quality: BatchQuality & { readonly jobId?: JobId | undefined },
   isJson: boolean,
   io: Pick<Io, "out" | "err">,
 ): void {
-  const { rows, file, studyFile, advice } = quality;
+  const { rows, file, studyFile, advice, jobId } = quality;
   if (!isJson) {
-    [...qualityLines(rows, studyFile ?? file), ...advice ? [advice] : []]
+    [...qualityLines(rows, { file: studyFile ?? file, jobId }), ...advice ? [advice] : []]
       .forEach((line) => io.err(line));
   } else if (isAnyMeasured(rows)) {
     const files = { file: file ?? null, study_file: studyFile };

@@ -5,6 +5,7 @@ import { type Study, studyOf, trackAdvice } from "../../api/requests/study.ts";
 import { SWEEP_TABLE } from "../../api/requests/sweep_table.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
+import type { JobId } from "../../base/id.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
@@ -28,6 +29,7 @@ import { viewingHints } from "./sleap_label.ts";
 
 /** Downloaded results. */
 export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
+  readonly jobId?: JobId;
   /** Set if the training diverged. */
   readonly isDiverged?: true;
   /** How its job was submitted, if that was on this computer. */
@@ -67,7 +69,7 @@ export async function printResults<Result extends LocalResults>(
   if (failed.length === 0) {
     const info = { ...measured, ...isAnyMeasured(quality) && { quality } };
     io.out(report({ ...result, ...info, isPair: pair.length > 0 }, found));
-  } else printBatchQuality({ rows: quality, file: undefined }, isJson, io);
+  } else printBatchQuality({ rows: quality, file: undefined, jobId: result.jobId }, isJson, io);
   for (const warning of warnings) if (!failed.includes(warning)) io.err(warning);
   requireExports(result.folder, warnings);
   if (isJson) return;
@@ -76,7 +78,7 @@ export async function printResults<Result extends LocalResults>(
     const line of [
       ...pair.map(trainingLine),
       ...metricsLines(metrics),
-      ...qualityLines(quality),
+      ...qualityLines(quality, { jobId: result.jobId }),
       ...advice ? [advice] : [],
       ...adviceLines(result, found),
     ]

@@ -1,6 +1,6 @@
 /** Names the videos that the quality table flags, and those that it lacks. */
 
-import { count } from "../../base/text/amount.ts";
+import { count, formatShare } from "../../base/text/amount.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { flagsText } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
@@ -10,6 +10,7 @@ const LISTED_MAX = 10;
 const UNCHECKED = "Accuracy itself is not checked, so compare some predictions with the video.";
 
 type CountedFigure = "droppedDetections" | "possibleSwaps";
+type ShareFigure = "completeFrames" | "swapFrames";
 
 /** Returns a line for each of the worst videos. Those without predictions are reported elsewhere. */
 export function flaggedLines(rows: readonly VideoQuality[]): string[] {
@@ -21,7 +22,13 @@ export function flaggedLines(rows: readonly VideoQuality[]): string[] {
 }
 
 /** Returns the lines that end a summary. `file` is the saved table. */
-export function qualityLines(rows: readonly VideoQuality[], file?: string): string[] {
+export function qualityLines(
+  rows: readonly VideoQuality[],
+  { file, jobId = "JOB" }: {
+    readonly file?: string | undefined;
+    readonly jobId?: string | undefined;
+  } = {},
+): string[] {
   const predicted = rows.filter(({ predictions }) => predictions !== undefined);
   const unmeasured = Map.groupBy(predicted.flatMap(({ unmeasured }) => unmeasured ?? []), String);
   const measured = predicted.filter(({ figures }) => figures !== undefined).length;
@@ -31,7 +38,7 @@ export function qualityLines(rows: readonly VideoQuality[], file?: string): stri
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
   return [
     ...flaggedLines(rows),
-    ...figureLines(rows),
+    ...figureLines(rows, jobId),
     ...[...unmeasured].map(([reason, { length }]) =>
       `Quality was not measured for ${count(length, "video")}: ${reason}.`
     ),
@@ -45,7 +52,7 @@ export function qualityLines(rows: readonly VideoQuality[], file?: string): stri
 }
 
 /** Returns the figures that deserve a look, although they raise no flag. */
-function figureLines(rows: readonly VideoQuality[]): string[] {
+function figureLines(rows: readonly VideoQuality[], jobId: string): string[] {
   const total = (some: readonly VideoQuality[], key: CountedFigure, noun: string) => {
     const found = some.flatMap(({ figures }) => figures?.[key] || []);
     const where = rows.length > 1 ? ` in ${count(found.length, "video")}` : "";
@@ -55,12 +62,49 @@ function figureLines(rows: readonly VideoQuality[]): string[] {
   const unflagged = rows.filter(({ flags }) => flags.every(({ kind }) => kind !== "extra_animal"));
   const dropped = total(unflagged, "droppedDetections", "detection");
   const swaps = total(rows, "possibleSwaps", "place");
-  const share = rows.length === 1 ? rows[0]?.figures?.completeFrames ?? 1 : 1;
+  const share = jointShare(rows.filter(({ figures }) => figures?.possibleSwaps), "swapFrames");
+  const extent = share === undefined ? "" : ` (${formatShare(share)} of the frames)`;
   return [
-    share > 0 && share < 1 && `${Math.floor(1_000 * share) / 10}% of the frames have all animals.`,
+    ...completeLines(rows),
     dropped && `The tracker dropped ${dropped}.`,
-    swaps && `Identities may have swapped at ${swaps}. \`sleap-rtc top --web\` shows where.`,
+    swaps &&
+    `Identities may have swapped at ${swaps}${extent}. See them with \`sleap-rtc top --web\`, ` +
+      `or fix them in SLEAP with \`sleap-rtc review ${jobId} --swaps --output FOLDER\`.`,
   ].filter((line) => line !== false);
+}
+
+/** Says how often all animals were found. A stated number of animals always gets an answer. */
+function completeLines(rows: readonly VideoQuality[]): string[] {
+  return [...Map.groupBy(rows, ({ figures }) => figures?.statedAnimals)].flatMap(
+    ([stated, some]) => {
+      const share = jointShare(some, "completeFrames");
+      if (share === undefined) return [];
+      const frames = `${formatShare(share)} of the frames`;
+      if (stated === undefined) {
+        return rows.length === 1 && share > 0 && share < 1 ? `${frames} have all animals.` : [];
+      }
+      const shareOf = ({ figures }: VideoQuality) => figures?.completeFrames ?? 1;
+      const worst = some.reduce((one, other) => shareOf(other) < shareOf(one) ? other : one);
+      const lowest = rows.length > 1 && share < 1
+        ? ` (lowest: ${formatShare(shareOf(worst))} in ${cleanText(worst.video)})`
+        : "";
+      const all = ["it", "both"][stated - 1] ?? "all";
+      return `Expected ${count(stated, "animal")}, and found ${all} in ${frames}${lowest}.`;
+    },
+  );
+}
+
+/** Returns the share among the frames of all videos, unless one of them lacks the figure. */
+function jointShare(rows: readonly VideoQuality[], key: ShareFigure): number | undefined {
+  let [part, all] = [0, 0];
+  for (const { figures } of rows) {
+    const share = figures?.[key];
+    if (figures === undefined || typeof share !== "number") return undefined;
+    // Shares have four decimals. Whole numbers keep a rounding error from turning 7% into 6.9%.
+    part += Math.round(1e4 * share) * figures.framesRead;
+    all += 1e4 * figures.framesRead;
+  }
+  return all === 0 ? undefined : part / all;
 }
 
 function flaggedRows(rows: readonly VideoQuality[]): VideoQuality[] {

@@ -56,13 +56,13 @@ export function weightedMedian(
   return 0;
 }
 
-/** Returns a phrase such as `2 animals per frame in 90 frames, 2 tracks`. */
+/** Returns a phrase such as `90 frames with animals (usually 2), 2 tracks`. */
 export function foundText(
   { animals, frames, perFrame, perFrameMax, tracks }: PredictionCount,
 ): string {
   if (animals === 0) return "no animals found";
-  const most = perFrameMax > perFrame ? ` (at most ${perFrameMax})` : "";
-  return `${count(perFrame, "animal")} per frame${most} in ${count(frames, "frame")}, ${
+  const most = perFrameMax > perFrame ? `, at most ${perFrameMax}` : "";
+  return `${count(frames, "frame")} with animals (usually ${perFrame}${most}), ${
     tracks === 0 ? "no tracks" : count(tracks, "track")
   }`;
 }

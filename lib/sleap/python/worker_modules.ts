@@ -42,6 +42,7 @@ import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "te
 import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text" };
 import SPOOLED_PREDICTION from "./sleap_rtc_worker/spooled_prediction.py" with { type: "text" };
 import STREAMED_EXPORT from "./sleap_rtc_worker/streamed_export.py" with { type: "text" };
+import SWAP_ODDS from "./sleap_rtc_worker/swap_odds.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
 import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
@@ -93,6 +94,7 @@ export const WORKER_MODULES = {
   spool_writer: SPOOL_WRITER,
   spooled_prediction: SPOOLED_PREDICTION,
   streamed_export: STREAMED_EXPORT,
+  swap_odds: SWAP_ODDS,
   tracker_input: TRACKER_INPUT,
   tracking_entry: TRACKING_ENTRY,
   tracking_forks: TRACKING_FORKS,

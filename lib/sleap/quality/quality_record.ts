@@ -56,6 +56,8 @@ const measuresSchema = z.object({
   animal_counts: countsSchema,
   /** The job's option, which is usually the true number of animals. */
   max_tracks: amount.nullish(),
+  /** The job's `tracking_target_instance_count`. Older workers do not record it. */
+  target_animals: amount.nullish(),
   /** Null if the job did not track, or the tracker's input is not known. */
   dropped: z.object({
     /** Those that the tracker removed, or left without a track. */
@@ -68,6 +70,8 @@ const measuresSchema = z.object({
     count: amount,
     /** The frames in all places, listed or not. Older workers do not count them. */
     frames: amount.optional(),
+    /** `frames` counts the steps that fit the motion better with two identities exchanged. */
+    likely: stretchesSchema.optional(),
     places: z.array(swapSchema).max(1_000),
   }).nullish(),
   missing_points: z.number().nullable(),

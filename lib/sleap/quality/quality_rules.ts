@@ -28,6 +28,8 @@ const WINDOW_FRAMES = 1_000;
 /** Animals hide each other now and then, so a fault must last for this share or this many frames. */
 const LASTING = { share: 0.1, frames: 900 };
 const JUMPS_MIN = { jumps: 5, share: 0.01 };
+/** Likely swaps in one window, and their share of its steps. Lower: proofread groups are flagged. */
+const UNUSABLE = { swaps: 10, share: 0.01 };
 /** Tracks are fragmented with this many breaks, if the main tracks hold less than `covered`. */
 const FRAGMENTED = { breaks: 3, covered: 0.8 };
 /** Fewer videos cannot show which of them is the odd one. */
@@ -95,6 +97,7 @@ export function assessQuality(
 function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {
   const { picture, counts_all_animals: isComplete } = video;
   const framesLeftOut = isComplete || !picture ? 0 : picture.blank.frames + picture.frozen.frames;
+  const stated = statedAnimals(video);
   return {
     framesExpected: video.frames_expected,
     framesRead: video.frames_read,
@@ -106,6 +109,7 @@ function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {
     tracks: video.tracks,
     trackBreaks: video.track_breaks?.frames ?? null,
     ...framesLeftOut > 0 && { framesLeftOut },
+    ...stated !== undefined && { statedAnimals: stated },
     completeFrames: video.counts_every_frame ? completeShare(video, batch) : null,
     droppedDetections: video.dropped?.detections ?? null,
     possibleSwaps: video.possible_swaps?.count ?? null,
@@ -126,12 +130,18 @@ function completeShare(video: VideoMeasures, batch: Batch): number {
   return Math.floor(1e4 * frames / Math.max(1, video.frames_read)) / 1e4;
 }
 
-/** An animal that is lost for most of a video must not make the others look like extra ones. */
+function statedAnimals(video: VideoMeasures): number | undefined {
+  return video.target_animals || video.max_tracks || undefined;
+}
+
+/**
+ * A stated number holds however rarely it is found. Without one, an animal that is lost for most of
+ * a video must not make the others look like extra ones.
+ */
 function expectedAnimals(video: VideoMeasures, batch: Batch): number {
-  const isCommon = (animals: number | null | undefined) =>
-    video.animal_counts.some((one) => one.animals === animals && isLasting(one, video));
-  const stated = (video.max_tracks ?? 0) > video.animals_per_frame ? video.max_tracks : undefined;
-  return [batch.animals, stated].find(isCommon) ?? video.animals_per_frame;
+  const likeBatch = video.animal_counts
+    .find((one) => one.animals === batch.animals && isLasting(one, video));
+  return statedAnimals(video) ?? likeBatch?.animals ?? video.animals_per_frame;
 }
 
 function isLasting({ frames, peak = 0 }: Stretches, { frames_read: read }: VideoMeasures): boolean {
@@ -156,7 +166,12 @@ function flagsOf(
   batch: Batch,
   ignored: readonly QualityFlagKind[],
 ): QualityFlag[] {
-  const own = [...fileFlags(video), ...animalFlags(video, batch), ...trackFlags(video)];
+  const own = [
+    ...fileFlags(video),
+    ...animalFlags(video, batch),
+    ...identityFlags(video),
+    ...trackFlags(video),
+  ];
   const kept = own.filter(({ kind }) => !ignored.includes(kind));
   // A fault of its own explains why a video differs from the others.
   if (kept.length > 0 || ignored.includes("unlike_batch")) return kept;
@@ -196,8 +211,7 @@ function animalFlags(video: VideoMeasures, batch: Batch): QualityFlag[] {
       peak: one.peak_at_most,
     })),
   );
-  // Some trackers keep the animals beyond `--max-tracks`, but without a track.
-  const most = dropped?.detections ? Math.min(usual, video.max_tracks || usual) : usual;
+  const most = video.max_tracks || usual;
   const more = joinStretches(
     (dropped?.detected_counts ?? counts).filter(({ animals }) => animals > most)
       .map((one) => ({ ...one, peak: one.peak_at_least })),
@@ -225,6 +239,15 @@ function joinStretches(all: readonly Stretches[]): Stretches {
     ranges: ranges.slice(0, 20),
     peak: Math.max(0, ...all.map(({ peak = 0 }) => peak)),
   };
+}
+
+/** Counts swaps, because places merge as tracking gets worse, and also hold harmless contacts. */
+function identityFlags(video: VideoMeasures): QualityFlag[] {
+  const { frames: swaps = 0, peak = 0, ranges } = video.possible_swaps?.likely ?? {};
+  const steps = video.animals_per_frame * Math.min(video.frames_read, WINDOW_FRAMES);
+  if (peak < Math.max(UNUSABLE.swaps, UNUSABLE.share * steps)) return [];
+  const reason = `the identities are unusable: they seem to swap ${swaps} times`;
+  return [flag("unusable_identities", reason, ranges)];
 }
 
 function trackFlags(video: VideoMeasures): QualityFlag[] {
@@ -345,7 +368,10 @@ function batchFlags(video: VideoMeasures, batch: Batch, excused: readonly string
       ? []
       : [`${name} ${value} instead of ${usual}`];
   const differences = [
-    ...unequal("animals per frame", video.animals_per_frame, batch.animals),
+    // A video that has the stated number is right, even if most others have lost an animal.
+    ...video.animals_per_frame === statedAnimals(video)
+      ? []
+      : unequal("animals per frame", video.animals_per_frame, batch.animals),
     ...unequal("picture size", sizeOf(video), batch.size),
     ...batch.norms.flatMap(({ name, of, isFar, text, median, deviation }) => {
       const value = of(video) ?? median;

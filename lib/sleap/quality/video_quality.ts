@@ -67,6 +67,8 @@ export interface QualityFigures {
   readonly trackBreaks: number | null;
   /** Set if an older worker has left frames out of these figures, as blank or frozen. */
   readonly framesLeftOut?: number;
+  /** The number of animals that the job's options give, such as `--max-tracks`. */
+  readonly statedAnimals?: number;
   /** The share of frames that have all animals, from 0 to 1. Older workers do not measure it. */
   readonly completeFrames?: number | null;
   /** The detections that the tracker removed, or left without a track. Null if that is not known. */

@@ -8,6 +8,7 @@ import {
   formatFrameRate,
   formatLoss,
   formatMemory,
+  formatShare,
   ordinal,
 } from "../../../lib/base/text/amount.ts";
 
@@ -50,4 +51,8 @@ Deno.test("a progress bar has a fixed width for any input", () => {
     [0, 0, "████"],
   ];
   for (const [done, max, wanted] of cases) equal(bar(done, max, 4), wanted);
+});
+
+Deno.test("a share is never rounded to none or all", () => {
+  equal([0, 0.0004, 0.9896, 0.9999, 1].map(formatShare).join(), "0%,under 0.1%,98.9%,99.9%,100%");
 });

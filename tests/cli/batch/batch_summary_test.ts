@@ -24,11 +24,11 @@ Deno.test("the summary lists each video's counts, with advice for empty and fail
   const { videos } = showBatch();
   printBatchSummary([...videos, NOTHING], io);
   deepEqual(io.outLines, [
-    "VIDEO     ANIMALS PER FRAME  IN FRAMES  TRACKS  PREDICTIONS",
-    "fly1.mp4                  2        100       2  /out/fly1.predictions.slp",
-    "fly2.mp4                  -          -       -  failed",
-    "fly3.mp4                  -          -       -  not started",
-    "dark.mp4                  0          0       0  /out/dark.predictions.slp",
+    "VIDEO     USUAL ANIMALS  FRAMES WITH ANY  TRACKS  PREDICTIONS",
+    "fly1.mp4              2              100       2  /out/fly1.predictions.slp",
+    "fly2.mp4              -                -       -  failed",
+    "fly3.mp4              -                -       -  not started",
+    "dark.mp4              0                0       0  /out/dark.predictions.slp",
   ]);
   match(io.errLines[0] ?? "", /^No animals were found in dark\.mp4\. Try a lower --peak-threshold/);
   equal(io.errLines[1], "fly2.mp4: No such codec");
@@ -48,7 +48,7 @@ Deno.test("a warning names its videos once, in the terminal, in JSON and in a no
   deepEqual([animals, animals_per_frame, tracks, warnings], [600, 2, 2, io.errLines]);
   equal(
     batchNotice(videos),
-    `Done: 3 videos, 2 animals per frame in 300 frames, 2 tracks, predictions in /out. ${
+    `Done: 3 videos, 300 frames with animals (usually 2), 2 tracks, predictions in /out. ${
       io.errLines[0]
     }`,
   );

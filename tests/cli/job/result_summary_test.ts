@@ -85,7 +85,7 @@ Deno.test("a diverged training gets advice", async () => {
 Deno.test("predictions report their animal counts, with advice if there are none", async () => {
   const found = await told({}, { frames: [0, 0, 1] });
   deepEqual(found.outLines, [
-    "Done: job-12345678 on gpu, 2 animals per frame in 2 frames, no tracks",
+    "Done: job-12345678 on gpu, 2 frames with animals (usually 2), no tracks",
   ]);
   match(
     found.errLines.join(),

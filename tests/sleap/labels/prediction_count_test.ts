@@ -128,35 +128,35 @@ const SUMMARIES: [what: string, parts: string[], Animal[], text: string, warning
     "one animal",
     FLY,
     [[0, -1, 1, 0, 1], [1, -1, 0, 1, 0]],
-    "1 animal per frame in 2 frames, no tracks",
+    "2 frames with animals (usually 1), no tracks",
     /^$/,
   ],
   [
     "two without identities",
     FLY,
     [[0, -1, 1, 1, 1], [0, -1, 1, 1, 1]],
-    "2 animals per frame in 1 frame, no tracks",
+    "1 frame with animals (usually 2), no tracks",
     /^Up to 2 animals .* Add --tracking[^|]*$/,
   ],
   [
     "a stray second one",
     FLY,
     [[0, 4, 1, 1, 1], [1, 4, 1, 1, 1], [2, 4, 1, 1, 1], [2, 7, 1, 1, 1]],
-    "1 animal per frame (at most 2) in 3 frames, 2 tracks",
+    "3 frames with animals (usually 1, at most 2), 2 tracks",
     /^$/,
   ],
   [
     "parts that are never found",
     FLY,
     [[0, 0, 1, 0, 0], [1, 0, 1, 0, 0]],
-    "1 animal per frame in 2 frames, 1 track",
+    "2 frames with animals (usually 1), 1 track",
     /^Body parts never found: wing, tail\.[^|]*$/,
   ],
   [
     "only centroids",
     ["centroid"],
     [[0, 0, 1]],
-    "1 animal per frame in 1 frame, 1 track",
+    "1 frame with animals (usually 1), 1 track",
     /^The predictions have only centroids[^|]*$/,
   ],
 ];
@@ -179,6 +179,6 @@ Deno.test("a body part is missing from several files only if every file with ani
     await counted(FLY, [[0, 0, 1, 0, 1], [0, 1, 1, 0, 1]]),
     await counted(FLY, []),
   ]);
-  equal(foundText(found), "1 animal per frame (at most 2) in 3 frames, 3 tracks");
+  equal(foundText(found), "3 frames with animals (usually 1, at most 2), 3 tracks");
   deepEqual(found.missingParts, ["wing"]);
 });

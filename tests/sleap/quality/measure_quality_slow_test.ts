@@ -4,7 +4,7 @@ import { deepEqual, equal, ok, partialDeepStrictEqual } from "node:assert/strict
 import { join } from "node:path";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
-import type { VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
+import { likeliestFirst, type VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { qualityStages } from "../../../lib/sleap/runner/quality_stage.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import type { Tracking } from "../../../lib/sleap/runner/sleap_nn_job.ts";
@@ -14,6 +14,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import { PATHS } from "../runner/runner_scene.ts";
 import LONG_TRACKS from "./long_tracks.py" with { type: "text" };
 import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
+import SWAPPED_TRACKS from "./swapped_tracks.py" with { type: "text" };
 
 const JOB: Tracking = {
   kind: "track",
@@ -90,7 +91,12 @@ Deno.test(
 
       await test.step("a lost animal, broken tracks and swapped identities", async () => {
         const [row] = await measure(join(folder, "tracks"));
-        const flags = { lost_animal: [40, 99], fragmented_tracks: [100, 100], jumps: [301, 320] };
+        const flags = {
+          lost_animal: [40, 99],
+          unusable_identities: [301, 320],
+          fragmented_tracks: [100, 100],
+          jumps: [301, 320],
+        };
         deepEqual(worstRanges(row), flags);
         const figures = {
           missingPoints: 0.027,
@@ -152,12 +158,58 @@ Deno.test("a short episode in a long recording is counted, flagged and located",
     partialDeepStrictEqual(rows[6]?.figures, { framesRead: 5_800, completeFrames: 0.9965 });
     // The tracker has followed the labels in the frames that lack a predicted animal.
     partialDeepStrictEqual(rows[7]?.figures, { completeFrames: 1, scoreMean: 1, possibleSwaps: 0 });
-    deepEqual(rows.slice(3, 6).map(({ possibleSwaps }) => possibleSwaps), [
+    const places = rows.map((row) =>
+      row.possibleSwaps?.map(({ kind, range }) => ({ kind, range }))
+    );
+    deepEqual(places.slice(3, 6), [
       [{ kind: "contact", range: [3_043, 3_052] }],
       [{ kind: "crossing", range: [2_999, 3_000] }, { kind: "crossing", range: [3_499, 3_500] }],
       [{ kind: "reappearance", range: [3_029, 3_030] }],
     ]);
   }));
+
+Deno.test(
+  "places are ranked, and name their animals",
+  { ignore: lacks("sleap-io") },
+  (test) =>
+    withFolder(async (folder) => {
+      await sleapPython(SWAPPED_TRACKS, folder);
+      const job = { package: "predictions.slp", models: [] };
+      const [swapped, corrected, flicker, labelled, single] = await measure(folder, job, []);
+      const ranked = (row?: VideoQuality) => likeliestFirst(row?.possibleSwaps ?? []);
+      const names = (row?: VideoQuality) =>
+        ranked(row).map(({ tracks }) => tracks?.map(({ name }) => name).toSorted().join());
+
+      await test.step("a brief swap comes before a long contact, until it is corrected", () => {
+        deepEqual(names(swapped), ["ann,bob", "cat,dan"]);
+        partialDeepStrictEqual(ranked(swapped)[0], { rank: 1, frame: 151 });
+        deepEqual(names(corrected), ["cat,dan", "ann,bob"]);
+        ok(swapped?.flags.every(({ kind }) => kind !== "unusable_identities"));
+      });
+
+      await test.step("swaps that merge into one place are flagged", () => {
+        partialDeepStrictEqual(flicker?.figures, { possibleSwaps: 1, swapFrames: 0.97 });
+        deepEqual(flicker?.flags.map(({ reason }) => reason), [
+          "the identities are unusable: they seem to swap 49 times",
+        ]);
+      });
+
+      await test.step("a label replaces only its own prediction in a file that is not tracked again", () => {
+        const figures = { animalsPerFrame: 2, completeFrames: 1, possibleSwaps: 0 };
+        partialDeepStrictEqual(labelled?.figures, figures);
+        deepEqual(labelled?.flags, []);
+      });
+
+      await test.step("a single frame has no places", () => {
+        partialDeepStrictEqual(single?.figures, { possibleSwaps: 0, swapFrames: 0 });
+      });
+
+      await test.step("a large group counts in the few frames that have all of it", async () => {
+        const rows = await measure(folder, { ...job, options: { max_tracks: 20 } }, []);
+        equal(rows.at(-1)?.figures?.completeFrames, 0.05);
+      });
+    }),
+);
 
 Deno.test("shards, a training's prediction and a wrapped trainer are not measured", () => {
   const count = (change: Partial<Tracking>) =>

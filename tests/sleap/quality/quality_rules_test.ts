@@ -1,6 +1,7 @@
 /** Tests which measurements flag a video, and how the flags are shown. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import fc from "fast-check";
 import { qualityLines } from "../../../lib/cli/view/quality_text.ts";
 import {
   readQualityRecord,
@@ -20,6 +21,17 @@ const counted = (animals: number, first: number, last: number) => ({
 });
 
 const LONG = { frames_expected: 1e5, frames_read: 1e5 };
+
+/** One place that covers 1,000 frames, and holds so many likely swaps. */
+const swapping = (swaps: number, peak = swaps) => ({
+  possible_swaps: {
+    count: 1,
+    frames: 1_000,
+    places: [],
+    likely: { ...framesFrom(1, swaps), peak },
+  },
+});
+const UNUSABLE = "the identities are unusable: they seem to swap 20 times (frames 1-20)";
 
 const ALONE: readonly Case[] = [
   ["a faultless video", {}, ""],
@@ -96,7 +108,21 @@ const ALONE: readonly Case[] = [
     },
     "fewer than 2 animals in 700 frames (frames 300-999)",
   ],
-  ["more tracks than are needed", { max_tracks: 5 }, ""],
+  [
+    "an animal that is never found",
+    { max_tracks: 3 },
+    "fewer than 3 animals in 1000 frames (frames 0-999)",
+  ],
+  ["spare tracks beside the number of animals", { max_tracks: 5, target_animals: 2 }, ""],
+  ["animals that always touch, and rarely seem to swap", swapping(9), ""],
+  ["many swaps in one place", swapping(20), UNUSABLE],
+  ["many swaps in a short part of a long video", { ...LONG, ...swapping(20) }, UNUSABLE],
+  ["scattered swaps in a long video", { ...LONG, ...swapping(20, 3) }, ""],
+  [
+    "a few swaps in a very short clip",
+    { frames_expected: 12, frames_read: 12, ...swapping(3) },
+    "",
+  ],
   [
     "a short loss in a long video",
     { ...LONG, animal_counts: [{ ...counted(1, 0, 149), peak_at_most: 150 }] },
@@ -220,7 +246,9 @@ Deno.test("the summary names the worst video first, and says what was not measur
     measured("good.mp4"),
     { ...measured("old.mp4"), record },
   ]);
-  const [blank = "", lost = "", old = "", verdict] = qualityLines(rows, "/out/quality.csv");
+  const [blank = "", lost = "", old = "", verdict] = qualityLines(rows, {
+    file: "/out/quality.csv",
+  });
   match(blank, /^Check .*blank\.mp4: the picture is blank in 5 frames \(frames 5-9\)\.$/);
   ok(!blank.includes("\u001b"));
   match(lost, /^Check lost\.mp4: fewer than 2 animals/);
@@ -237,7 +265,8 @@ Deno.test("a summary without flags has the doubts that remain, which an older wo
   deepEqual(qualityLines(assessQuality([measured("a.mp4", change)])), [
     "94% of the frames have all animals.",
     "The tracker dropped 3 detections.",
-    "Identities may have swapped at 1 place. `sleap-rtc top --web` shows where.",
+    "Identities may have swapped at 1 place. See them with `sleap-rtc top --web`, " +
+    "or fix them in SLEAP with `sleap-rtc review JOB --swaps --output FOLDER`.",
     "Quality: no flags",
     "Accuracy itself is not checked, so compare some predictions with the video.",
   ]);
@@ -248,6 +277,58 @@ Deno.test("a summary without flags has the doubts that remain, which an older wo
       .map((row) => keys.map((key) => row[key])),
     [[0.94, 3, 1, change.possible_swaps.places], [null, null, null, null]],
   );
+});
+
+Deno.test("the summary gives the share of frames in places, and the job to review", () => {
+  const brief = { possible_swaps: { count: 4, frames: 40, places: [] } };
+  const rows = assessQuality([measured("a.mp4", brief), measured("b.mp4", swapping(1))]);
+  deepEqual(rows.map((row) => qualityJson(row)["swap_frames"]), [0.04, 1]);
+  match(
+    qualityLines(rows, { jobId: "job-1" })[0] ?? "",
+    /at 5 places in 2 videos \(52% of the frames\)\..*review job-1 --swaps/,
+  );
+});
+
+/** A video with `--max-tracks`, whose last animal is missing from the first `hidden` frames. */
+function hiding(animals: number, hidden: number) {
+  const counts = [counted(animals - 1, 0, hidden - 1), counted(animals, hidden, 999)];
+  return measured(`${hidden}.mp4`, {
+    max_tracks: animals,
+    animals_per_frame: hidden > 500 ? animals - 1 : animals,
+    animal_counts: counts.filter(({ frames }) => frames > 0),
+  });
+}
+
+Deno.test("with the number of animals given, hiding more of one never removes lost_animal", () => {
+  const frames = fc.nat(1_000);
+  fc.assert(
+    fc.property(
+      fc.integer({ min: 2, max: 12 }),
+      frames,
+      frames,
+      fc.array(frames),
+      (animals, one, other, batch) => {
+        const isLost = (hidden: number) => {
+          const [row] = assessQuality([hidden, ...batch].map((each) => hiding(animals, each)));
+          equal(row?.figures?.completeFrames, (1_000 - hidden) / 1_000);
+          deepEqual(row.flags.filter(({ kind }) => kind !== "lost_animal"), []);
+          return row.flags.length > 0;
+        };
+        ok(isLost(Math.min(one, other)) <= isLost(Math.max(one, other)));
+      },
+    ),
+  );
+});
+
+Deno.test("the summary says how often the stated animals were found, however rarely", () => {
+  const says = (animals: number, ...hidden: number[]) =>
+    qualityLines(assessQuality(hidden.map((one) => hiding(animals, one)), ["lost_animal"]))[0];
+  deepEqual([says(2, 950), says(3, 1_000), says(1, 0), says(2, 0, 930)], [
+    "Expected 2 animals, and found both in 5% of the frames.",
+    "Expected 3 animals, and found all in 0% of the frames.",
+    "Expected 1 animal, and found it in 100% of the frames.",
+    "Expected 2 animals, and found both in 53.5% of the frames (lowest: 7% in 930.mp4).",
+  ]);
 });
 
 Deno.test("a record of another format is reported, and gives no figures", async () => {

@@ -2,9 +2,10 @@
 
 `quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault. JSON has
 `range`, the requested frames of a video file, or null if only the predictions say which frames were
-read, and `keeps_empty_frames`. It may have the job's `max_tracks`. A job without a model has
-`tracks_labels`, and `may_omit_frames` if it takes all frames. NAMES lists the job's files. No other
-video is opened, because labels can name any file.
+read, and `keeps_empty_frames`. It may have the job's `max_tracks` and `target_animals`. A job without
+a model has `tracks_labels`, and `may_omit_frames` if it takes all frames. If it does not track
+either, PREDICTIONS is INPUT. NAMES lists the job's files. No other video is opened, because labels
+can name any file.
 
 Stretches are found by position among the predicted frames, which need not be consecutive.
 """
@@ -20,12 +21,17 @@ import numpy as np
 
 from .exact_frames import LAST_FRAME, open_exactly
 from .memory_request import QUALITY_COST, admit_stage
-from .possible_swaps import find_possible_swaps
+from .possible_swaps import PLACES_MAX, find_possible_swaps
+from .swap_odds import link_sightings
 from .tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 
 BLOCK_ROWS = 20_000
-# The values of `instance_type`.
-LABELLED, PREDICTED = 0, 1
+# The `instance_type` of a person's label.
+LABELLED = 0
+# Higher: a thousand places make a large record.
+TRACK_NAME_MAX = 100
+# `quality_record.ts` reads no more.
+RECORD_BYTES_MAX = 16 * 1024**2
 RANGES_MAX = 20
 # Numbers of animals that are further from the usual one count as this far. A record holds 32.
 COUNT_REACH = 15
@@ -127,17 +133,44 @@ def instance_blocks(file: Any) -> Iterator[Any]:
         yield rows[rows["point_id_end"] > rows["point_id_start"]]
 
 
-def read_animals(file: Any, frames: Any, tracks_labels: bool) -> tuple[Animals, str]:
-    """Also returns their kind. A tracker may have taken a frame's labels in place of its predictions."""
-    wanted = np.full(len(frames), PREDICTED, np.int8)
-    for rows in instance_blocks(file) if tracks_labels and len(file.get("points", ())) > 0 else ():
-        labelled = rows["frame_id"][rows["instance_type"] == LABELLED]
-        wanted[np.searchsorted(frames["frame_id"], labelled)] = LABELLED
+def track_keys(rows: Any) -> Any:
+    """Returns a number that the instances of one track in one frame share."""
+    return (rows["frame_id"].astype(np.int64) << 32) + rows["track"]
+
+
+def is_among(values: Any, ordered: Any) -> Any:
+    return np.searchsorted(ordered, values, "right") > np.searchsorted(ordered, values)
+
+
+def replaced_predictions(file: Any, is_unchanged: bool) -> Callable[[Any], Any]:
+    """Returns a test for the predictions in whose place a person's labels count.
+
+    A tracker takes a frame's labels in place of all its predictions. In a file that is measured as
+    it was given, a label replaces only the prediction that it was made from, and that of its track.
+    """
+    keys, sources = [], []
+    for block in instance_blocks(file):
+        labels = block[block["instance_type"] == LABELLED]
+        has_source = labels["from_predicted"] >= 0
+        by_track = labels[(labels["track"] >= 0) | ~has_source]
+        keys.append(track_keys(by_track) if is_unchanged else labels["frame_id"].copy())
+        sources.append(labels["from_predicted"][has_source])
+    taken, used = (np.sort(np.concatenate(one)) for one in (keys, sources))
+    if is_unchanged:
+        return lambda rows: is_among(track_keys(rows), taken) | is_among(rows["instance_id"], used)
+    return lambda rows: is_among(rows["frame_id"], taken)
+
+
+def read_animals(file: Any, frames: Any, counts_labels: bool, is_unchanged: bool) -> tuple[Animals, str]:
+    """Also returns their kind."""
+    has_labels = counts_labels and len(file.get("points", ())) > 0
+    is_replaced = replaced_predictions(file, is_unchanged) if has_labels else None
     blocks = []
     for block in instance_blocks(file):
         at = np.searchsorted(frames["frame_id"], block["frame_id"])
-        for instance_type, table in ((PREDICTED, "pred_points"), (LABELLED, "points")):
-            is_read = (block["instance_type"] == instance_type) & (wanted[at] == instance_type)
+        is_label = block["instance_type"] == LABELLED
+        is_kept = ~is_label if is_replaced is None else ~is_label & ~is_replaced(block)
+        for is_read, table in ((is_kept, "pred_points"), (is_label & has_labels, "points")):
             rows, shown = block[is_read], frames[at[is_read]]
             if len(rows) > 0:
                 place = (shown["video"].copy(), shown["frame_idx"].astype(np.int64))
@@ -412,10 +445,12 @@ def measure_motion(animals: Animals, frames: Any, usual: int, body: "float | Non
     return {"jumps": jumps, "track_breaks": breaks}
 
 
-def count_stretches(counts: Any, frames: Any, is_usable: Any) -> list[dict[str, Any]]:
+def count_stretches(counts: Any, frames: Any, is_usable: Any, stated: int = 0) -> list[dict[str, Any]]:
     """Returns the frames that have each number of animals, however briefly."""
     usual = usual_count(counts)
-    counts = counts.clip(usual - COUNT_REACH, usual + COUNT_REACH)
+    # The frames that have the stated number of animals stay apart, however rare they are.
+    most = np.maximum(usual + COUNT_REACH, stated * (counts >= stated))
+    counts = counts.clip(usual - COUNT_REACH, most)
     return [
         {
             "animals": int(number),
@@ -428,7 +463,7 @@ def count_stretches(counts: Any, frames: Any, is_usable: Any) -> list[dict[str, 
     ]
 
 
-def measure_tracking(animals: Animals, offered: Any, frames: Any, body: "float | None") -> Any:
+def measure_tracking(animals: Animals, offered: Any, frames: Any, body: "float | None", names: list[str]) -> Any:
     """Returns what the tracker has dropped, and where it may have exchanged identities."""
     positions = np.searchsorted(frames, animals.frame)
     is_tracked = animals.track >= 0
@@ -446,14 +481,15 @@ def measure_tracking(animals: Animals, offered: Any, frames: Any, body: "float |
     usual = usual_count(detected)
     # A lone animal has no other to be mistaken for, and a stray detection is none.
     if is_placed.any() and usual < 2 and np.sum(detected > 1) < LASTING_FRAMES:
-        swaps = {"count": 0, "places": []}
+        swaps = {"count": 0, "frames": 0, "places": []}
     elif is_placed.any():
-        columns = (one[is_placed] for one in (positions, animals.track, animals.x + 1j * animals.y))
-        swaps = find_possible_swaps(frames, np.maximum(detected, usual), body, *columns)
+        seen = link_sightings(*(one[is_placed] for one in (positions, animals.track, animals.x + 1j * animals.y)))
+        swaps, likely = find_possible_swaps(seen, frames, np.maximum(detected, usual), body, names)
+        swaps["likely"] = {**clusters(frames[likely]), "peak": peak(np.bincount(likely))}
     return {"dropped": dropped, "possible_swaps": swaps}
 
 
-def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any) -> dict[str, Any]:
+def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any, order: Any) -> dict[str, Any]:
     """No animal counts as lost in a frame that is not usable."""
     tracks = len(np.unique(animals.track[animals.track >= 0]))
     is_usable = is_usable if is_usable.any() else ~is_usable
@@ -467,9 +503,10 @@ def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any)
     for first, last in low:
         is_lastingly_low[first : last + 1] = True
     body = summary(animals.size, np.median)
+    stated = order.get("target_animals") or order.get("max_tracks") or 0
     return {
         "animals_per_frame": usual,
-        "animal_counts": count_stretches(counts, frames, is_usable),
+        "animal_counts": count_stretches(counts, frames, is_usable, stated),
         "missing_points": summary(animals.missing, np.mean),
         "score_mean": summary(animals.score, np.mean),
         "score_p5": summary(animals.score, lambda values: np.percentile(values, 5)),
@@ -477,7 +514,7 @@ def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any)
         "body_px": body,
         "tracks": tracks,
         **measure_motion(animals, frames, usual, body),
-        **measure_tracking(animals, offered, frames, body),
+        **measure_tracking(animals, offered, frames, body, order["track_names"]),
     }
 
 
@@ -537,7 +574,8 @@ def measure_video(video: Any, listed: Any, animals: Animals, offered: Any, order
         "counts_all_animals": True,
         "counts_every_frame": True,
         "max_tracks": order.get("max_tracks"),
-        **measure_animals(animals, offered, frames, is_usable),
+        "target_animals": order.get("target_animals"),
+        **measure_animals(animals, offered, frames, is_usable, order),
     }
 
 
@@ -550,6 +588,14 @@ def video_ids(videos: list[Any], used: set[int]) -> list[int]:
     return [int(number) if number.isdigit() else at for at, number in enumerate(numbers)]
 
 
+def record_text(videos: list[Any], places_max: int = PLACES_MAX) -> str:
+    """Drops the least likely places if labels have so many videos that no laptop would read them all."""
+    for swaps in filter(None, (video["possible_swaps"] for video in videos)):
+        swaps["places"] = [place for place in swaps["places"] if place["rank"] <= places_max]
+    text = json.dumps({"format": 1, "videos": videos}, allow_nan=False)
+    return text if len(text) <= RECORD_BYTES_MAX or places_max == 0 else record_text(videos, places_max // 2)
+
+
 def main(text: str, source: str, predictions: str, names: str, output: str) -> None:
     import sleap_io as sio
     from sleap_io.io.slp import read_videos
@@ -560,7 +606,10 @@ def main(text: str, source: str, predictions: str, names: str, output: str) -> N
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
         frames = file["frames"][:]
-        animals, kind = read_animals(file, frames, order.get("tracks_labels", False))
+        animals, kind = read_animals(file, frames, order.get("tracks_labels", False), source == predictions)
+        # A track is stored as its first frame and its name, which may be a number.
+        tracks = file["tracks_json"][:] if "tracks_json" in file else ()
+        order["track_names"] = [str(json.loads(one)[1])[:TRACK_NAME_MAX] for one in tracks]
     videos = read_videos(predictions, open_backend=False)
     if order["range"] is not None:
         # Predictions without frames may list no video.
@@ -590,5 +639,5 @@ def main(text: str, source: str, predictions: str, names: str, output: str) -> N
         return print("There are no predicted frames to measure")
     unfinished = output + ".unfinished"
     with open(unfinished, "w", encoding="utf-8") as out:
-        json.dump({"format": 1, "videos": records}, out, allow_nan=False)
+        out.write(record_text(records))
     os.replace(unfinished, output)

@@ -6,12 +6,15 @@ A track's step from one frame to the next is doubtful in three cases:
 - crossing: another track was nearer, or the step is so long that it may end on another animal.
 - reappearance: the track starts, or returns after a gap.
 
-Distances are between the centers of animals, in units of their size.
+Distances are between the centers of animals, in units of their size. Places are ranked by the sum of
+their frames' odds of a swap.
 """
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
+
+from .swap_odds import Sightings, weigh_steps
 
 # The higher index names a place that has several kinds.
 SWAP_KINDS = ("contact", "reappearance", "crossing")
@@ -30,16 +33,22 @@ JOINED_FRAMES = 5
 PLACES_MAX = 1_000
 # Animals whose rivals are searched at once. Higher: more memory.
 RIVAL_ROWS = 200_000
+# A swap is likely from these odds. Lower: animals that lie on each other seem to swap all the time.
+LIKELY_ODDS = 1.2
+# A place names the animals whose swap is likely, or has this share of its highest odds.
+NAMED_ODDS_SHARE = 0.1
+NAMED_MAX = 8
 
 
-def own_steps(frame: Any, track: Any, point: Any) -> tuple[Any, Any]:
-    """Returns the frames and pixels since each animal's track was last seen, or infinity and 0."""
-    order = np.lexsort((frame, track))
-    is_continued = np.diff(track[order]) == 0
-    now, before = order[1:][is_continued], order[:-1][is_continued]
-    elapsed, step = np.full(len(frame), np.inf, np.float32), np.zeros(len(frame), np.float32)
-    elapsed[now], step[now] = frame[now] - frame[before], np.abs(point[now] - point[before])
-    return elapsed, step
+class Doubts(NamedTuple):
+    """One array entry for each doubtful step, in the order of the frames."""
+
+    position: Any
+    kind: Any
+    track: Any
+    odds: Any
+    # The track with which it was most likely exchanged, or -1.
+    rival: Any
 
 
 def rival_steps(position: Any, track: Any, point: Any, counts: Any) -> Any:
@@ -55,47 +64,65 @@ def rival_steps(position: Any, track: Any, point: Any, counts: Any) -> Any:
     return nearest
 
 
-def join_places(doubts: Any, frames: Any) -> dict[str, Any]:
-    """`doubts` has the kind of each frame's doubtful step, or -1."""
-    doubtful = np.flatnonzero(doubts >= 0)
-    if len(doubtful) == 0:
-        return {"count": 0, "places": []}
-    starts = np.flatnonzero(np.diff(doubtful, prepend=-np.inf) > JOINED_FRAMES)
-    kinds = np.maximum.reduceat(doubts[doubtful], starts)
-    firsts, lasts = doubtful[starts] - 1, np.maximum.reduceat(doubtful, starts)
-    # The first thousand would leave the rest of a long recording without places.
-    likeliest = np.sort(np.lexsort((firsts - lasts, -kinds))[:PLACES_MAX])
-    places = [
-        {"kind": SWAP_KINDS[kinds[at]], "range": [int(frames[firsts[at]]), int(frames[lasts[at]])]}
-        for at in likeliest
-    ]
-    return {"count": len(starts), "places": places}
-
-
-def find_possible_swaps(
-    frames: Any, expected: Any, body: "float | None", position: Any, track: Any, point: Any
-) -> dict[str, Any]:
-    """Returns the number of places, and the likeliest of them in the order of their frames.
-
-    `expected` is the number of animals in each of the predicted `frames`. The last three arguments
-    have an entry for each tracked animal: an index into `frames`, its track, and its center as a
-    complex number.
-    """
-    order = np.argsort(position, kind="stable")
-    position, track, point = position[order], track[order], point[order]
+def doubtful_steps(seen: Sightings, frames: Any, expected: Any, body: "float | None") -> Doubts:
+    position, track, point, before, _ = seen
     counts = np.bincount(position, minlength=len(frames))
-    elapsed, step = own_steps(frames[position], track, point)
+    step = np.abs(point - point[before])
     # A job may predict only every nth frame.
-    is_back = elapsed > (np.median(np.diff(frames)) if len(frames) > 1 else 1)
+    stride = np.median(np.diff(frames)) if len(frames) > 1 else 1
+    is_back = (frames[position] - frames[position[before]] > stride) | (before == np.arange(len(before)))
     ordinary = step[~is_back] if not is_back.all() else np.zeros(1)
-    size = body or BODY_STEPS * float(ordinary.mean())
+    size = body or BODY_STEPS * float(ordinary.mean()) or 1.0
     hop = size * np.where(counts < expected, UNRIVALLED_HOP_BODIES, HOP_BODIES)[position - 1]
     is_hop = step > np.maximum(hop, HOP_STEPS * np.median(ordinary))
     lead = rival_steps(position, track, point, counts) - step
-    doubts = np.full(len(frames), -1, np.int8)
-    doubts[position[lead < MARGIN_BODIES * size]] = CONTACT
-    doubts[position[is_back]] = REAPPEARANCE
-    doubts[position[~is_back & (is_hop | (lead < 0))]] = CROSSING
+    kinds = np.full(len(position), -1, np.int8)
+    kinds[lead < MARGIN_BODIES * size] = CONTACT
+    kinds[is_hop | (lead < 0)] = CROSSING
+    kinds[is_back] = REAPPEARANCE
     # The first animals have no identity to lose.
-    doubts[position[0]] = -1
-    return join_places(doubts, frames)
+    rows = np.flatnonzero((kinds >= 0) & (position > position[0]))
+    return Doubts(position[rows], kinds[rows], track[rows], *weigh_steps(seen, rows, size))
+
+
+def describe_place(steps: Doubts, frames: Any, names: list[str]) -> dict[str, Any]:
+    order = np.argsort(-steps.odds, kind="stable")
+    named = order[steps.odds[order] >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
+    tracks = dict.fromkeys(np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist())
+    tracks.pop(-1, None)
+    return {
+        "kind": SWAP_KINDS[steps.kind.max()],
+        "range": [int(frames[steps.position[0] - 1]), int(frames[steps.position[-1]])],
+        "frame": int(frames[steps.position[order[0]]]),
+        "tracks": [{"index": one, "name": names[one]} for one in list(tracks)[:NAMED_MAX]],
+    }
+
+
+def likely_swaps(doubts: Doubts) -> Any:
+    """Returns the position of each. Two animals that are exchanged with each other count once."""
+    is_likely = doubts.odds >= LIKELY_ODDS
+    pairs = np.sort([doubts.track[is_likely], doubts.rival[is_likely]], axis=0)
+    return np.unique([doubts.position[is_likely], *pairs], axis=1)[0]
+
+
+def find_possible_swaps(
+    seen: Sightings, frames: Any, expected: Any, body: "float | None", names: list[str]
+) -> tuple[dict[str, Any], Any]:
+    """Returns the record of the places, and an index into `frames` for each likely swap.
+
+    `expected` is the number of animals in each of the predicted `frames`.
+    """
+    doubts = doubtful_steps(seen, frames, expected, body)
+    odds = np.zeros(len(frames))
+    np.maximum.at(odds, doubts.position, doubts.odds)
+    edges = np.flatnonzero(np.diff(doubts.position, prepend=-np.inf, append=np.inf) > JOINED_FRAMES)
+    starts, stops = edges[:-1], edges[1:]
+    firsts, lasts = doubts.position[starts] - 1, doubts.position[stops - 1]
+    likeliest = np.argsort(-np.add.reduceat(odds, firsts), kind="stable")[:PLACES_MAX]
+    places = []
+    for rank, at in enumerate(likeliest, 1):
+        steps = Doubts(*(column[starts[at] : stops[at]] for column in doubts))
+        places.append({**describe_place(steps, frames, names), "rank": rank})
+    places.sort(key=lambda place: place["range"])
+    record = {"count": len(starts), "frames": int((lasts - firsts + 1).sum()), "places": places}
+    return record, likely_swaps(doubts)
