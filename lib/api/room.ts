@@ -49,11 +49,13 @@ import {
 } from "./submit/prepared_plan.ts";
 import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
+import { listJobRows, type RowQuery } from "./tasks/job_rows.ts";
 import { watchedJobs } from "./tasks/job_watch.ts";
 import { ListedFlags } from "./tasks/listed_flags.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
 import { resultOf } from "./view/follow_result.ts";
 import { onlyProgress } from "./view/job_event.ts";
+import type { JobRow } from "./view/job_row.ts";
 import type { JobView } from "./view/task_view.ts";
 import type { FolderWatchOptions } from "./watch/folder_watch.ts";
 import type { WatchPlan } from "./watch/watch_plan.ts";
@@ -181,6 +183,14 @@ export class Room implements PublicRoom {
    */
   async list(query: JobQuery = {}): Promise<JobView[]> {
     return await listJobs(await this.#open(), query);
+  }
+
+  /** Like {@linkcode list} followed by `complete`, but much faster beside a long history. */
+  async rows(
+    query: RowQuery,
+    complete: (jobs: JobView[]) => Promise<JobView[]>,
+  ): Promise<JobRow[]> {
+    return await listJobRows(await this.#open(), query, complete);
   }
 
   /**

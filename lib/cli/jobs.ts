@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { map, multiple, optional } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
+import type { JobRow } from "../api/view/job_row.ts";
 import { type JobView, VIEW_STATES } from "../api/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
@@ -71,7 +72,7 @@ export const jobsCommand = defineCommand({
     const job = flags.job === undefined ? undefined : await resolveJobId(flags, io);
     const sinceMs = ageMs === undefined ? undefined : Date.now() - ageMs;
     const query = { job, mine, states, name, sinceMs, limit };
-    const lines = (jobs: readonly JobView[], now = Date.now()) =>
+    const lines = (jobs: readonly JobRow[], now = Date.now()) =>
       json
         ? [jsonText({ jobs: jobs.map((job) => jobJson(job, now)) })]
         : jobLines(jobs, now, io, job === undefined ? "job" : "task");
@@ -85,7 +86,7 @@ export const jobsCommand = defineCommand({
         return await watchJobs({ json, query, complete, lines }, room, io);
       }
       const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
-      for (const line of lines(await complete(await room.list({ ...query, unread })))) io.out(line);
+      for (const line of lines(await room.rows({ ...query, unread }, complete))) io.out(line);
       return EXIT.ok;
     });
   },

@@ -61,7 +61,8 @@ export function replacedFileStamps(folder: string, ending: string): () => JobSta
   };
 }
 
-function jobFileStamps(folder: string, ending: string): JobStamps {
+/** Returns the current stamps of the files whose names are an ID and `ending`. */
+export function jobFileStamps(folder: string, ending: string): JobStamps {
   const stamps = new Map<JobId, string | undefined>();
   for (const name of namesInSync(folder)) {
     const id = name.slice(0, -ending.length);

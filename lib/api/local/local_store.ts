@@ -10,7 +10,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
-import { indexJobFiles } from "../../files/job_file_index.ts";
+import { indexJobFiles, jobFileStamps } from "../../files/job_file_index.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesInSync } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
@@ -143,6 +143,15 @@ export class LocalStore {
       cache: this.#summaries,
       summarize,
     }, onUnreadable);
+  }
+
+  /** Returns the stamp of each submission, run record and file of flags. */
+  fileStamps(): [JobId, string | undefined][] {
+    return [
+      ...jobFileStamps(this.#folder, ".jsonl"),
+      ...this.tasks.recordStamps(),
+      ...this.flags.stamps(),
+    ];
   }
 
   /** Returns the destination of a job or task: `output`, or else the one chosen at submission. */

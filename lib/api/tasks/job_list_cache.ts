@@ -1,14 +1,19 @@
 /** Rebuilds only those views of a watched list that may have changed. */
 
 import type { JobId } from "../../base/id.ts";
-import { keepDaysOf } from "../../files/core/retention.ts";
 import { isSettledJob } from "../../keeper/core/settled_job.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { compareJobs } from "../view/job_view.ts";
 import { isActive, type JobView } from "../view/task_view.ts";
-import { activeJobIds, isJobOf, type JobQuery, selectJobs, subscribedJobs } from "./job_listing.ts";
+import {
+  activeJobIds,
+  isJobOf,
+  type JobQuery,
+  selectJobs,
+  subscribedJobs,
+  workersStamp,
+} from "./job_listing.ts";
 
 /**
  * The view of a finished job depends on its tasks, its run records, the room's runs and the workers'
@@ -76,10 +81,7 @@ export class JobListCache implements Disposable {
       if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(parentJobId(id));
     }
     const active = activeJobIds(keeper);
-    const workers = JSON.stringify(keeper.list.workers.map((worker) => [
-      [worker.peer_id, worker.alive, keeper.scheduler.presence.isAlive(worker.peer_id)],
-      [keepDaysOf(worker), seatsOf(worker)],
-    ]));
+    const workers = workersStamp(keeper);
     const hasChanged = workers !== this.#workers || this.#changed.size + active.size > 0;
     if (workers !== this.#workers) this.#finished.clear();
     for (const id of this.#changed.union(active)) this.#finished.delete(id);

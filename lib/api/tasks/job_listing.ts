@@ -2,15 +2,18 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { keepDaysOf } from "../../files/core/retention.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { seatsOf } from "../../protocol/worker/pool.ts";
 import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { activeRuns } from "../view/active_runs.ts";
+import type { JobRow } from "../view/job_row.ts";
 import { jobViews } from "../view/job_view.ts";
 import { isActive, type JobView, taskAsJob, type ViewState } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
@@ -51,13 +54,14 @@ export interface JobQuery extends JobFilter {
  */
 export async function listJobs(context: JobContext, query: JobQuery = {}): Promise<JobView[]> {
   const { keeper, options } = context;
-  const { job, limit, ownFinishedMin, sinceMs = -Infinity, states = [], waitMs } = query;
+  const { job, limit, ownFinishedMin, sinceMs = -Infinity, waitMs } = query;
   const wanted = limit ?? ownFinishedMin ?? Infinity;
-  const isOnlyActive = states.length > 0 && states.every((state) => isActive({ state }));
-  const isPartial = job === undefined && (wanted < Infinity || sinceMs > -Infinity || isOnlyActive);
+  const isPartial = job === undefined && isPartialList(query);
   const settled = isPartial ? await settledJobs(options.jobsFolder) : new Map<JobId, number>();
   const skipped = new Set(settled.keys());
-  const candidates = [...settled].filter(([, startMs]) => !isOnlyActive && startMs >= sinceMs)
+  const candidates = [...settled].filter(([, startMs]) =>
+    !isOnlyActive(query) && startMs >= sinceMs
+  )
     .toSorted(([, one], [, other]) => other - one);
   const reasons = new Set<string>();
   // Settled jobs are loaded from the newest on, until no older one could be in the list.
@@ -81,6 +85,24 @@ export async function listJobs(context: JobContext, query: JobQuery = {}): Promi
     for (const reason of reasons) (query.unread ?? warnOfUnread(context))(reason);
     return jobs;
   }
+}
+
+/** Returns whether a list leaves out the oldest settled jobs. */
+export function isPartialList(query: JobQuery): boolean {
+  return (query.limit ?? query.ownFinishedMin ?? query.sinceMs) !== undefined ||
+    isOnlyActive(query);
+}
+
+function isOnlyActive({ states = [] }: JobFilter): boolean {
+  return states.length > 0 && states.every((state) => isActive({ state }));
+}
+
+/** Returns a text that changes with everything that a finished job's view takes from the workers. */
+export function workersStamp({ list, scheduler }: LocalKeeper): string {
+  return JSON.stringify(list.workers.map((worker) => [
+    [worker.peer_id, worker.alive, scheduler.presence.isAlive(worker.peer_id)],
+    [keepDaysOf(worker), seatsOf(worker)],
+  ]));
 }
 
 /**
@@ -174,10 +196,10 @@ export function viewWithId(jobs: readonly JobView[], id: JobId): JobView {
 }
 
 /** Returns the jobs that pass `filter`, in their order. */
-export function filterJobs(
-  jobs: readonly JobView[],
+export function filterJobs<Job extends JobRow>(
+  jobs: readonly Job[],
   { mine, states = [], name, sinceMs, limit }: JobFilter,
-): JobView[] {
+): Job[] {
   const fold = (text: string) => decodeNames(text).normalize().toLowerCase();
   return jobs.filter((job) =>
     (!mine || job.isOurs) && (states.length === 0 || states.includes(job.state)) &&

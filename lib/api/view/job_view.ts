@@ -30,6 +30,7 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { activeRuns } from "./active_runs.ts";
 import { jobModels, missingModels } from "./job_models.ts";
 import { predictionTitle, videoTitle } from "./job_names.ts";
+import type { JobRow } from "./job_row.ts";
 import type { Submission } from "./submission_record.ts";
 import { isActive, type JobView, ownership, type TaskView } from "./task_view.ts";
 
@@ -105,7 +106,7 @@ function withoutWithdrawn(views: readonly TaskView[], tasks: readonly Task[]): r
 }
 
 /** The order of {@linkcode jobViews}. */
-export function compareJobs(a: JobView, b: JobView): number {
+export function compareJobs(a: JobRow, b: JobRow): number {
   return rankOf(a) - rankOf(b) || (a.position ?? Infinity) - (b.position ?? Infinity) ||
     (isActive(a) ? 1 : -1) * ((a.startedAtMs ?? 0) - (b.startedAtMs ?? 0));
 }
@@ -274,7 +275,7 @@ function summaryView(
   };
 }
 
-function rankOf({ state, detail }: TaskView): number {
+function rankOf({ state, detail }: JobRow): number {
   if (state === "running") return 0;
   if (detail === "reserved") return 1;
   return state === "queued" ? 2 : 3;

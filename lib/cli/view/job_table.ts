@@ -1,7 +1,8 @@
 /** Renders listed jobs as a table or as JSON. */
 
 import { missingText } from "../../api/view/job_models.ts";
-import { countsText, type JobView, stateLabel } from "../../api/view/task_view.ts";
+import type { JobRow } from "../../api/view/job_row.ts";
+import { countsText, stateLabel } from "../../api/view/task_view.ts";
 import { count } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
@@ -12,7 +13,7 @@ import { obstacleJson, waitingText } from "./queue_text.ts";
 import { type Column, fitName, tableLines } from "./table.ts";
 
 /** Returns a job's `--json` fields, with the protocol's names and ages in milliseconds. */
-export function jobJson(job: JobView, now: number): Readonly<Record<string, unknown>> {
+export function jobJson(job: JobRow, now: number): Readonly<Record<string, unknown>> {
   const { jobId, worker, position, isOurs, owner, runName, epochs, queueStatus } = job;
   return {
     job_id: jobId,
@@ -33,7 +34,7 @@ export function jobJson(job: JobView, now: number): Readonly<Record<string, unkn
 }
 
 /** Returns the JSON fields that `jobs` and `why` share. */
-export function taskJson(job: JobView): Readonly<Record<string, unknown>> {
+export function taskJson(job: JobRow): Readonly<Record<string, unknown>> {
   return {
     state: job.state,
     kind: job.kind ?? null,
@@ -57,16 +58,16 @@ const EPOCHS_COLUMNS = 10;
 
 /** Returns the jobs table and its footer. In a pipe or a file, it has all its columns. */
 export function jobLines(
-  jobs: readonly JobView[],
+  jobs: readonly JobRow[],
   now: number,
   screen: { readonly columns: number; readonly isColored: boolean; readonly isTerminal?: boolean },
   noun: "job" | "task" = "job",
 ): string[] {
   if (jobs.length === 0) return [`No ${noun}s`];
   const nameOf = namesAmong(jobs.flatMap(({ worker }) => worker ?? []));
-  const ifUsed = (head: string, droppedAt: number, cell: (job: JobView) => string | undefined) =>
-    jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobView) => cell(job) || "-" }] : [];
-  const columns: readonly Column<JobView>[] = [
+  const ifUsed = (head: string, droppedAt: number, cell: (job: JobRow) => string | undefined) =>
+    jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobRow) => cell(job) || "-" }] : [];
+  const columns: readonly Column<JobRow>[] = [
     { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobId },
     { head: "STATE", droppedAt: 0, cell: stateText },
     ...ifUsed("TASKS", 2, tasksText),
@@ -107,7 +108,7 @@ export function jobLines(
   ];
 }
 
-function reasonLines(job: JobView, now: number, noun: "job" | "task"): string[] {
+function reasonLines(job: JobRow, now: number, noun: "job" | "task"): string[] {
   const { jobId, queueStatus, waitsFor, missing, trouble } = job;
   if (missing !== undefined) return [cleanText(`${jobId}: ${missingText(missing)}`)];
   if (stateLabel(job) !== "waiting" || queueStatus === undefined) return [];
@@ -127,17 +128,17 @@ function reasonLines(job: JobView, now: number, noun: "job" | "task"): string[] 
 }
 
 /** A pair or sweep has a number for each model. */
-function epochsText(job: JobView): string {
+function epochsText(job: JobRow): string {
   const epochs = (job.counts ? job.tasks : [job]).flatMap(({ epochs }) => epochs || []);
   return fitText(epochs.join(", "), EPOCHS_COLUMNS) || "-";
 }
 
-function tasksText({ counts, flaggedTasks }: JobView): string | undefined {
+function tasksText({ counts, flaggedTasks }: JobRow): string | undefined {
   const flagged = flaggedTasks ? `, ${flaggedTasks} flagged` : "";
   return counts && countsText(counts, ["failed"]) + flagged;
 }
 
-function stateText(job: JobView): string {
+function stateText(job: JobRow): string {
   const [standing, { position, missing, flags = [] }] = [stateLabel(job), job];
   if (flags.length > 0 && job.state === "succeeded") return `${standing}, flagged`;
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
@@ -149,6 +150,6 @@ function formatAge(ageMs: number | undefined): string {
 }
 
 /** Returns the time since the start, clamped to 0 in case the clock was set back. */
-function ageOf({ startedAtMs }: JobView, now: number): number | undefined {
+function ageOf({ startedAtMs }: JobRow, now: number): number | undefined {
   return startedAtMs === undefined ? undefined : Math.max(0, now - startedAtMs);
 }

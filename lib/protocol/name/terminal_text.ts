@@ -12,6 +12,7 @@ const SEQUENCE =
   /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b]*(?:\u0007|\u001b\\)/g;
 const WIDE =
   /[\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Emoji_Presentation}\uff01-\uff60]/u;
+const PRINTABLE_ASCII = /^[ -~]*$/;
 const COMBINING = /\p{Mark}/u;
 /** Persian and Indic scripts spell words with joiners between letters. */
 const SPELLING = /^[\u0620-\u0dff][\u200c\u200d][\u0620-\u0dff]$/;
@@ -26,7 +27,9 @@ const MARKS_MAX = 5;
  * `�`. Encoded names are decoded, here and in {@linkcode jsonText}.
  */
 export function cleanText(text: string): string {
-  return decodeNames(text).replace(SEQUENCE, "").replaceAll("\t", " ").replace(/\r?\n/g, " ")
+  const decoded = decodeNames(text);
+  if (PRINTABLE_ASCII.test(decoded)) return decoded;
+  return decoded.replace(SEQUENCE, "").replaceAll("\t", " ").replace(/\r?\n/g, " ")
     .replace(
       HARMFUL,
       (letter, at: number, all: string) => SPELLING.test(all.slice(at - 1, at + 2)) ? letter : "�",
@@ -56,6 +59,7 @@ export function escapeHarmful(json: string): string {
 
 /** Returns the width of sanitized text in columns. */
 export function widthOf(text: string): number {
+  if (PRINTABLE_ASCII.test(text)) return text.length;
   let width = 0;
   for (const letter of text) width += COMBINING.test(letter) ? 0 : WIDE.test(letter) ? 2 : 1;
   return width;

@@ -9,9 +9,13 @@ import { LocalModels } from "../../../lib/api/models/local_models.ts";
 import { JobListCache } from "../../../lib/api/tasks/job_list_cache.ts";
 import { filterJobs, type JobQuery, listJobs } from "../../../lib/api/tasks/job_listing.ts";
 import { localJobs } from "../../../lib/api/tasks/job_lookup.ts";
+import { listJobRows } from "../../../lib/api/tasks/job_rows.ts";
 import { ListedFlags } from "../../../lib/api/tasks/listed_flags.ts";
+import type { JobRow } from "../../../lib/api/view/job_row.ts";
+import type { JobView } from "../../../lib/api/view/task_view.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
+import { jobJson, jobLines } from "../../../lib/cli/view/job_table.ts";
 import { pruneClientFolder } from "../../../lib/keeper/retention_pass.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
@@ -108,6 +112,33 @@ test("a short list equals a part of the whole one, and reads only its jobs", asy
   deepEqual((await list({ ownFinishedMin: 1 })).map(({ jobId }) => jobId), [0, 30, 1].map(idOf));
   await Deno.writeTextFile(join(jobsFolder, "cache/settled.all.jsonl"), '[1]\n["job-');
   deepEqual(await list({ limit: 3 }), all.slice(0, 3));
+});
+
+test("the whole table reads only the jobs that are open or have changed", async (history) => {
+  const { options, jobsFolder, write, list } = history;
+  const shown = (jobs: readonly JobRow[]) => [
+    jobLines(jobs, 0, { columns: Infinity, isColored: false }),
+    JSON.stringify(jobs.map((job) => jobJson(job, 0))),
+  ];
+  const readBy = async (query: JobQuery = {}) => {
+    await using room = new RoomConnection(options);
+    const complete = (jobs: JobView[]) => new ListedFlags(room).addTo(jobs, 0);
+    const expected = shown(await complete(await list(query)));
+    return await jobsRead(async () => {
+      const rows = await listJobRows(await room.open(), { ...query, unread: fail }, complete);
+      deepEqual(shown(rows), expected);
+    });
+  };
+  await write(0, {});
+  await write(31, { runs: [run(1, "failed")] });
+  equal((await readBy({ name: "run3" })).length, 32);
+  deepEqual(await readBy(), [0]);
+  await write(1, FETCHED);
+  await new LocalStore(jobsFolder).flags.add(idOf(7), new Map([[taskIdIn(idOf(7), 1), ["blank"]]]));
+  await Deno.remove(join(jobsFolder, `tasks/${idOf(9)}.jsonl`));
+  await Deno.remove(join(jobsFolder, `submitted/${idOf(9)}.jsonl`));
+  deepEqual(await readBy(), [0, 1, 7]);
+  deepEqual(await readBy({ states: ["succeeded"] }), [0]);
 });
 
 test("looking up a name or a model reads each submission once", async ({ jobsFolder, write }) => {
