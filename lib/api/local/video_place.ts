@@ -5,6 +5,7 @@ import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
+import { readTextInline } from "../../os/disk/text_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
@@ -55,7 +56,7 @@ export class VideoPlace {
 
   /** Returns the results that came with the predictions. A user may have deleted some. */
   async results(): Promise<VideoResults> {
-    const record = await readProvenance(provenancePathOf(this.predictions));
+    const record = await readProvenance(provenancePathOf(this.predictions), readTextInline);
     const folder = dirname(this.predictions);
     // Only the computer that submitted the job writes a provenance record.
     const listed = record?.results ??

@@ -114,8 +114,10 @@ async function scanFiles(
     const earlier = submitted.get(place.stem) ??
       (run?.room_id === room.roomId ? oldBatchEntry(run) : undefined);
     // A misnamed video fails when its turn comes.
-    const bytes = isMisnamed(file) ? 0 : Deno.statSync(file).size;
-    const video = { file, subfolder: subfolders?.[index], bytes, place, earlier, run };
+    const { size: bytes, isFile } = isMisnamed(file)
+      ? { size: 0, isFile: false }
+      : Deno.statSync(file);
+    const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
     videos.push(video);
     if (await place.isFilled()) finished.push(video);
   }

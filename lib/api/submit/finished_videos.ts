@@ -20,6 +20,7 @@ import { withScanProgress } from "./scan_progress.ts";
 /** A video that has predictions. */
 export interface FinishedVideo {
   readonly file: string;
+  readonly isFile: boolean;
   readonly place: VideoPlace;
   /** The last job that this computer sent for that destination, unless it was a batch. */
   readonly run: SavedRun | undefined;
@@ -86,8 +87,8 @@ async function verify(
 }
 
 /** Such videos refer to no other files, so their jobs differ only in their path and name. */
-function isPlain({ file, run }: FinishedVideo): boolean {
-  return run === undefined && FOLDER_VIDEO.test(file) && Deno.statSync(file).isFile;
+function isPlain({ file, isFile, run }: FinishedVideo): boolean {
+  return run === undefined && FOLDER_VIDEO.test(file) && isFile;
 }
 
 function jobStamp(job: PreparedJob): string | undefined {

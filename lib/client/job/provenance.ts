@@ -196,9 +196,12 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
 const nextProvenanceSchema = compiledForMany(provenanceSchema);
 
 /** Returns the record at `path`, or `undefined` if there is no readable one. */
-export async function readProvenance(path: string): Promise<Provenance | undefined> {
+export async function readProvenance(
+  path: string,
+  read = readText,
+): Promise<Provenance | undefined> {
   try {
-    const decoded = decodeJson(await readText(path, RECORD), nextProvenanceSchema());
+    const decoded = decodeJson(await read(path, RECORD), nextProvenanceSchema());
     return decoded.ok ? decoded.value : undefined;
   } catch (error) {
     if (error instanceof TextFileError) return undefined;

@@ -1,6 +1,7 @@
 /** Reads the text files that users write, in any common encoding and up to a size limit. */
 
 import { Buffer } from "node:buffer";
+import { setImmediate } from "node:timers/promises";
 import { decodeText } from "../../base/text.ts";
 
 /** A smaller file is read at once, because a stream costs several times as much. */
@@ -38,6 +39,21 @@ export async function readText(path: string, kind: TextKind): Promise<string> {
       return await readTextStream([await Deno.readFile(path)], path, kind);
     }
     return await readTextStream((await Deno.open(path)).readable, path, kind);
+  } catch (cause) {
+    throw explain(cause, `${kind.what} ${path}`);
+  }
+}
+
+/**
+ * {@linkcode readText} for each of thousands of files, where handing the calls to a thread would cost
+ * more than the calls. Other work runs between two files, but a share that hangs blocks it.
+ */
+export async function readTextInline(path: string, kind: TextKind): Promise<string> {
+  await setImmediate();
+  try {
+    const { isFile, size } = Deno.statSync(path);
+    if (!isFile || size > UNSTREAMED_BYTES_MAX) return await readText(path, kind);
+    return toText(Deno.readFileSync(path), path, kind);
   } catch (cause) {
     throw explain(cause, `${kind.what} ${path}`);
   }

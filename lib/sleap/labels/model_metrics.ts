@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import { readText, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
+import { readTextInline, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../config/saved_training.ts";
@@ -71,7 +71,7 @@ export function readResultText(
   path: string,
   kind: TextKind,
 ): Promise<string> {
-  return results.readText?.(path, kind) ?? readText(join(results.folder, path), kind);
+  return results.readText?.(path, kind) ?? readTextInline(join(results.folder, path), kind);
 }
 
 /** Returns the folders of the sleap-nn models among results, each empty or ending in a slash. */
