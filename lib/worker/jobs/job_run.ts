@@ -239,7 +239,7 @@ export class JobRun {
         .map(({ executable }) => executable);
       const { inputs } = folder.visibleFiles;
       const outputs = [...folder.visibleFiles.outputs, ...shared ? [shared.folder] : []];
-      const confined = await sandbox?.confine(plan, { programs, inputs, outputs });
+      const confined = await sandbox?.confine(plan, { programs, inputs, outputs }, folder.jobId);
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
       if (cause instanceof WorkerUnfit) throw cause;

@@ -65,6 +65,11 @@ export async function programPaths(
   return places;
 }
 
+/** Returns the variables on which the result of {@linkcode programPaths} depends. */
+export function pathVariables(environment: ProcessVariables): [string, string][] {
+  return Object.entries(environment).filter(([name]) => AFFECTS_PLACES.test(name)).toSorted();
+}
+
 /** Like `programPaths`, without the paths that a script mentions. */
 async function ownPaths(path: string, environment: ProcessVariables): Promise<string[]> {
   const names = await symlinkChain(path);
@@ -122,8 +127,7 @@ async function interpreterOf(
 
 /** Asks Python again only after a folder has changed, as when a package is installed. */
 async function pythonPaths(python: string, environment: ProcessVariables): Promise<string[]> {
-  const variables = Object.entries(environment).filter(([name]) => AFFECTS_PLACES.test(name));
-  const key = JSON.stringify([python, variables.toSorted()]);
+  const key = JSON.stringify([python, pathVariables(environment)]);
   const known = pathCache.get(key);
   if (known && known.stamp === await stampOf([python, ...known.places])) return known.places;
   const places = await askPython(python, environment);

@@ -3,13 +3,16 @@
  * paths exist, and `sandbox_view.ts` decides how they are mounted.
  */
 
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
+import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
+import { systemClock } from "../../os/clock.ts";
 import { findExecutable } from "../../os/executable.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
 import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
@@ -22,7 +25,8 @@ import {
   type SeenPath,
   seenPaths,
 } from "../core/sandbox_view.ts";
-import { programPaths } from "./program_places.ts";
+import { pathVariables, programPaths } from "./program_places.ts";
+import { type PathLookup, RecentLookups } from "./recent_lookups.ts";
 
 const PROGRAM = "bwrap";
 /** Timeout for the startup test. Higher: a hang is reported later. */
@@ -48,6 +52,7 @@ export class Sandbox {
   readonly #options: SandboxOptions;
   /** The folder with the bytecode of each Python that needs one. */
   readonly #bytecode = new Map<string, string | undefined>();
+  readonly #lookups = new RecentLookups(systemClock);
 
   private constructor(bubblewrap: string, options: SandboxOptions) {
     this.#bubblewrap = bubblewrap;
@@ -90,31 +95,46 @@ export class Sandbox {
   /**
    * Returns the plan with the sandbox added.
    *
+   * @param taskId The tasks of one job share the search for its programs. Data and secrets are always looked up.
    * @throws {Error} If one of the job's programs is missing.
    */
-  async confine(plan: RunPlan, { programs, inputs, outputs, view }: JobFiles): Promise<RunPlan> {
+  async confine(
+    plan: RunPlan,
+    { programs, inputs, outputs, view }: JobFiles,
+    taskId?: JobId,
+  ): Promise<RunPlan> {
     const { environment, executable, folder } = plan;
     const started = [...new Set([executable, ...programs])];
     const { commands = {}, self, paths = [] } = this.#options;
     const given = Object.values(commands)
       .flatMap(({ program, args }) => started.includes(program) ? args : [])
       .map((arg) => arg.replace(/^-[^=]*=/, ""));
-    const places = await Promise.all(started.map((path) => programPaths(path, environment)));
+    const look = this.#lookups.of(taskId && parentJobId(taskId));
+    const places = await Promise.all(
+      started.map((path) =>
+        look([path, pathVariables(environment)], () => programPaths(path, environment))
+      ),
+    );
     const caches = this.bytecodeVariables(...started);
     const code = [caches.PYTHONPYCACHEPREFIX ?? [], environment[PACKAGE_VARIABLE] ?? []].flat();
     const shown = view && { as: "read", path: view.path, source: view.source } as const;
-    const sandbox = await this.#commandPrefix(folder, {
-      environment,
-      programs: [
-        ...self,
-        ...paths,
-        ...given.filter((arg) => arg.startsWith("/")),
-        ...places.flat(),
-      ],
-      data: (await Promise.all([...inputs, ...view?.inputs ?? []].map(symlinkTargets))).flat(),
-      inputs: [...inputs, ...code],
-      outputs,
-    }, shown && [shown]);
+    const sandbox = await this.#commandPrefix(
+      folder,
+      {
+        environment,
+        programs: [
+          ...self,
+          ...paths,
+          ...given.filter((arg) => arg.startsWith("/")),
+          ...places.flat(),
+        ],
+        data: (await Promise.all([...inputs, ...view?.inputs ?? []].map(symlinkTargets))).flat(),
+        inputs: [...inputs, ...code],
+        outputs,
+      },
+      look,
+      shown && [shown],
+    );
     return { ...plan, environment: { ...environment, ...caches }, sandbox };
   }
 
@@ -122,15 +142,18 @@ export class Sandbox {
   async #commandPrefix(
     folder: string,
     needs: Pick<SandboxNeeds, "environment" | "programs" | "data" | "inputs" | "outputs">,
+    look: PathLookup,
     views: readonly SeenPath[] = [],
   ): Promise<string[]> {
     const { environment } = needs;
     const home = environment["HOME"] ?? homedir();
-    const models = await Promise.all(modelCaches(environment, home).map(modelsIn));
-    const fonts = (await modelsIn(fontCache(environment, home)))
-      .filter((path) => FONT_LIST.test(basename(path)));
+    const [caches, fontFolder] = [modelCaches(environment, home), fontCache(environment, home)];
+    const programs = await look([needs.programs, caches, fontFolder], async () => {
+      const models = await Promise.all(caches.map(modelsIn));
+      const fonts = (await modelsIn(fontFolder)).filter((path) => FONT_LIST.test(basename(path)));
+      return await allNamesOf([...needs.programs, ...models.flat(), ...fonts]);
+    });
     const { folders, files } = this.#options.secrets;
-    const programs = await allNamesOf([...needs.programs, ...models.flat(), ...fonts]);
     const seen = seenPaths({
       ...needs,
       homes: [home, ...await allNamesOf([home])],
@@ -141,8 +164,8 @@ export class Sandbox {
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
       if (as === "empty" || needs.inputs.includes(path) || programs.includes(path)) return true;
-      // A synchronous call is far cheaper, but other paths may be on a share that hangs.
-      return path.startsWith("/etc/") ? existsSync(path) : (await namesOf(path)).length > 0;
+      const isSystem = as === "read" && !needs.data.includes(path);
+      return (await (isSystem ? look(path, () => namesOf(path)) : namesOf(path))).length > 0;
     }));
     const paths = [...seen.filter((_, at) => isThere[at]), ...views];
     return [this.#bubblewrap, ...bubblewrapArgs(paths, folder)];
@@ -152,7 +175,11 @@ export class Sandbox {
   async #selfTest(): Promise<void> {
     const environment: ProcessVariables = {};
     const needs = { environment, programs: [this.#bubblewrap], data: [], inputs: [], outputs: [] };
-    const [program = PROGRAM, ...args] = await this.#commandPrefix("/tmp", needs);
+    const [program = PROGRAM, ...args] = await this.#commandPrefix(
+      "/tmp",
+      needs,
+      this.#lookups.of(undefined),
+    );
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), TRIAL_MS);
     try {

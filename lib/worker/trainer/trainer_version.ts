@@ -2,10 +2,17 @@
 
 import { realpath } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { fileStamp } from "../../os/disk/file_stamp.ts";
 
 /** The folders that hold Python packages, next to `bin` or `Scripts`. */
 const LIBRARIES = ["lib", "Lib", "lib64"];
 const VERSION = /^(\d[0-9A-Za-z.+!-]{0,60})\.dist-info$/;
+
+/** Each run checks the installation twice, and a listing costs a call to a thread for each name. */
+const listings = new Map<
+  string,
+  { readonly stamp: string | undefined; readonly names: readonly string[] }
+>();
 
 /** What an installer has recorded about a package. */
 export interface InstalledPackage {
@@ -60,8 +67,12 @@ async function isFromSource(metadata: string): Promise<boolean> {
   return !(await Deno.readTextFile(join(metadata, "direct_url.json"))).includes('"archive_info"');
 }
 
-function namesIn(folder: string): Promise<string[]> {
-  return ifReadable(() => Array.fromAsync(Deno.readDir(folder), ({ name }) => name));
+async function namesIn(folder: string): Promise<readonly string[]> {
+  const [stamp, known] = [await fileStamp(folder), listings.get(folder)];
+  if (stamp !== undefined && known?.stamp === stamp) return known.names;
+  const names = await ifReadable(() => Array.fromAsync(Deno.readDir(folder), ({ name }) => name));
+  listings.set(folder, { stamp, names });
+  return names;
 }
 
 /** Returns nothing if the path that `read` needs is missing or unreadable. */

@@ -11,6 +11,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import {
   type Clock,
@@ -75,7 +76,7 @@ export interface WarmTask {
 }
 
 /** The files of a task. */
-type TaskFiles = Pick<JobFolder, "path" | "output" | "visibleFiles"> & { readonly jobId: string };
+type TaskFiles = Pick<JobFolder, "path" | "output" | "visibleFiles" | "jobId">;
 
 /** Everything that decides what a process runs and sees. */
 interface Setup {
@@ -247,7 +248,7 @@ export class WarmSlot {
     if (server === undefined) return undefined;
     const fits = async (inputs: readonly string[]) =>
       this.#running !== undefined && !this.#running.isRetired &&
-      isDeepStrictEqual(await this.#setupOf(server, inputs), this.#running?.setup);
+      isDeepStrictEqual(await this.#setupOf(server, inputs, task.jobId), this.#running?.setup);
     if (!await fits(inputs)) {
       if (this.#runs.size > 1) return undefined;
       if (this.#running?.isStandby) {
@@ -260,7 +261,7 @@ export class WarmSlot {
         if (!await fits([])) await this.#end();
         return undefined;
       }
-      await this.#start(server, inputs);
+      await this.#start(server, inputs, task.jobId);
     }
     const running = this.#running;
     if (running === undefined) throw new Error(this.#fault ?? "Python ended during its start");
@@ -280,7 +281,7 @@ export class WarmSlot {
   }
 
   /** @param inputs A task's files. Their links to mounted folders become part of the sandbox. */
-  async #setupOf(server: RunnerCommand, inputs: readonly string[]): Promise<Setup> {
+  async #setupOf(server: RunnerCommand, inputs: readonly string[], taskId?: JobId): Promise<Setup> {
     const { pythonPackage, sandbox, jobs } = this.#options;
     const { shared, view } = this.#folder;
     const open = await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
@@ -289,16 +290,16 @@ export class WarmSlot {
       inputs: [],
       outputs: [shared],
       view: { source: view, path: jobs, inputs },
-    }) ?? open;
+    }, taskId) ?? open;
     return { plan, files: await mountedFiles(plan, jobs) };
   }
 
   /** Replaces the process. The new one counts as a standby unless a run has the slot. */
-  async #start(server: RunnerCommand, inputs: readonly string[]): Promise<void> {
+  async #start(server: RunnerCommand, inputs: readonly string[], taskId?: JobId): Promise<void> {
     const isStandby = !this.isBusy;
     await this.#end();
     await this.#folder.create();
-    const setup = await this.#setupOf(server, inputs);
+    const setup = await this.#setupOf(server, inputs, taskId);
     const process = await WarmProcess.start(setup.plan, this.#folder, () => {
       if (!this.#running?.isStandby) return;
       this.#options.log.write("info", "A standby Python is ready", { event: "standby_ready" });
