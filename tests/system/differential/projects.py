@@ -229,10 +229,33 @@ class Project:
         first = self.root / "laptop" / "first"
         earlier = [f"trainer_config.ckpt_dir={first.parent}", "trainer_config.run_name=first"]
         changes = [f"resume_ckpt_path={first}/best.ckpt", "max_epochs=2", "ckpt_dir=results"]
+        if is_user_only:
+            run += kept_validation(theirs["train_labels_path"])
         run[1] = f"{first}/training_config.yaml"
         run += [f"trainer_config.{one}" for one in (*changes, "run_name=model")]
         args = [arg for arg in args if arg not in ("--config", "config.yaml")]
         return [["train", "config.yaml", *earlier], run], [*args, "--resume=first", "--epochs=2"]
+
+
+def kept_validation(paths: list[str]) -> list[str]:
+    """Returns the overrides for the difference "Resumed trainings": all but the old validation frames are learnt.
+
+    sleap-nn rounds both of its shares down, which can leave a frame in neither.
+    """
+    files: dict[str, list[str]] = {"train": [], "val": []}
+    for path in paths:
+        _, drawn = sio.load_slp(path).make_training_splits(n_train=0.7, n_val=0.3, seed=1)
+        held = {identify(frame.image) for frame in drawn}
+        for role, copies in files.items():
+            labels = sio.load_slp(path)
+            labels.labeled_frames = [
+                frame
+                for frame in labels.user_labeled_frames
+                if (identify(frame.image) in held) == (role == "val")
+            ]
+            copies.append(f"{path}.{role}.slp")
+            labels.save(copies[-1], embed="all" if labels.videos[0].filename == path else False, verbose=False)
+    return [f"data_config.{role}_labels_path={json.dumps(copies)}" for role, copies in files.items()]
 
 
 def store_paths(labels: Path, videos: list[list[str]]) -> None:
