@@ -28,7 +28,7 @@ const WINDOW_FRAMES = 1_000;
 /** Animals hide each other now and then, so a fault must last for this share or this many frames. */
 const LASTING = { share: 0.1, frames: 900 };
 const JUMPS_MIN = { jumps: 5, share: 0.01 };
-/** Likely swaps in one window, and their share of its steps. Lower: proofread groups are flagged. */
+/** Likely swaps in one window, and their share of its frames. Lower: proofread groups are flagged. */
 const UNUSABLE = { swaps: 10, share: 0.01 };
 /** Tracks are fragmented with this many breaks, if the main tracks hold less than `covered`. */
 const FRAGMENTED = { breaks: 3, covered: 0.8 };
@@ -244,8 +244,10 @@ function joinStretches(all: readonly Stretches[]): Stretches {
 /** Counts swaps, because places merge as tracking gets worse, and also hold harmless contacts. */
 function identityFlags(video: VideoMeasures): QualityFlag[] {
   const { frames: swaps = 0, peak = 0, ranges } = video.possible_swaps?.likely ?? {};
-  const steps = video.animals_per_frame * Math.min(video.frames_read, WINDOW_FRAMES);
-  if (peak < Math.max(UNUSABLE.swaps, UNUSABLE.share * steps)) return [];
+  const frames = Math.min(video.frames_read, WINDOW_FRAMES);
+  // Correct tracks of a larger group have more close passes that look like swaps.
+  const share = UNUSABLE.share * Math.sqrt(video.animals_per_frame);
+  if (peak < Math.max(UNUSABLE.swaps, share * frames)) return [];
   const reason = `the identities are unusable: they seem to swap ${swaps} times`;
   return [flag("unusable_identities", reason, ranges)];
 }

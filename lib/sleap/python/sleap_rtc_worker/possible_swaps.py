@@ -49,6 +49,7 @@ class Doubts(NamedTuple):
     odds: Any
     # The track with which it was most likely exchanged, or -1.
     rival: Any
+    is_rival_present: Any
 
 
 def rival_steps(position: Any, track: Any, point: Any, counts: Any) -> Any:
@@ -100,7 +101,8 @@ def describe_place(steps: Doubts, frames: Any, names: list[str]) -> dict[str, An
 
 def likely_swaps(doubts: Doubts) -> Any:
     """Returns the position of each. Two animals that are exchanged with each other count once."""
-    is_likely = doubts.odds >= LIKELY_ODDS
+    # Animals often walk to where a hidden one was last seen, also in proofread tracks.
+    is_likely = (doubts.odds >= LIKELY_ODDS) & doubts.is_rival_present
     pairs = np.sort([doubts.track[is_likely], doubts.rival[is_likely]], axis=0)
     return np.unique([doubts.position[is_likely], *pairs], axis=1)[0]
 

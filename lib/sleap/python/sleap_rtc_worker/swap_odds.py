@@ -80,10 +80,14 @@ def rival_pairs(seen: Sightings, rows: Any, size: float) -> Iterator[tuple[Any, 
             at = at + 1
 
 
+def is_present(seen: Sightings, rows: Any, rivals: Any) -> Any:
+    return seen.position[seen.after[rivals]] == seen.position[rows]
+
+
 def exchange_odds(seen: Sightings, rows: Any, rivals: Any, size: float) -> Any:
     own, others = seen.before[rows], seen.after[rivals]
     # A rival that is missing from the frame has no animal to give in return.
-    is_mutual = seen.position[others] == seen.position[rows]
+    is_mutual = is_present(seen, rows, rivals)
     kept = link_cost(seen, own, rows, size) + is_mutual * link_cost(seen, rivals, others, size)
     exchanged = link_cost(seen, rivals, rows, size) + is_mutual * link_cost(seen, own, others, size)
     # A new track has no link to compare, but may continue a rival that has just been lost.
@@ -91,15 +95,19 @@ def exchange_odds(seen: Sightings, rows: Any, rivals: Any, size: float) -> Any:
     return np.where(is_new, ~is_mutual * JITTER_BODIES / exchanged, kept / exchanged) ** ODDS_POWER
 
 
-def weigh_steps(seen: Sightings, rows: Any, size: float) -> tuple[Any, Any]:
-    """Returns the odds of a swap in the step to each of the sorted `rows`, and the rival's track or -1."""
-    odds, tracks = np.zeros(len(rows)), np.full(len(rows), -1, np.int32)
+def weigh_steps(seen: Sightings, rows: Any, size: float) -> tuple[Any, Any, Any]:
+    """Returns the odds of a swap in the step to each of the sorted `rows`.
+
+    Also returns the track of its likeliest rival or -1, and whether that is in the frame too.
+    """
+    odds, best = np.zeros(len(rows)), np.full(len(rows), -1, np.int32)
     for at, rivals in rival_pairs(seen, rows, size):
         found = exchange_odds(seen, rows[at], rivals, size)
         np.maximum.at(odds, at, found)
         is_best = found == odds[at]
-        tracks[at[is_best]] = seen.track[rivals[is_best]]
+        best[at[is_best]] = rivals[is_best]
     # A long step may also end on an animal that has had no track for a while.
-    lone = rows[tracks < 0]
-    odds[tracks < 0] = (link_cost(seen, seen.before[lone], lone, size) / RIVAL_BODIES).clip(0, 1) ** ODDS_POWER
-    return odds, tracks
+    is_lone = best < 0
+    cost = link_cost(seen, seen.before[rows[is_lone]], rows[is_lone], size)
+    odds[is_lone] = np.minimum(cost / RIVAL_BODIES, 1) ** ODDS_POWER
+    return odds, np.where(is_lone, -1, seen.track[best]), ~is_lone & is_present(seen, rows, best)
