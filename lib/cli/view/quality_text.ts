@@ -88,8 +88,8 @@ function completeLines(rows: readonly VideoQuality[]): string[] {
       const lowest = rows.length > 1 && share < 1
         ? ` (lowest: ${formatShare(shareOf(worst))} in ${cleanText(worst.video)})`
         : "";
-      const all = ["it", "both"][stated - 1] ?? "all";
-      return `Expected ${count(stated, "animal")}, and found ${all} in ${frames}${lowest}.`;
+      const all = ["the animal", "both animals"][stated - 1] ?? `all ${stated} animals`;
+      return `Found ${all} in ${frames}${lowest}.`;
     },
   );
 }

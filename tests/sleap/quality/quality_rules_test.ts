@@ -324,10 +324,10 @@ Deno.test("the summary says how often the stated animals were found, however rar
   const says = (animals: number, ...hidden: number[]) =>
     qualityLines(assessQuality(hidden.map((one) => hiding(animals, one)), ["lost_animal"]))[0];
   deepEqual([says(2, 950), says(3, 1_000), says(1, 0), says(2, 0, 930)], [
-    "Expected 2 animals, and found both in 5% of the frames.",
-    "Expected 3 animals, and found all in 0% of the frames.",
-    "Expected 1 animal, and found it in 100% of the frames.",
-    "Expected 2 animals, and found both in 53.5% of the frames (lowest: 7% in 930.mp4).",
+    "Found both animals in 5% of the frames.",
+    "Found all 3 animals in 0% of the frames.",
+    "Found the animal in 100% of the frames.",
+    "Found both animals in 53.5% of the frames (lowest: 7% in 930.mp4).",
   ]);
 });
 
