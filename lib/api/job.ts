@@ -97,7 +97,11 @@ export class Job implements PublicJob {
 
   readonly quality = async (options: DownloadOptions = {}): Promise<VideoQuality[]> => {
     const { JobQuality } = await import("./tasks/job_quality.ts");
-    this.#quality ??= new JobQuality(this.id, this.#room.store, () => this.#subscribe());
+    this.#quality ??= new JobQuality(
+      this.id,
+      this.#room.store,
+      (others) => this.#subscribe(others),
+    );
     return await this.#quality.rows(options);
   };
 

@@ -179,7 +179,7 @@ export async function reviewClientFolder(
     }));
   });
   const rest = (await datedEntries(folder)).filter(({ name }) =>
-    ![...TASK_FOLDERS, CACHE_FOLDER].includes(name)
+    ![...TASK_FOLDERS, ...AGED_FOLDERS].includes(name)
   )
     .map((entry) => ({ ...entry, id: idOf(entry.name), isCopy: false }));
   // A batch may have more records than are kept by count, and needs them while it is in use.
@@ -205,13 +205,14 @@ export async function reviewClientFolder(
     if (isClosed) closed.push({ ...item, sinceMs: record.started_at_ms });
   }
   const surplus = new Set(surplusOf(closed).map(({ path }) => path));
+  const aged = await Promise.all(AGED_FOLDERS.map((name) => datedEntries(join(folder, name))));
   return [
     ...rest.map((file): ReviewedItem => ({
       ...keptItem(file, index),
       due: surplus.has(file.path) ? "surplus" : undefined,
     })),
     ...items,
-    ...(await datedEntries(join(folder, CACHE_FOLDER))).map((entry): ReviewedItem => ({
+    ...aged.flat().map((entry): ReviewedItem => ({
       ...keptItem({ ...entry, id: undefined, isCopy: false }, index),
       due: isPast("unfetched", entry.sinceMs) ? "expired" : undefined,
     })),
@@ -257,6 +258,8 @@ export async function pruneClientFolder(
 }
 
 const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags"];
+/** Their files belong to no job, and expire by their own age. */
+const AGED_FOLDERS = [CACHE_FOLDER, "studies"];
 
 /** A record of a job, or the folder with a task's inputs and checkpoints. */
 interface TaskFile {

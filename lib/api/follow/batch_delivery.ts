@@ -22,12 +22,14 @@ import { KnownPredictions } from "../local/known_predictions.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
+import { batchRole, localJobOf } from "../tasks/study_videos.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
-import { makersOf, readPlacedVideos, saveBatchQuality } from "./batch_quality.ts";
+import { exportsAmong, makersOf, readPlacedVideos, saveBatchQuality } from "./batch_quality.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
+import { otherVideos, withWholeStudy } from "./study_results.ts";
 import type { TaskDriver } from "./task_driver.ts";
 
 /** Interval between reports that the room has no worker for the batch. */
@@ -83,6 +85,8 @@ export class BatchDelivery implements Delivery {
   #growing: { selection: BatchSelection; listed: number; readAt: Instant } | undefined;
   /** Set while the batch is submitted. A resumed one may have no submission of its own. */
   #description: unknown;
+  /** Whether other jobs may have videos that belong in its quality table. */
+  #joinsStudy = false;
   #hasTasks = false;
   #pausedAt: Instant = FAR_PAST;
 
@@ -102,6 +106,7 @@ export class BatchDelivery implements Delivery {
   /** Lists the videos of a batch that is about to be submitted. */
   plan(videos: readonly BatchVideo[], description: unknown): void {
     this.#description = description;
+    this.#joinsStudy = !this.#observer.appendsQuality && batchRole({ description }) === "part";
     this.#places.push(...videos.map(({ place }) => place));
     this.#list(0, videos.map(plannedView));
   }
@@ -142,6 +147,10 @@ export class BatchDelivery implements Delivery {
     if (skipped > 0 && videos.length > 0) {
       const note = `Skipping ${count(skipped, "video")} downloaded elsewhere.`;
       this.#observer.watch({ event: { type: "note", note } });
+    }
+    this.#joinsStudy = output === undefined && !this.#observer.appendsQuality;
+    if (this.#joinsStudy && this.#places.length === 0 && videos.length > 0) {
+      await this.#loadOthers(all, !isFetchOnly && taskIds === undefined, earlier);
     }
     // Add placeholders for unknown videos, so that a partial batch does not look complete.
     const size = taskIds === undefined ? tasks[0]?.info.count ?? 0 : 0;
@@ -219,16 +228,55 @@ export class BatchDelivery implements Delivery {
       return warnings.length === 0 ? video : { ...video, warnings };
     });
     const { options: { log }, store } = this.#context;
-    const study = studyOf(this.#description ?? (await store.submission(this.#id))?.description);
+    const isKnown = this.#description !== undefined && !this.#joinsStudy;
+    const batch = isKnown ? undefined : await store.submission(this.#id);
+    const study = studyOf(this.#description ?? batch?.description);
+    const all = batch && this.#joinsStudy
+      ? await withWholeStudy(batch, placed, this.#context)
+      : placed;
     const table = { log, study, isAppended: this.#observer.appendsQuality };
-    const quality = await saveBatchQuality(this.#id, placed, table);
+    const quality = await saveBatchQuality(this.#id, all, table);
     for (const id of this.#unassessed) await store.tasks.markAssessed(id);
     const jobId = this.#hasTasks ? this.#id : undefined;
-    return { type: "videos", jobId, videos, quality, makers: makersOf(placed) };
+    const makers = makersOf(all);
+    const order = new Map(all.map(({ place }, at) => [place.predictions, at]));
+    const position = ({ predictions }: BatchVideoView) => order.get(predictions) ?? all.length;
+    return {
+      type: "videos",
+      jobId,
+      ...jobId === undefined && { earlierJobId: localJobOf(makers.values(), store) },
+      // The quality table reports the failures of other jobs.
+      videos: videos.filter(({ isOfOtherJob, state }) => !isOfOtherJob || state === "succeeded")
+        .sort((one, other) => position(one) - position(other)),
+      quality,
+      makers,
+      exports: exportsAmong(placed),
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#reader[Symbol.asyncDispose]();
+  }
+
+  /** Lists the videos of the study's other jobs, before the batch's own. */
+  async #loadOthers(
+    own: readonly VideoEntry[],
+    waits: boolean,
+    earlier: EarlierPredictions,
+  ): Promise<void> {
+    const listed = new Set(own.map(({ place }) => place.stem));
+    const tell = (note: string) => this.#context.options.log.write("warning", note);
+    const others = await otherVideos(this.#id, this.#context, { listed, waits, earlier, tell });
+    if (others.length === 0) return;
+    for (const { place } of others) this.#places.push(place);
+    this.#list(
+      0,
+      others.map(({ name: file, place, found }) => ({
+        ...plannedView({ file, bytes: 0, place, found }),
+        isOfOtherJob: true,
+      })),
+    );
+    others.forEach(({ entry }, at) => entry && this.#follow(at, entry.id, entry));
   }
 
   #markUnassessed(id: JobId): void {

@@ -19,6 +19,7 @@ import {
 } from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+import { isExportedFile } from "../../sleap/runner/result_files.ts";
 import { type Study, trackAdvice } from "../requests/study.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
@@ -36,7 +37,7 @@ interface TableOptions {
 }
 
 /** A video that has a place, and the results that are there if it has succeeded. */
-interface PlacedVideo {
+export interface VideoAtPlace {
   readonly found: BatchVideoView["found"];
   readonly place: VideoPlace;
   readonly results: VideoResults | undefined;
@@ -47,11 +48,11 @@ interface PlacedVideo {
 export function readPlacedVideos(
   videos: readonly Pick<BatchVideoView, "name" | "state" | "found">[],
   places: readonly VideoPlace[],
-): Promise<PlacedVideo[]> {
+): Promise<VideoAtPlace[]> {
   const placed = videos.flatMap((video, index) =>
     places[index] ? { ...video, place: places[index] } : []
   );
-  return mapInGroups(placed, async ({ name, state, found, place }): Promise<PlacedVideo> => {
+  return mapInGroups(placed, async ({ name, state, found, place }): Promise<VideoAtPlace> => {
     const row = { video: name, taskId: undefined };
     if (state !== "succeeded") {
       return { found, place, results: undefined, input: { ...row, ...withoutResults(state) } };
@@ -62,7 +63,7 @@ export function readPlacedVideos(
 }
 
 /** Returns the task that made each predictions file. */
-export function makersOf(videos: readonly PlacedVideo[]): Map<string, JobId> {
+export function makersOf(videos: readonly VideoAtPlace[]): Map<string, JobId> {
   return new Map(
     videos.flatMap(({ input: { predictions }, results }) =>
       predictions && results?.maker ? [[predictions, results.maker]] : []
@@ -70,10 +71,18 @@ export function makersOf(videos: readonly PlacedVideo[]): Map<string, JobId> {
   );
 }
 
+/** Returns the paths of the videos' exports. */
+export function exportsAmong(videos: readonly VideoAtPlace[]): string[] {
+  return videos.flatMap(({ results }) =>
+    results?.files.flatMap(({ path }) => isExportedFile(path) ? join(results.folder, path) : []) ??
+      []
+  );
+}
+
 /** Assesses the videos. A table that cannot be written is only logged. */
 export async function saveBatchQuality(
   id: JobId,
-  videos: readonly PlacedVideo[],
+  videos: readonly VideoAtPlace[],
   { log, study, isAppended }: TableOptions,
 ): Promise<BatchQuality> {
   const inputs = videos.map(({ input }) => input);

@@ -27,6 +27,7 @@ import {
 } from "../view/submission_record.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { SavedFlags } from "./saved_flags.ts";
+import { SavedStudies } from "./saved_studies.ts";
 
 const nextTaskSchema = compiledForMany(submittedTaskSchema);
 
@@ -46,12 +47,14 @@ const SUMMARIES = cacheFormat("submitted", summarySchema);
 export class LocalStore {
   readonly tasks: LocalTasks;
   readonly flags: SavedFlags;
+  readonly studies: SavedStudies;
   readonly #folder: string;
   readonly #summaries: StampedCache<SubmissionSummary>;
 
   constructor(folder: string) {
     this.tasks = new LocalTasks(folder);
     this.flags = new SavedFlags(folder);
+    this.studies = new SavedStudies(folder);
     this.#folder = join(folder, "submitted");
     this.#summaries = new StampedCache(folder, SUMMARIES);
   }
@@ -67,6 +70,11 @@ export class LocalStore {
     Deno.mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
     appendFlushedSync(path, text);
+  }
+
+  /** Returns whether a job was submitted from here. */
+  hasSubmission(jobId: JobId): boolean {
+    return existsSync(this.#pathOf(jobId));
   }
 
   /**

@@ -16,7 +16,8 @@ import {
 } from "../../client/core/job_state.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
-import { ResultFolder } from "../../client/job/result_folder.ts";
+import { PROVENANCE_NAME, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
@@ -30,6 +31,7 @@ import { TaskStore } from "../../keeper/task_store.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import { VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
@@ -176,6 +178,21 @@ export class LocalTasks {
     const folder = new ResultFolder(outputFolder, jobId, layout);
     const found = await isStaged(folder) ? undefined : await folder.find(saved);
     return found && { jobId, worker, ...found, ...outcomeOf(heard) };
+  }
+
+  /** Returns a task's last download, if its predictions are still there. They may have been edited. */
+  async editedResults(id: JobId): Promise<SavedResults | undefined> {
+    const { run, download, state } = await this.read(id);
+    if (run?.saved === undefined || download !== "here" || state !== "succeeded") return undefined;
+    const { job_id: jobId, saved } = run;
+    const found = new ResultFolder(saved.folder, jobId, saved.layout).locate(saved);
+    const predictions = found.files.find(({ path }) => isPredictionsFile(path));
+    if (predictions === undefined) return undefined;
+    const record = await readProvenance(provenancePathOf(join(found.folder, predictions.path))) ??
+      await readProvenance(join(found.folder, PROVENANCE_NAME));
+    // A later job may have taken the name.
+    const isOwn = record?.results.some(({ sha256 }) => sha256 === predictions.sha256) ?? true;
+    return isOwn ? found : undefined;
   }
 
   /**

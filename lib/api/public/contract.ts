@@ -334,6 +334,7 @@ export interface PublicJob {
   /**
    * Returns the quality table of a prediction, with a row for each video. It neither waits nor
    * downloads: it reads the results in `output` or their default place, or else asks a worker.
+   * Without `output`, a resumed or watched batch has the rows of its whole study.
    *
    * @throws {UsageError} If the job is no prediction.
    */
@@ -507,12 +508,14 @@ export interface DownloadOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Downloaded results. */
+/** Downloaded results. Those of a batch include the videos that `--resume` has joined with it. */
 export interface Results {
   /** The folder that contains them, which `models` accepts for a training. A batch has none. */
   readonly folder: string | undefined;
   /** The absolute paths of the files. For a batch, those of each video's predictions. */
   readonly files: readonly string[];
+  /** For a batch, the absolute paths of the videos' exports, if there are any. */
+  readonly exports?: readonly string[];
   /** For a training with sleap-nn, one entry for each model and validation set. */
   readonly metrics: readonly PublicModelMetrics[];
   /** The models of a stopped pair that were not trained. */

@@ -126,7 +126,16 @@ export async function publicResults(
       const warnings = end.videos.flatMap(({ name, warnings = [] }) =>
         warnings.map((warning) => `${name}: ${warning}`)
       );
-      return { folder: undefined, files, metrics: [], missingModels: [], predictions, warnings };
+      const exported = end.exports?.length ? { exports: end.exports } : {};
+      return {
+        folder: undefined,
+        files,
+        ...exported,
+        metrics: [],
+        missingModels: [],
+        predictions,
+        warnings,
+      };
     }
     const what = `${failed.length} of ${count(files.length, "video")}`;
     const reason = `${first.name}: ${errorMessage(first.error)}`;

@@ -7,11 +7,17 @@ import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
-import { makersOf, readPlacedVideos, saveBatchQuality } from "../follow/batch_quality.ts";
+import {
+  exportsAmong,
+  makersOf,
+  readPlacedVideos,
+  saveBatchQuality,
+} from "../follow/batch_quality.ts";
 import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
+import { localJobOf } from "../tasks/study_videos.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
@@ -31,6 +37,8 @@ export interface DetachedJob {
     /** With `resume`, some may belong to earlier jobs. */
     readonly taskIds: readonly JobId[];
     readonly videos: readonly BatchVideoView[];
+    /** Set if all videos had predictions already. */
+    readonly end?: FollowResult;
   };
 }
 
@@ -44,17 +52,9 @@ export async function submitAndFollow(
   connection: RoomConnection,
   options: FollowOptions,
 ): Promise<FollowResult> {
-  const videos = finishedBatch(submitter, options);
-  if (videos !== undefined) {
-    const places = submitter.plan.videos?.map(({ place }) => place) ?? [];
-    const table = { log: connection.options.log, study: studyOf(submitter.plan.description) };
-    const placed = await readPlacedVideos(videos, places);
-    const quality = await saveBatchQuality(submitter.jobId, placed, table);
-    const makers = makersOf(placed);
-    const end = { type: "videos", jobId: undefined, videos, quality, makers } as const;
-    await saveDownloadedFlags(submitter.jobId, end, connection.store, table.log);
-    return end;
-  }
+  await submitter.rememberStudy(connection);
+  const finished = await finishedBatch(submitter, connection, options);
+  if (finished !== undefined) return finished;
   let hasStarted = false;
   const watch = (given: ObservedEvent) => {
     hasStarted ||= given.event.type === "started";
@@ -101,9 +101,10 @@ export async function submitAndDetach(
   observer: Observer,
 ): Promise<DetachedJob> {
   const { jobId, taskIds } = submitter;
-  const videos = finishedBatch(submitter, observer);
-  if (videos !== undefined) {
-    return { jobId: undefined, handOver: undefined, batch: { taskIds, videos } };
+  await submitter.rememberStudy(connection);
+  const end = await finishedBatch(submitter, connection, observer);
+  if (end !== undefined) {
+    return { jobId: undefined, handOver: undefined, batch: { taskIds, videos: end.videos, end } };
   }
   const hasRun = ({ record }: Task) => record.runs.length > 0;
   const hasStarted = (keeper: LocalKeeper) => keeper.tasksOf(jobId).some(hasRun);
@@ -125,11 +126,28 @@ export async function submitAndDetach(
 }
 
 /** A batch whose videos all have predictions needs no connection. */
-function finishedBatch({ plan }: JobSubmitter, observer: Observer): BatchVideoView[] | undefined {
+async function finishedBatch(
+  { jobId, plan }: JobSubmitter,
+  { store, options: { log } }: RoomConnection,
+  observer: Observer,
+): Promise<Extract<FollowResult, { type: "videos" }> | undefined> {
   if (!plan.videos?.every(({ found }) => found !== undefined)) return undefined;
   const videos = plan.videos.map(plannedView);
   observer.watch({ event: { type: "videos", from: 0, videos } });
-  return videos;
+  const placed = await readPlacedVideos(videos, plan.videos.map(({ place }) => place));
+  const quality = await saveBatchQuality(jobId, placed, { log, study: studyOf(plan.description) });
+  const makers = makersOf(placed);
+  const end = {
+    type: "videos",
+    jobId: undefined,
+    earlierJobId: localJobOf(makers.values(), store),
+    videos,
+    quality,
+    makers,
+    exports: exportsAmong(placed),
+  } as const;
+  await saveDownloadedFlags(jobId, end, store, log);
+  return end;
 }
 
 /** Interrupting `work` withdraws a job that has not started. The submitted videos of a batch stay. */

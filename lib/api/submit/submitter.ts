@@ -36,6 +36,7 @@ import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
 import { withAbsolutePaths } from "../requests/job_description.ts";
 import { reportWithdrawals } from "../tasks/job_tasks.ts";
+import { batchRole, saveStudy } from "../tasks/study_videos.ts";
 import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
 import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
@@ -83,15 +84,28 @@ export class JobSubmitter {
   /** Work that is resumed stays part of its earlier job. */
   readonly #newTasks: number;
   readonly #rejected: SubmittedTask[] = [];
+  readonly #isWatched: boolean;
   #numbers = 0;
   #header: SubmissionHeader | undefined;
   #workers: ChosenWorkers | undefined;
   #ahead: InputReading | undefined;
   #earlyBytes = 0;
 
-  constructor(plan: PreparedPlan) {
+  constructor(plan: PreparedPlan, { isWatched = false } = {}) {
+    this.#isWatched = isWatched;
     this.plan = plan;
     this.#newTasks = plan.videos && plan.unsubmitted?.size.videos || 1;
+  }
+
+  /** Records all videos of a resumed batch for later commands. A failure is only logged. */
+  async rememberStudy({ store, options }: Pick<JobContext, "store" | "options">): Promise<void> {
+    const { description, videos } = this.plan;
+    if (videos === undefined || this.#isWatched || batchRole({ description }) !== "resumed") return;
+    try {
+      await saveStudy({ job_id: this.jobId, description }, videos, store);
+    } catch (error) {
+      options.log.write("warning", `Cannot record the study's videos: ${errorMessage(error)}`);
+    }
   }
 
   /** Starts hashing a job's only input, in parallel with joining the room. */
@@ -304,6 +318,7 @@ export class JobSubmitter {
       run_name: (original?.spec ?? spec).run_name,
       submitted_at_ms: systemClock.wallMs(),
       is_batch: videos !== undefined,
+      ...(this.#isWatched && { is_watched: true }),
       ...(description && { description: withAbsolutePaths(description) }),
     };
     this.#writeRejections(store);

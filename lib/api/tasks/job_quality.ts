@@ -5,6 +5,8 @@ import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
+import { fileStampSync } from "../../os/disk/file_stamp.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
@@ -22,9 +24,10 @@ import type { TaskFlags } from "../local/saved_flags.ts";
 import { studyOf } from "../requests/study.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import type { Submission } from "../view/submission_record.ts";
-import { batchVideos, submittedVideos } from "./batch_videos.ts";
+import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";
 import { findTasks, isBatch } from "./job_tasks.ts";
 import { RunPeek } from "./run_peek.ts";
+import { studyVideos } from "./study_videos.ts";
 
 interface QualityOptions {
   /** The folder to which the results were downloaded, if that is not their default place. */
@@ -43,30 +46,36 @@ interface Prediction extends Pick<QualityInput, "video"> {
   readonly isRejected?: boolean;
 }
 
+type PlacedQuality = Omit<QualityInput, "video">;
+
+/** Subscribes to the job, and to `others` of its study. */
+type Subscribe = (others: readonly JobId[]) => Promise<JobContext>;
+
 /** Reads a job's quality. It keeps the records, so a later call reads only new ones. */
 export class JobQuality {
   readonly #id: JobId;
   readonly #store: LocalStore;
-  readonly #subscribe: () => Promise<JobContext>;
+  readonly #subscribe: Subscribe;
+  readonly #placed = new Map<string, { stamp: string | undefined; quality: PlacedQuality }>();
   readonly #downloaded = new Map<string, ResultQuality>();
   /** The answers of workers that asking again would not change. */
   readonly #peeked = new Map<JobId, QualityRecord>();
 
   /** @param subscribe Connects to the room. It is not called if all results are on this computer. */
-  constructor(id: JobId, store: LocalStore, subscribe: () => Promise<JobContext>) {
+  constructor(id: JobId, store: LocalStore, subscribe: Subscribe) {
     this.#id = jobOfRunId(id);
     this.#store = store;
     this.#subscribe = subscribe;
   }
 
   /**
-   * Returns a row for each video. One task of a batch is not compared with the others.
+   * Returns a row for each video of the job's study. One task of a batch is not compared with the others.
    *
    * @throws {UsageError} If the job is no prediction.
    * @throws {Failure} If the room is needed and unreachable, or the job is unknown.
    */
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
-    return (await this.#assess(options)).rows;
+    return (await this.#assess(options, "study")).rows;
   }
 
   /**
@@ -75,28 +84,62 @@ export class JobQuality {
    * @throws {Error} As {@linkcode rows}.
    */
   async taskFlags(options: QualityOptions): Promise<TaskFlags> {
-    const { rows, settled } = await this.#assess(options);
+    const { rows, settled } = await this.#assess(options, "job");
     const byTask = Map.groupBy(rows, ({ taskId }) => taskId);
     return new Map(settled.map((id) => [id, flagKinds(byTask.get(id) ?? [])]));
   }
 
-  async #assess(options: QualityOptions): Promise<{ rows: VideoQuality[]; settled: JobId[] }> {
-    let subscribing: Promise<JobContext> | undefined;
-    const subscribe = () => subscribing ??= this.#subscribe();
+  async #assess(
+    options: QualityOptions,
+    scope: "job" | "study",
+  ): Promise<{ rows: VideoQuality[]; settled: JobId[] }> {
     const submission = await this.#store.submission(parentJobId(this.#id));
-    const inputs: QualityInput[] = [];
+    const isWhole = scope === "study" && options.output === undefined &&
+      submission?.job_id === this.#id;
+    const study = isWhole ? await studyVideos(submission, this.#store) : [];
+    let subscribing: Promise<JobContext> | undefined;
+    const subscribe = () =>
+      subscribing ??= this.#subscribe(study.flatMap(({ entry }) => entry?.id ?? []));
     const settled: JobId[] = [];
-    for (const prediction of await this.#list(submission, subscribe, options.output)) {
+    const read = async (prediction: Prediction): Promise<QualityInput> => {
       options.signal?.throwIfAborted();
       const { video, taskId, source, isRejected } = prediction;
       const found = isRejected
         ? withoutResults("failed")
         : await this.#readDownloaded(prediction, options.output) ??
           await this.#readRemote(source, await subscribe(), options);
-      inputs.push({ video, taskId, ...found });
       if (found.predictions !== undefined || this.#peeked.has(source)) settled.push(taskId);
+      return { video, taskId, ...found };
+    };
+    const inputs: QualityInput[] = [];
+    if (study.length === 0) {
+      for (const one of await this.#list(submission, subscribe, options.output)) {
+        inputs.push(await read(one));
+      }
+    }
+    const own = new Map(submission?.tasks.map(({ stem, id }) => [stem, id]));
+    const placed = await mapInGroups(study, async ({ place, isFilled }) => {
+      options.signal?.throwIfAborted();
+      return isFilled ? await this.#readPlaced(place, own.get(place.stem)) : undefined;
+    });
+    for (const [at, { name, place, entry }] of study.entries()) {
+      inputs.push(
+        entry === undefined
+          ? { video: name, taskId: undefined, ...placed[at] ?? withoutResults("queued") }
+          : await read(predictionOf({ id: entry.id, name, place, entry })),
+      );
     }
     return { rows: assessQuality(inputs, studyOf(submission?.description).ignoredFlags), settled };
+  }
+
+  /** Reads the predictions at a place of the study, whichever task has made them. */
+  async #readPlaced(place: VideoPlace, own: JobId | undefined): Promise<PlacedQuality> {
+    const [stamp, known] = [fileStampSync(place.predictions), this.#placed.get(place.stem)];
+    if (stamp !== undefined && known?.stamp === stamp) return known.quality;
+    const results = await place.results();
+    const quality = { taskId: results.maker ?? own, ...await downloadedQuality(results) };
+    this.#placed.set(place.stem, { stamp, quality });
+    return quality;
   }
 
   async #list(
@@ -111,13 +154,7 @@ export class JobQuality {
         ? await batchVideos(jobId, await subscribe(), output)
         : submittedVideos(submission, output);
       return videos.filter((video) => id === jobId || id === video.id)
-        .map(({ id, name, place, entry }) => ({
-          video: name,
-          taskId: id,
-          source: id,
-          place,
-          isRejected: entry?.error !== undefined,
-        }));
+        .map(predictionOf);
     }
     const parts = submission?.tasks ?? tasks.map(({ info }) => info);
     const [first, last] = [parts[0], parts.at(-1)];
@@ -141,7 +178,8 @@ export class JobQuality {
     const target = output === undefined ? undefined : await this.#store.target(source, output);
     const results = isPlaced
       ? await place?.results()
-      : await this.#store.tasks.results(source, target, { hasSucceeded: true });
+      : await this.#store.tasks.results(source, target, { hasSucceeded: true }) ??
+        (target ?? place ? undefined : await this.#store.tasks.editedResults(source));
     const found = results && await downloadedQuality(results);
     if (found !== undefined) this.#downloaded.set(key, found);
     return found;
@@ -178,4 +216,8 @@ export class JobQuality {
       return record;
     }
   }
+}
+
+function predictionOf({ id, name, place, entry }: VideoEntry): Prediction {
+  return { video: name, taskId: id, source: id, place, isRejected: entry?.error !== undefined };
 }

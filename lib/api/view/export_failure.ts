@@ -16,9 +16,9 @@ export function requireExports(folder: string, warnings: readonly string[]): voi
 
 /** @throws {Failure} If the warnings of a video report a failed export. */
 export function requireBatchExports(videos: readonly BatchVideoView[]): void {
-  const failures = videos.flatMap(({ name, warnings = [] }) =>
-    failedExports(warnings).map((warning) => `${cleanText(name)}: ${warning}`)
-  );
+  const failures = videos.filter(({ isOfOtherJob }) => !isOfOtherJob).flatMap((
+    { name, warnings = [] },
+  ) => failedExports(warnings).map((warning) => `${cleanText(name)}: ${warning}`));
   refuse("All predictions are saved", failures);
 }
 

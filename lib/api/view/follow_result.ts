@@ -33,6 +33,10 @@ export type FollowResult =
   | {
     readonly type: "videos";
     readonly jobId: JobId | undefined;
+    /** Without `jobId`, another job of its study. */
+    readonly earlierJobId?: JobId | undefined;
+    /** The paths of the exports of all videos. */
+    readonly exports?: readonly string[];
     readonly videos: readonly BatchVideoView[];
     /** Absent if the batch was not followed. */
     readonly quality?: BatchQuality;

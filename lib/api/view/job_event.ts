@@ -27,6 +27,8 @@ export interface BatchVideoView {
   readonly error?: unknown;
   /** Set if it has failed only because its results cannot be downloaded. */
   readonly isTracked?: true;
+  /** Set if it belongs to another job of the study. Its failures are not those of this job. */
+  readonly isOfOtherJob?: true;
 }
 
 /** An event of a job. In a batch, `task` is the video that it is about, with the event applied. */

@@ -13,6 +13,8 @@ export const submissionHeaderSchema = z.object({
   run_name: z.string(),
   submitted_at_ms: z.number(),
   is_batch: z.boolean(),
+  /** Set if a watch has submitted it. */
+  is_watched: z.literal(true).exactOptional(),
   /** For `parseDescription`. Absent if the job cannot be run again. */
   description: z.unknown().optional(),
 });

@@ -225,7 +225,8 @@ export class FolderWatch {
     this.#start(fresh, async (connection, following) => {
       const plan = this.#plan = await nextBatchPlan(this.#plan, connection, this.#guard);
       await using prepared = await prepareBatch(plan, fresh, connection);
-      return await submitAndFollow(new JobSubmitter(prepared), connection, following);
+      const submitter = new JobSubmitter(prepared, { isWatched: true });
+      return await submitAndFollow(submitter, connection, following);
     });
   }
 

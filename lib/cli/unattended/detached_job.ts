@@ -42,7 +42,7 @@ export async function detachJob(
       await detacher.leave({ job_id: jobId, handOver, ...work, ...tasks }, room.options);
       return EXIT.ok;
     }
-    end = { type: "videos", jobId, videos };
+    end = batch?.end ?? { type: "videos", jobId, videos };
   } catch (error) {
     const state = isNew && !screens.isBatch ? await job.recordedState() : undefined;
     if (state === undefined) screens.printError(error, io);

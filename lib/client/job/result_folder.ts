@@ -169,6 +169,18 @@ export class ResultFolder {
     return places.size === 0 ? undefined : savedResultsOf(places, this.path);
   }
 
+  /** Returns where downloaded results are now, even if some were edited or deleted since. */
+  locate(results: Manifest): SavedResults {
+    const places = new Map<Part, string>();
+    for (const part of this.#partsOf(results)) {
+      // If the name with the job's ID exists, the plain one was another job's.
+      const place = this.#placesFor(part).findLast((path) => existsSync(path));
+      if (place !== undefined) places.set(part, place);
+    }
+    const { folder, files } = savedResultsOf(places, this.path);
+    return { folder, files: files.filter(({ path }) => existsSync(join(folder, path))) };
+  }
+
   /**
    * Moves each staged part into place atomically, replacing at most an empty folder. If two jobs
    * want the same name, the first gets it, and the second's name includes its job ID.
