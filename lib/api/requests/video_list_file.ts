@@ -5,22 +5,29 @@ import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { CsvError, parse } from "csv-parse/sync";
 import { quote, unquote } from "../../base/text.ts";
+import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../../os/misnamed_file.ts";
 import { deepLabCutConversion, isDeepLabCutTable } from "../../sleap/labels/conversion_advice.ts";
 import { headOf } from "../../sleap/labels/input_bundle.ts";
+import { isMediaPath, sortListRows } from "./video_list_rows.ts";
 
 const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
 const LINE_LENGTH_MAX = 8_192;
-const MEDIA_PATH = /\.(avi|h5|hdf5|m4v|mj2|mkv|mov|mp4|seq|slp|tiff?|zip)$/i;
+/** Skipped rows that a note quotes. */
+const QUOTED_MAX = 5;
 
 /**
  * Returns the paths in `list`. A relative path starts at the current folder or at the list's.
  *
  * @throws {UsageError} If the list is unreadable, empty or too long, or a path is missing or ambiguous.
  */
-export async function readVideoList(list: string, filesMax: number): Promise<string[]> {
+export async function readVideoList(
+  list: string,
+  filesMax: number,
+  tell: (note: string) => void,
+): Promise<string[]> {
   await refusePoseTable(list);
   const text = await readText(list, LIST).catch((error: unknown) => {
     throw error instanceof TextFileError ? badList(error.message) : error;
@@ -35,7 +42,7 @@ export async function readVideoList(list: string, filesMax: number): Promise<str
   if (lines.some(({ length }) => length > LINE_LENGTH_MAX)) {
     throw badList(`${list} has a line that is too long for a path. Write one path per line.`);
   }
-  const entries = /\.[ct]sv$/i.test(list) ? pathColumn(text, list) : lines;
+  const entries = /\.[ct]sv$/i.test(list) ? pathColumn(text, list, tell) : lines;
   const files = entries.flatMap((entry) => {
     const file = locate(entry.trim(), list);
     if (file !== undefined || entry.startsWith("#")) return file ?? [];
@@ -55,34 +62,50 @@ async function refusePoseTable(list: string): Promise<void> {
   );
 }
 
-/** Returns the cells of the only column that has videos, without its header. */
-function pathColumn(text: string, list: string): string[] {
-  const rows = parseTable(text, list);
-  const isMedia = (cell: string) => MEDIA_PATH.test(unquote(cell));
+/** Returns the cells of the only column that has videos, without the rows above and below them. */
+function pathColumn(text: string, list: string, tell: (note: string) => void): string[] {
+  const rows = parseTable(text, list).filter((row) => row.some((cell) => cell !== ""));
   const columns = new Set(
-    rows.flatMap((row) => [...row.keys()].filter((at) => isMedia(row[at] ?? ""))),
+    rows.flatMap((row) => [...row.keys()].filter((at) => isMediaPath(row[at] ?? ""))),
   );
   if (columns.size > 1) {
     throw badList(`${list} has ${columns.size} columns of files. Keep only the column to track.`);
   }
   const [column = 0] = columns;
-  const [first = "", ...rest] = rows.map((row) => row[column] ?? "");
-  // A header such as "videos" may also be the name of a folder.
-  const isHeader = !isMedia(first) && (columns.size > 0 || locate(first, list) === undefined);
-  const cells = (isHeader ? rest : [first, ...rest]).filter((cell) => cell !== "");
-  const isText = (cell: string) => !cell.startsWith("#") && !isMedia(cell) && !locate(cell, list);
-  const stray = cells.find(isText);
-  if (stray === undefined) return cells;
-  throw badList(
-    `${list} has ${quote(stray)} in its column of videos, which is not an existing path. Keep at ` +
-      "most one header row, and remove titles, notes and Markdown fences.",
+  const { paths, skipped, doubtful } = sortListRows(
+    rows,
+    column,
+    (cell) => locate(cell, list) !== undefined,
   );
+  if (doubtful !== undefined) {
+    throw badList(
+      `${list} has ${quote(doubtful)} in its column of videos, which is not an existing path. ` +
+        "Correct it if it is a video, or else remove it or put # before it.",
+    );
+  }
+  if (skipped.length > 0) {
+    const quoted = skipped.slice(0, QUOTED_MAX).map((text) => quote(text)).join(", ");
+    const more = skipped.length > QUOTED_MAX ? ", …" : "";
+    tell(`Skipped ${count(skipped.length, "row")} without a video in ${list}: ${quoted}${more}`);
+  }
+  return paths;
 }
 
+/** A title may have other punctuation than the rows, so the delimiter that yields a video wins. */
 function parseTable(text: string, list: string): string[][] {
   const unquoted = /.+/.exec(text)?.[0].replace(/"[^"]*"/g, "") ?? "";
-  const delimiter = ["\t", ";"].find((mark) => unquoted.includes(mark)) ??
+  const likeliest = ["\t", ";"].find((mark) => unquoted.includes(mark)) ??
     (/\.tsv$/i.test(list) ? "\t" : ",");
+  for (const delimiter of new Set([likeliest, "\t", ";", ","])) {
+    const rows = splitTable(text, delimiter);
+    if (rows?.flat().some((cell) => isMediaPath(cell) && locate(cell, list))) return rows;
+  }
+  const rows = splitTable(text, likeliest);
+  if (rows !== undefined) return rows;
+  throw badList(`${list} is not a valid table. Check its quotes, or save it again as CSV.`);
+}
+
+function splitTable(text: string, delimiter: string): string[][] | undefined {
   try {
     return parse(text.replace(/^sep=.\n/, "").replace(/\n{2,}/g, "\n"), {
       delimiter,
@@ -92,8 +115,8 @@ function parseTable(text: string, list: string): string[][] {
       trim: true,
     });
   } catch (error) {
-    if (!(error instanceof CsvError)) throw error;
-    throw badList(`${list} is not a valid table. Check its quotes, or save it again as CSV.`);
+    if (error instanceof CsvError) return undefined;
+    throw error;
   }
 }
 

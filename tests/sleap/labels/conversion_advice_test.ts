@@ -22,5 +22,5 @@ Deno.test("a table of DeepLabCut is refused with the command that converts it", 
     await Deno.writeTextFile(table, "scorer,a,a\nbodyparts,nose,nose\ncoords,x,y\n0,1,2\n");
     const advice = /is a table of DeepLabCut.* `sio convert \S*poses\.csv -o \S*poses\.slp`\.$/;
     await rejects(inspectPackage(table), advice);
-    await rejects(readVideoList(table, 10), advice);
+    await rejects(readVideoList(table, 10, () => {}), advice);
   }));
