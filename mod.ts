@@ -70,6 +70,7 @@ export type {
   QualityRange,
   Results,
   Review,
+  ReviewCopy,
   ReviewOptions,
   StopOptions,
   SubmittedJob,

@@ -106,12 +106,16 @@ export class Job implements PublicJob {
   };
 
   readonly review = async (options: ReviewOptions): Promise<Review> => {
-    const { reviewJob } = await import("./review/job_review.ts");
+    const write = options.swaps
+      ? (await import("./review/swap_review.ts")).reviewSwaps
+      : (await import("./review/job_review.ts")).reviewJob;
     const given = options.signal && { signal: options.signal };
-    return await reviewJob(this.id, options, async () => {
+    return await write(this.id, options, async () => {
       const isSaved = async () => (await this.quality(given)).every((row) => row.predictions);
+      const rows = await this.quality(given);
+      if (rows.every((row) => row.predictions)) return rows;
       try {
-        if (!await isSaved()) await this.follow({ ...given, watch() {}, isFetchOnly: true });
+        await this.follow({ ...given, watch() {}, isFetchOnly: true });
       } catch (error) {
         // Another command may have filled the results folder meanwhile.
         if (!(error instanceof Failure && error.kind === "no_place" && await isSaved())) {

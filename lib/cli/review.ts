@@ -1,14 +1,16 @@
-/** The `review` command: writes a SLEAP project with the frames of a job that most need correcting. */
+/** The `review` command: writes SLEAP projects for correcting the poses or identities of a job. */
 
+import { join, relative } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import type { Review } from "../api/public/contract.ts";
+import type { Review, ReviewCopy } from "../api/public/contract.ts";
 import { REVIEW_FRAMES } from "../api/review/review_size.ts";
 import { count } from "../base/text/amount.ts";
+import { shellWord } from "../os/shell_word.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
@@ -17,7 +19,7 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
-import { jsonOption } from "./terminal/toggle.ts";
+import { jsonOption, toggle } from "./terminal/toggle.ts";
 
 /** Videos that the summary names. */
 const NAMED_MAX = 5;
@@ -26,11 +28,15 @@ const parser = merge(
   object("Review", {
     job: lastJobArgument,
     output: option("--output", path({ metavar: "FILE" }), {
-      description: message`New .slp project to write`,
+      description: message`New .slp project to write, or with --swaps a folder`,
     }),
+    swaps: toggle(
+      "--swaps",
+      message`Copy each video's predictions, and suggest its likeliest identity swaps`,
+    ),
     frames: withDefault(
       option("--frames", integer({ min: 1, max: REVIEW_FRAMES.max, metavar: "N" }), {
-        description: message`Number of frames to suggest`,
+        description: message`Number of frames to suggest, per video with --swaps`,
       }),
       REVIEW_FRAMES.usual,
     ),
@@ -45,18 +51,19 @@ export const reviewCommand = defineCommand({
   examples: [
     "sleap-rtc review --output fixes.slp",
     "sleap-rtc review job-abcdefghijkl --output fixes.slp --frames 100",
+    "sleap-rtc review --swaps --output proofread",
   ],
   exits: ["jobFailed", "badInput", "serverUnreachable", "refused", "noWorker", "terminated"],
   parser,
   async run(flags, io) {
-    const { output, frames, json } = flags;
+    const { output, frames, swaps, json } = flags;
     const jobId = await resolveJobId(flags, io);
     using _foreground = await (await import("../downloader/launch.ts")).inForeground(
       [jobId],
       io.env,
     );
     return await withRoom(flags, io, async (room) => {
-      const review = await room.jobWithId(jobId).review({ output, frames });
+      const review = await room.jobWithId(jobId).review({ output, frames, swaps });
       for (const warning of review.warnings) io.err(`Warning: ${cleanText(warning)}`);
       if (json) io.out(jsonText({ job_id: jobId, ...review }));
       else for (const line of reviewLines(review, output)) io.out(cleanText(line));
@@ -65,7 +72,13 @@ export const reviewCommand = defineCommand({
   },
 });
 
-function reviewLines({ frames }: Review, output: string): string[] {
+function reviewLines({ file, frames, copies }: Review, output: string): string[] {
+  if (copies !== undefined) {
+    return copyLines(
+      copies.map((one) => ({ ...one, file: join(output, relative(file, one.file)) })),
+      output,
+    );
+  }
   const videos = [...Map.groupBy(frames, ({ video }) => video)]
     .toSorted(([, one], [, other]) => other.length - one.length);
   return [
@@ -77,5 +90,39 @@ function reviewLines({ frames }: Review, output: string): string[] {
     ...videos.length > NAMED_MAX ? [`  and ${count(videos.length - NAMED_MAX, "more video")}`] : [],
     "Open it in SLEAP. In each suggested frame, double-click every animal and correct it.",
     `Then save, and train on both projects: sleap-rtc train LABELS.slp ${output}`,
+  ];
+}
+
+function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
+  const kept = copies.filter((copy) => copy.kept);
+  const written = copies.filter((copy) => !copy.kept).sort((one, other) =>
+    other.places - one.places
+  );
+  const suggested = written.reduce((sum, copy) => sum + copy.suggested, 0);
+  const listed = (lines: readonly string[]) =>
+    [
+      ...lines.slice(0, NAMED_MAX),
+      ...lines.length > NAMED_MAX ? [`and ${count(lines.length - NAMED_MAX, "more file")}`] : [],
+    ].map((line) => `  ${line}`);
+  return [
+    written.length === 0
+      ? `No new predictions to copy to ${output}`
+      : `Wrote ${count(written.length, "file")} with ${
+        count(suggested, "place")
+      } to check to ${output}`,
+    ...listed(
+      written.map(({ file, suggested, places }) =>
+        `${file}: ${suggested < places ? `the likeliest ${suggested} of ` : ""}${
+          count(places, "place")
+        }`
+      ),
+    ),
+    ...kept.length > 0 ? [`Kept ${count(kept.length, "existing file")} unchanged`] : [],
+    ...listed(kept.map(({ file }) => file)),
+    ...suggested === 0 ? [] : [
+      "Open each file in SLEAP, and check that Tracks > Propagate Track Labels is on.",
+      "Space goes to the next place. In the first frame with swapped animals, press Ctrl+T. Then save.",
+    ],
+    `To export the proofread tracks: sleap-rtc track ${shellWord(output)} --export csv`,
   ];
 }

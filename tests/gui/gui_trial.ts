@@ -11,6 +11,7 @@ import process from "node:process";
 import { z } from "zod";
 import { LocalStore } from "../../lib/api/local/local_store.ts";
 import { reviewJob } from "../../lib/api/review/job_review.ts";
+import { reviewSwaps } from "../../lib/api/review/swap_review.ts";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { fixture } from "../fixtures/fixture.ts";
@@ -214,4 +215,51 @@ Deno.test("review: SLEAP lists its suggestions, and saves corrections", () =>
       JSON.parse(stdout.trim().split("\n").at(-1) ?? ""),
       { suggested, listed: 3, labelled: suggested.slice(0, 2) },
     );
+  }));
+
+/** Writes animals in rows of their own. The first two have each other's tracks in frames 3 to 5. */
+const WRITE_SWAPPED = `
+import sys, numpy as np, sleap_io as sio
+video, skeleton = sio.load_video(sys.argv[1]), sio.Skeleton(["head", "tail"])
+tracks = [sio.Track(name) for name in sys.argv[3]]
+def animal(frame, row):
+    points = np.array([[10.0 + frame, 10 + 10 * row], [5 + frame, 10 + 10 * row]])
+    track = tracks[1 - row if row < 2 and 3 <= frame <= 5 else row]
+    return sio.PredictedInstance.from_numpy(points, skeleton, np.ones(2), 1, track=track)
+frames = [sio.LabeledFrame(video, at, [animal(at, row) for row in range(len(tracks))]) for at in range(8)]
+sio.Labels(frames).save(sys.argv[2])
+`;
+const PRINT_TRACKS = `
+import sys, sleap_io as sio
+print(*("".join(one.track.name for one in frame) for frame in sio.load_slp(sys.argv[1])))
+`;
+
+Deno.test("swaps: SLEAP steps to each place, transposes from there on, and saves", () =>
+  onStage("auto", async (stage) => {
+    const [predictions, video] = [join(stage.folder, "predictions.slp"), fixture("flies.mp4")];
+    const possibleSwaps = [6, 1, 3].map((frame, at) => (
+      { kind: "crossing", range: [frame - 1, frame + 1], frame, rank: at + 1 } as const
+    ));
+    const unmeasured = { figures: undefined, unmeasured: undefined, flags: [], severity: 0 };
+    const row = {
+      video,
+      predictions,
+      taskId: undefined,
+      videoIndex: 0,
+      possibleSwaps,
+      ...unmeasured,
+    };
+    for (const tracks of ["ab", "abc"]) {
+      await run(stage, PYTHON, "-c", WRITE_SWAPPED, video, predictions, tracks);
+      const output = join(stage.folder, `${tracks}.slp`);
+      await reviewSwaps("job-1", { output }, () => Promise.resolve([row]));
+      const script = [join(HERE, "transpose_swaps.py"), output, join(SCREENSHOTS, "swaps.png")];
+      const { stdout } = await run(stage, PYTHON, ...script, "3:a:b", "6:a:b");
+      deepEqual(JSON.parse(stdout.trim().split("\n").at(-1) ?? ""), {
+        visited: [1, 3, 6],
+        transposed: [3, 6],
+      });
+      const saved = await run(stage, PYTHON, "-c", PRINT_TRACKS, output);
+      deepEqual(saved.stdout.trim().split(" "), Array(8).fill(tracks));
+    }
   }));

@@ -341,18 +341,21 @@ export interface PublicJob {
   quality(options?: DownloadOptions): Promise<VideoQuality[]>;
   /**
    * Writes a SLEAP project that suggests the worst and most varied frames of a prediction. It
-   * downloads finished results first, if necessary.
+   * downloads finished results first, if necessary. With `swaps`, it instead copies the predictions of
+   * each video, suggests its likeliest swaps, and keeps the copies that exist already.
    *
-   * @throws {UsageError} If the output exists, or the job has no predictions to correct.
+   * @throws {UsageError} If the output file exists, or the job has no predictions to correct.
    */
   review(options: ReviewOptions): Promise<Review>;
 }
 
 /** Where a review goes, and its size. */
 export interface ReviewOptions {
-  /** The new `.slp` file. */
+  /** Whether to proofread identities instead of correcting poses. */
+  readonly swaps?: boolean;
+  /** The new `.slp` file. With `swaps`, a folder, unless the job has only one file. */
   readonly output: string;
-  /** The number of frames to suggest. The default is 50. */
+  /** The number of frames to suggest, or with `swaps` the most per video. The default is 50. */
   readonly frames?: number;
   /** Aborts the download and the choice of frames. */
   readonly signal?: AbortSignal;
@@ -360,9 +363,9 @@ export interface ReviewOptions {
 
 /** A SLEAP project with frames to correct. */
 export interface Review {
-  /** Its absolute path, which `moreFiles` accepts once it has labels. */
+  /** Its absolute path, which `moreFiles` accepts once it has labels, or the folder of `copies`. */
   readonly file: string;
-  /** The suggested frames, counted from 0, with the most useful first. */
+  /** The suggested frames, counted from 0, with the most useful first (with `swaps`, per video). */
   readonly frames: readonly {
     readonly video: string;
     readonly frame: number;
@@ -370,6 +373,22 @@ export interface Review {
   }[];
   /** Videos that were left out, or are not on this computer. */
   readonly warnings: readonly string[];
+  /** With `swaps`, one entry for each predictions file. */
+  readonly copies?: readonly ReviewCopy[];
+}
+
+/** A whole copy of predictions, to proofread in SLEAP. */
+export interface ReviewCopy {
+  /** Its absolute path. */
+  readonly file: string;
+  /** The absolute path of the original. */
+  readonly predictions: string;
+  /** Whether it existed already, and was left as it is. */
+  readonly kept: boolean;
+  /** The number of places that this review has suggested in it. */
+  readonly suggested: number;
+  /** The number of possible swaps in the original. */
+  readonly places: number;
 }
 
 /** What to stop. */

@@ -1,9 +1,6 @@
 /** Turns the worst predictions of a job into a SLEAP project, for a person to correct. */
 
-import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
-import { Failure } from "../../base/failure.ts";
+import { dirname } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { moveIfAbsent } from "../../client/job/safe_move.ts";
@@ -16,7 +13,14 @@ import { writeReviewProject } from "../../sleap/labels/review/review_project.ts"
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "../public/contract.ts";
 import type { SubmittedJobs } from "./prediction_origin.ts";
-import { REVIEW_FRAMES } from "./review_size.ts";
+import {
+  absentVideoWarnings,
+  newProjectPath,
+  reviewExists,
+  reviewWriteError,
+  unpredictedWarnings,
+} from "./review_output.ts";
+import { reviewSize } from "./review_size.ts";
 import { reviewableFrames, type ReviewedFile } from "./reviewable_frames.ts";
 
 /** Candidates of all files together. Higher: more memory. Lower: less variety in a large batch. */
@@ -32,14 +36,12 @@ const CANDIDATES_PER_FRAME = 8;
  */
 export async function reviewJob(
   jobId: string,
-  { output, frames = REVIEW_FRAMES.usual, signal }: ReviewOptions,
+  { output, frames: wanted, signal }: ReviewOptions,
   quality: () => Promise<readonly VideoQuality[]>,
   history: SubmittedJobs,
 ): Promise<Review> {
   const file = newProjectPath(output);
-  if (!Number.isInteger(frames) || frames < 1 || frames > REVIEW_FRAMES.max) {
-    throw new UsageError(`A review has 1 to ${REVIEW_FRAMES.max} frames, not ${frames}.`);
-  }
+  const frames = reviewSize(wanted);
   const warnings: string[] = [];
   const sources = await readSources(await quality(), frames, warnings, signal);
   const candidates = await reviewableFrames(sources, history, warnings);
@@ -56,22 +58,14 @@ export async function reviewJob(
       // HDF5 does not say why it cannot create a file.
       await Deno.writeFile(staged, new Uint8Array());
       await writeReviewProject(staged, chosen, { metadata, jobId });
-      if (!await moveIfAbsent(staged, file)) throw alreadyExists(output);
+      if (!await moveIfAbsent(staged, file)) throw reviewExists(output);
     });
   } catch (cause) {
-    if (cause instanceof UsageError) throw cause;
-    const message = `Cannot write ${output} (${errorMessage(cause)}). Choose another --output.`;
-    throw new Failure("no_place", message, { cause });
+    throw reviewWriteError(output, cause);
   }
   const useful = countDistinctDoubts(chosen, ({ entry }) => entry);
   if (useful < chosen.length / 2) warnings.push(surplusWarning(useful, chosen.length));
-  const absent = [...new Set(chosen.map(({ path }) => path))]
-    .filter((path) => !existsSync(resolve(dirname(file), path)));
-  if (absent.length > 0) {
-    warnings.push(
-      `SLEAP will ask for ${count(absent.length, "video")} not found here, such as ${absent[0]}.`,
-    );
-  }
+  warnings.push(...absentVideoWarnings(chosen.map(({ path }) => path), dirname(file)));
   return {
     file,
     frames: chosen.map(({ path: video, frame, reason }) => ({ video, frame, reason })),
@@ -85,18 +79,6 @@ function surplusWarning(useful: number, chosen: number): string {
     `those or look right, so --frames ${useful} may be enough.`;
 }
 
-function newProjectPath(output: string): string {
-  if (!/(?<!\.pkg)\.slp$/.test(output)) {
-    throw new UsageError(`--output must name a .slp file that is not a .pkg.slp, not ${output}.`);
-  }
-  if (existsSync(output)) throw alreadyExists(output);
-  return resolve(output);
-}
-
-function alreadyExists(output: string): UsageError {
-  return new UsageError(`${output} already exists, and is never changed. Choose another --output.`);
-}
-
 /** Reads each predictions file. One that cannot be used is left out, and added to `warnings`. */
 async function readSources(
   rows: readonly VideoQuality[],
@@ -105,11 +87,7 @@ async function readSources(
   signal: AbortSignal | undefined,
 ): Promise<ReviewedFile[]> {
   const files = Map.groupBy(rows, ({ predictions }) => predictions);
-  const [absent, ...more] = files.get(undefined) ?? [];
-  if (absent !== undefined) {
-    const videos = count(1 + more.length, "video");
-    warnings.push(`Left out ${videos} without predictions, such as ${absent.video}.`);
-  }
+  warnings.push(...unpredictedWarnings(rows));
   const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
   const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
   await using labels = new ForeignLabels();

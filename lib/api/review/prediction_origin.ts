@@ -1,14 +1,16 @@
 /** Finds out from provenance records how predictions were made, and which labels their model learnt. */
 
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import {
+  type Provenance,
   PROVENANCE_NAME,
   provenancePathOf,
   readProvenance,
   type RequestInfo,
 } from "../../client/job/provenance.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import type { LocalStore } from "../local/local_store.ts";
 
@@ -20,9 +22,18 @@ export type SubmittedJobs = Pick<LocalStore, "submission" | "tasks" | "published
 
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
-  const record = await readProvenance(provenancePathOf(path)) ??
+  return (await recordOf(path))?.request;
+}
+
+/** Returns whether the predictions at `path` differ from their record, if they have one. */
+export async function isEditedSinceDownload(path: string): Promise<boolean> {
+  const saved = (await recordOf(path))?.results.find((file) => file.path === basename(path));
+  return saved !== undefined && saved.sha256 !== (await digestFile(path)).sha256;
+}
+
+async function recordOf(path: string): Promise<Provenance | undefined> {
+  return await readProvenance(provenancePathOf(path)) ??
     await readProvenance(join(dirname(path), PROVENANCE_NAME));
-  return record?.request;
 }
 
 /**

@@ -68,6 +68,8 @@ class Job(_ResultFuture):
         self._may_leave.set()
         self._predictions: List[Path] = []
         self._quality = QualityTable()
+        # A resumed batch without new videos has no ID of its own.
+        self._earlier_id: str | None = None
         self.set_running_or_notify_cancel()
         self._run = Run(program, arguments)
         self._follower = threading.Thread(target=self._follow, daemon=True)
@@ -141,10 +143,15 @@ class Job(_ResultFuture):
             self.result()
         return self._quality
 
-    def review(self, output: str | Path, *, frames: int | None = None) -> Review:
-        """Waits for the prediction, and writes a new project with its worst frames, to correct."""
+    def review(self, output: str | Path, *, frames: int | None = None, swaps: bool = False) -> Review:
+        """Waits for the prediction, and writes a new project with its worst frames, to correct.
+
+        With ``swaps``, it instead copies each video's predictions into the folder ``output``, and
+        suggests up to ``frames`` of its likeliest swaps. Existing copies are kept.
+        """
         self.exception()
-        return write_review(self._program, self._known_id(), output, frames)
+        job_id = self._earlier_id or self._known_id()
+        return write_review(self._program, job_id, output, frames, swaps)
 
     def _known_id(self) -> str:
         if self.id is None or not self._is_in_room:
@@ -197,6 +204,8 @@ class Job(_ResultFuture):
         states = [model.state for model in self.models]
         if kind == "model":
             self.models = apply_model_event(self.models, event)
+        if kind == "done":
+            self._earlier_id = event.get("earlier_job_id")
         if kind == "done" and "job" in event:
             job = event["job"]
             self._quality = quality_table(job.get("quality", []))
@@ -212,7 +221,8 @@ class Job(_ResultFuture):
     def _batch_result(self, done: Event) -> Result:
         folders = [path.parent for path in self._predictions] or [Path.cwd()]
         folder = Path(os.path.commonpath(folders))
-        return Result(self.id or "", "", folder, sorted(self._predictions), **summary_of(done))
+        files = [*sorted(self._predictions), *sorted(map(Path, done.get("exports", [])))]
+        return Result(self.id or "", "", folder, files, **summary_of(done))
 
     def _repr_html_(self) -> str:
         training = [epoch.train_loss for epoch in self.epochs]

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, fields
 from html import escape
 from pathlib import Path
 from typing import Any, List, Optional
+from warnings import warn
 
 
 @dataclass(frozen=True)
@@ -131,6 +132,8 @@ class Result(os.PathLike):  # type: ignore[type-arg]
     def labels(self) -> Any:
         """The predictions as ``sleap_io.Labels``.
 
+        For a batch, it warns and returns only the first file. :meth:`all_labels` has all.
+
         Raises:
             ImportError: Without ``sleap-io``.
             FileNotFoundError: Where the job predicted nothing.
@@ -139,4 +142,23 @@ class Result(os.PathLike):  # type: ignore[type-arg]
 
         if not self.predictions:
             raise FileNotFoundError(f"No predictions found in {self.folder}.")
-        return sleap_io.load_slp(str(self.predictions[0]))
+        first, *others = self.predictions
+        if others:
+            warn(
+                f"This result has {1 + len(others)} predictions files, and labels() returns only "
+                f"{first.name}. Use all_labels() for all videos.",
+                stacklevel=2,
+            )
+        return sleap_io.load_slp(str(first))
+
+    def all_labels(self) -> list[Any]:
+        """Returns a ``sleap_io.Labels`` for each file in :attr:`predictions`, in the same order.
+
+        If they do not fit in memory together, load those files one at a time instead.
+
+        Raises:
+            ImportError: Without ``sleap-io``.
+        """
+        import sleap_io
+
+        return [sleap_io.load_slp(str(path)) for path in self.predictions]

@@ -173,9 +173,15 @@ class Room:
         """Returns why a job is queued or has failed."""
         return explain(self._program, job_id)
 
-    def review(self, job_id: str, output: str | Path, *, frames: int | None = None) -> Review:
-        """Writes a new project with the worst frames of a prediction, to correct in SLEAP."""
-        return write_review(self._program, job_id, output, frames)
+    def review(
+        self, job_id: str, output: str | Path, *, frames: int | None = None, swaps: bool = False
+    ) -> Review:
+        """Writes a new project with the worst frames of a prediction, to correct in SLEAP.
+
+        With ``swaps``, it instead copies each video's predictions into the folder ``output``, and
+        suggests up to ``frames`` of its likeliest swaps. Existing copies are kept.
+        """
+        return write_review(self._program, job_id, output, frames, swaps)
 
     def rerun(
         self,

@@ -10,7 +10,12 @@ import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import type { PathPair } from "../../base/text/path_translation.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
-import { type ReviewQuery, type ReviewSource, reviewSourceSchema } from "./review/review_source.ts";
+import {
+  type ReviewQuery,
+  type ReviewSource,
+  reviewSourceSchema,
+  type SuggestionQuery,
+} from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
 import type { PredictionCount } from "./prediction_summary.ts";
 import {
@@ -118,6 +123,11 @@ export class ForeignLabels implements AsyncDisposable {
   /** Returns the frames of a predictions file that are worth correcting. */
   async reviewSource(query: ReviewQuery): Promise<ReviewSource> {
     return await this.#ask({ type: "review_source", ...query }, reviewSourceSchema);
+  }
+
+  /** Changes a copy of predictions. Returns the first file of each video, or null if it is embedded. */
+  async addSuggestions(query: SuggestionQuery): Promise<(string | null)[]> {
+    return await this.#ask({ type: "add_suggestions", ...query }, z.array(z.string().nullable()));
   }
 
   /** Counts the predictions in `file`, ignoring user labels. */

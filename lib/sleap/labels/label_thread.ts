@@ -2,7 +2,7 @@
 
 import { parentPort } from "node:worker_threads";
 import { type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
-import type { ReviewQuery } from "./review/review_source.ts";
+import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
@@ -39,6 +39,8 @@ export type LabelQuery =
   }
   /** The frames of `file` that are worth correcting. */
   | ReviewQuery & { readonly type: "review_source" }
+  /** Add suggestions to a copy of predictions. */
+  | SuggestionQuery & { readonly type: "add_suggestions" }
   /** Count the predictions in `file`. */
   | { readonly type: "count_predictions"; readonly file: string }
   /** The poses of `file` in a range of frames. */
@@ -75,6 +77,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
     }
     case "review_source":
       return await (await import("./review/review_candidates.ts")).readReviewSource(query);
+    case "add_suggestions":
+      return await (await import("./review/swap_suggestions.ts")).addSuggestions(query);
     case "count_predictions":
       return await countPredictions(query.file);
     case "poses":

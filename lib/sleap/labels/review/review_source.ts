@@ -41,3 +41,11 @@ export const reviewSourceSchema = z.object({
 });
 
 export type ReviewSource = z.infer<typeof reviewSourceSchema>;
+
+/** Asks to suggest `frames` in `copy`, which is a copy of `source`. */
+export interface SuggestionQuery {
+  readonly copy: string;
+  readonly source: string;
+  /** `video` is a position in the file's list. */
+  readonly frames: readonly { readonly video: number; readonly frame: number }[];
+}

@@ -36,16 +36,16 @@ export function stringAttribute(object: Group | Dataset, name: string): string |
  *
  * @throws {LabelsRefused} If it has another type or shape, or is too large.
  */
-export function textsIn(list: Dataset): string[] {
+export function textsIn(list: Dataset, rowsMax = TEXTS_MAX): string[] {
   const { type, shape, size, vlen, chunks } = list.metadata;
   const rows = shape?.[0] ?? 1;
   // An empty list can have any type: h5py and h5wasm make it numeric.
   if (rows === 0) return [];
   const isList = type === Module.H5T_class_t.H5T_STRING.value && shape !== null &&
-    shape.length <= 1 && rows <= TEXTS_MAX;
+    shape.length <= 1 && rows <= rowsMax;
   if (!isList) {
     throw new LabelsRefused(
-      `${list.path} in the labels must be a list of at most ${TEXTS_MAX} strings`,
+      `${list.path} in the labels must be a list of at most ${rowsMax} strings`,
     );
   }
   requireAtMost(LIST_BYTES_MAX, Math.max(rows, chunks?.[0] ?? 1) * size, list.path);

@@ -115,7 +115,7 @@ function requireOneFile(file: File, path: string): void {
 }
 
 /** Returns the address of an object's header, which HDF5 uses as its object reference. */
-function addressOf(file: File, name: string): number {
+export function addressOf(file: File, name: string): number {
   const reference = Uint8Array.from(Module.create_object_reference(file.file_id, name));
   return Number(new DataView(reference.buffer).getBigUint64(0, true));
 }

@@ -103,11 +103,7 @@ export async function relinkVideos(
   replacements: ReadonlyMap<number, readonly string[]>,
 ): Promise<void> {
   await withLabelsFile(source, "r", (original) => {
-    const data = textsIn(listOf(original, source)).map((text, index) => {
-      const video = decodeVideo(text, index, source);
-      const files = replacements.get(index);
-      return asciiJson(files === undefined ? video : renamed(video, files));
-    });
+    const data = relinkedEntries(original, source, replacements);
     const file = new File(target, "w");
     try {
       for (const name of original.keys()) {
@@ -117,6 +113,19 @@ export async function relinkVideos(
     } finally {
       file.close();
     }
+  });
+}
+
+/** Returns the list of videos as JSON, with other files for the videos at the given positions. */
+export function relinkedEntries(
+  file: File,
+  path: string,
+  replacements: ReadonlyMap<number, readonly string[]>,
+): string[] {
+  return textsIn(listOf(file, path)).map((text, index) => {
+    const video = decodeVideo(text, index, path);
+    const files = replacements.get(index);
+    return asciiJson(files === undefined ? video : renamed(video, files));
   });
 }
 
