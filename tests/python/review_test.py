@@ -3,8 +3,9 @@
 import sys
 import unittest
 from pathlib import Path
+from unittest.mock import Mock, patch
 
-from sleap_rtc_client import ReviewFrame, Room
+from sleap_rtc_client import ReviewCopy, ReviewFrame, Room
 
 PROGRAM = """
 import json, sys
@@ -12,6 +13,17 @@ frames = [{"video": "/v/a.mp4", "frame": 7, "reason": "a jump"}]
 job = {"id": "job-1", "worker": "gpu", "folder": "/p", "files": [], "epochs": 0, "last_val_loss": None}
 review = {"file": "/p/fixes.slp", "frames": frames, "warnings": sys.argv[1:]}
 print(json.dumps(review if sys.argv[1] == "review" else {"event": "done", "job": job}))
+"""
+
+FINISHED_STUDY = """
+import json, sys
+if sys.argv[1] == "review":
+    copy = {"file": "/r/a.slp", "predictions": "/p/a.slp", "kept": False, "suggested": 2, "places": 9}
+    print(json.dumps({"file": "/r", "frames": [], "warnings": sys.argv[1:], "copies": [copy]}))
+else:
+    for name in "ab":
+        print(json.dumps({"event": "predicted", "video": name, "file": f"/p/{name}.predictions.slp"}))
+    print(json.dumps({"event": "done", "earlier_job_id": "job-1", "exports": ["/p/a.csv"]}))
 """
 
 
@@ -26,3 +38,18 @@ class ReviewTest(unittest.TestCase):
         job = Room(program=[sys.executable, "-c", PROGRAM]).follow("job-1")
         self.assertEqual(job.review("fixes.slp").warnings[:2], ["review", "job-1"])
         self.assertTrue(job.done())
+
+    def test_a_study_without_new_videos_is_reviewed_through_an_earlier_job(self) -> None:
+        job = Room(program=[sys.executable, "-c", FINISHED_STUDY]).track("study", resume=True)
+        review = job.review("r", swaps=True)
+        self.assertEqual(" ".join(review.warnings), "review job-1 --output r --swaps --json")
+        self.assertEqual(review.copies, [ReviewCopy(Path("/r/a.slp"), Path("/p/a.slp"), False, 2, 9)])
+
+    def test_the_result_of_a_study_has_all_videos(self) -> None:
+        result = Room(program=[sys.executable, "-c", FINISHED_STUDY]).track("study").result()
+        both = [Path("/p/a.predictions.slp"), Path("/p/b.predictions.slp")]
+        self.assertEqual(result.files, [*both, Path("/p/a.csv")])
+        with patch.dict(sys.modules, sleap_io=Mock(load_slp=Path)):
+            self.assertEqual(result.all_labels(), both)
+            with self.assertWarnsRegex(UserWarning, "all_labels"):
+                self.assertEqual(result.labels(), both[0])

@@ -129,7 +129,11 @@ export async function namedFiles(
       throw badInput(`${argument} does not exist. Check the path.`);
     }
     const listed = LIST.test(argument) && !isFolder(argument)
-      ? await (await import("./video_list_file.ts")).readVideoList(argument, filesMax)
+      ? await (await import("./video_list_file.ts")).readVideoList(
+        argument,
+        filesMax,
+        (note) => notes.push(note),
+      )
       : undefined;
     for (const path of new Set(listed ?? [argument])) {
       const folder = isFolder(path) ? await readFolderInput(path, options) : undefined;

@@ -19,7 +19,7 @@ import { studyOf } from "../requests/study.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { localJobOf } from "../tasks/study_videos.ts";
 import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
-import type { FollowResult } from "../view/follow_result.ts";
+import type { BatchResult, FollowResult } from "../view/follow_result.ts";
 import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
@@ -130,7 +130,7 @@ async function finishedBatch(
   { jobId, plan }: JobSubmitter,
   { store, options: { log } }: RoomConnection,
   observer: Observer,
-): Promise<Extract<FollowResult, { type: "videos" }> | undefined> {
+): Promise<BatchResult | undefined> {
   if (!plan.videos?.every(({ found }) => found !== undefined)) return undefined;
   const videos = plan.videos.map(plannedView);
   observer.watch({ event: { type: "videos", from: 0, videos } });

@@ -46,6 +46,9 @@ export type FollowResult =
   /** Another command has downloaded the results: to `folder`, if that is known here. */
   | { readonly type: "downloaded"; readonly folder: string | undefined };
 
+/** The outcome of a batch. */
+export type BatchResult = Extract<FollowResult, { readonly type: "videos" }>;
+
 /** Returns the results of a job that is not a batch, and that this command has downloaded. */
 export function resultOf(end: FollowResult): FinishedRun {
   if (end.type === "results") return end.result;

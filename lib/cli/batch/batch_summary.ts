@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from "node:path";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
-import type { BatchQuality } from "../../api/view/follow_result.ts";
+import type { BatchQuality, BatchResult } from "../../api/view/follow_result.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
@@ -97,12 +97,23 @@ export function printBatchQuality(
 }
 
 /** Returns the last line of a successful batch. */
-export function batchReport(videos: readonly BatchVideoView[], isJson: boolean): string {
+export function batchReport(
+  videos: readonly BatchVideoView[],
+  isJson: boolean,
+  { exports = [], earlierJobId }: Pick<BatchResult, "exports" | "earlierJobId"> = {},
+): string {
   const found = joinCounts(videos.flatMap(({ found }) => found ?? []));
   const warnings = batchWarnings(videos);
   if (isJson) {
     const counts = { videos: videos.length, ...foundJson(found) };
-    return jsonText({ event: "done", ok: true, ...counts, ...warnings.length > 0 && { warnings } });
+    return jsonText({
+      event: "done",
+      ok: true,
+      ...counts,
+      ...warnings.length > 0 && { warnings },
+      ...exports.length > 0 && { exports },
+      earlier_job_id: earlierJobId,
+    });
   }
   const folders = new Set(videos.map(({ predictions }) => dirname(predictions)));
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
@@ -149,7 +160,9 @@ function predictionWarnings(videos: readonly BatchVideoView[]): string[] {
  * Returns the error that kept the whole batch from starting, if any. No summary is printed then.
  */
 export function batchStartError(videos: readonly BatchVideoView[]): unknown {
-  const [tried, ...others] = videos.filter(({ state }) => state !== "queued");
+  const [tried, ...others] = videos.filter(({ state, isOfOtherJob }) =>
+    state !== "queued" && !isOfOtherJob
+  );
   return others.length === 0 && tried?.jobId === undefined ? tried?.error : undefined;
 }
 

@@ -96,7 +96,7 @@ export async function printJobEnd(
         summary: batchNotice(videos, quality?.rows),
         ...(jobId && { jobId }),
       });
-      io.out(batchReport(videos, json));
+      io.out(batchReport(videos, json, end));
       return EXIT.ok;
     }
     case "downloaded": {

@@ -12,7 +12,7 @@ from .model import Epoch, ModelProgress
 from .quality import PossibleSwap, QualityFlag, QualityTable, SwapTrack, VideoQuality
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
-from .review import Review, ReviewFrame
+from .review import Review, ReviewCopy, ReviewFrame
 from .room import Room
 from .trained_model import ModelTable, Publication, TrainedModel
 from .worker import Worker, WorkerTable
@@ -33,6 +33,7 @@ __all__ = [
     "QualityTable",
     "Result",
     "Review",
+    "ReviewCopy",
     "ReviewFrame",
     "Room",
     "SleapRtcError",

@@ -75,7 +75,7 @@ Deno.test("a list names the same videos however it was saved", () =>
         ["wide.txt", "a".repeat(1e6), /too long/],
         ["two.csv", "a.mp4,b.mp4", /2 columns/],
         ["first.csv", "gone.mp4\n#3.mp4", /gone\.mp4/],
-        ["titled.csv", "Study 1\nvideo,day\ngone.mp4,1", /"video" .* one header row/],
+        ["titled.csv", "Study 1\nvideo,day\ngone.mp4,1", /names "gone\.mp4", which does not exist/],
         ["open.csv", '"a.mp4', /not a valid table/],
         ["namesake.txt", "twin.mp4", /could be .* or /],
       ] as const
