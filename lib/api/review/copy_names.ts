@@ -37,19 +37,18 @@ export async function assignCopies(
   const wanted = new Set(files);
   const taken = new Set(names.values().map(keyOf));
   // If the study was moved or is mounted elsewhere, its files inherit their former names.
-  const moved = Map.groupBy(
-    names.keys().filter((file) => !wanted.has(file) && !existsSync(file)),
-    (file) => basename(file),
-  );
+  const gone = [...names].filter(([file]) => !wanted.has(file) && !existsSync(file));
   const root = commonFolder([...new Set(files.map(homeOf))]);
-  const oldRoot = commonFolder([...new Set([...moved.values()].flat().map(homeOf))]);
+  const oldRoot = commonFolder([...new Set(gone.map(([file]) => homeOf(file)))]);
+  const moved = new Map([
+    ...gone.map(([file, name]) => [name, file] as const),
+    ...gone.map(([file]) => [nameBelow(oldRoot, file), file] as const),
+  ]);
   const copies = new Map<string, string>();
   const unnamed = files.filter((file) => !names.has(file));
   for (const file of unnamed) {
     const usual = nameBelow(root, file);
-    const former = moved.get(basename(file))?.find((old) =>
-      names.get(old) === usual || nameBelow(oldRoot, old) === usual
-    );
+    const former = moved.get(usual);
     const name = names.get(former ?? "") ?? freeName(file, usual, taken);
     if (former !== undefined) names.delete(former);
     names.set(file, name);
