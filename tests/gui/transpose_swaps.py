@@ -60,7 +60,7 @@ if __name__ == "__main__":
     # The window's threads would keep the process alive.
     try:
         print(json.dumps(proofread(main, sys.argv[2], sys.argv[3:])), flush=True)
-    except Exception:
+        os._exit(0)
+    finally:
         traceback.print_exc()
         os._exit(1)
-    os._exit(0)

@@ -101,7 +101,9 @@ Deno.test("e2e: after Ctrl-C, --resume tracks only the missing videos", () =>
 
     const second = track(stage, videos, model, [...output, "--resume"]);
     const last = (await endsWith(second, 0, HANG_MS)).stdout.trimEnd().split("\n").at(-1);
-    assert.deepEqual(JSON.parse(last ?? ""), {
+    const { earlier_job_id: earlier, ...summary } = JSON.parse(last ?? "");
+    assert.equal(earlier === undefined, second.lines.some(({ event }) => event === "submitted"));
+    assert.deepEqual(summary, {
       ...{ event: "done", ok: true, videos: 5, animals: 15, frames: 15 },
       ...{ animals_per_frame: 1, animals_per_frame_max: 1, tracks: 0, missing_parts: [] },
     });

@@ -88,7 +88,9 @@ export async function printJobEnd(
       const reason = batchStartError(videos);
       if (reason !== undefined) throw reason;
       if (!json) printBatchSummary(videos, io, quality?.rows);
-      if (quality !== undefined) printBatchQuality({ ...quality, jobId }, json, io);
+      if (quality !== undefined) {
+        printBatchQuality({ ...quality, jobId: jobId ?? end.earlierJobId }, json, io);
+      }
       if (videos.some(({ state }) => state !== "succeeded")) throw batchFailure(videos, jobId);
       requireBatchExports(videos);
       io.reached?.({
