@@ -81,7 +81,7 @@ function requireOneFile(file: File, path: string): void {
         "in SLEAP",
     );
   };
-  const top = addressOf(file, "/");
+  const top = headerAddress(file, "/");
   const seen = new Set([top]);
   // The library resolves names from the root, whichever group is asked.
   const groups = [{ name: "", depth: 0, names: headers.inspect(top).names }];
@@ -99,7 +99,7 @@ function requireOneFile(file: File, path: string): void {
       }
       // A soft link's target is visited under its own name.
       if (file.get_link(name) !== null) continue;
-      const address = addressOf(file, name);
+      const address = headerAddress(file, name);
       // Hard links may point to the same object, or to an ancestor group.
       if (seen.has(address)) continue;
       seen.add(address);
@@ -115,7 +115,7 @@ function requireOneFile(file: File, path: string): void {
 }
 
 /** Returns the address of an object's header, which HDF5 uses as its object reference. */
-export function addressOf(file: File, name: string): number {
+export function headerAddress(file: File, name: string): number {
   const reference = Uint8Array.from(Module.create_object_reference(file.file_id, name));
   return Number(new DataView(reference.buffer).getBigUint64(0, true));
 }

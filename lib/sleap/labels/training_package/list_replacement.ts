@@ -9,7 +9,7 @@
 import type { GuessableDataTypes, OutputData } from "h5wasm/node";
 import { readAtSync, writeFully } from "../../../os/file_bytes.ts";
 import { damaged, numberAt } from "./hdf5_number.ts";
-import { addressOf, withLabelsFile } from "./labels_file.ts";
+import { headerAddress, withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
 import { hdf5Start } from "./signature.ts";
 
@@ -36,7 +36,7 @@ export async function replaceLists(
       const shape = [data.length];
       root.create_dataset({ name, data, shape, dtype: "S", chunks: shape, maxshape: [null] });
     }
-    return addressOf(file, NEW_ROOT);
+    return headerAddress(file, NEW_ROOT);
   });
   using file = await Deno.open(path, { read: true, write: true });
   const start = hdf5Start(file);
