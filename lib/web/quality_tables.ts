@@ -8,7 +8,7 @@ import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { PageQuality } from "./page/job_model.ts";
-import { completeText } from "./page/quality_text.ts";
+import { completeText, withSwapShare } from "./page/quality_text.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
 const JOBS_MAX = 16;
@@ -43,13 +43,14 @@ export class QualityTables {
 export function pageQualityOf(row: VideoQuality): PageQuality {
   const { taskId = "", videoIndex, figures, unmeasured = "", flags, severity } = row;
   const { completeFrames = null, droppedDetections = null, possibleSwaps = null } = figures ?? {};
+  const swapFrames = figures?.swapFrames ?? null;
   const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;
   return {
     taskId,
     videoIndex,
     severity,
     score: figures?.scoreMean ?? null,
-    ...{ completeFrames, droppedDetections, possibleSwaps },
+    ...{ completeFrames, droppedDetections, possibleSwaps, swapFrames },
     figures: figures === undefined ? [] : [
       ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
       ["Animals per frame", String(figures.animalsPerFrame)],
@@ -60,10 +61,13 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
       ["Tracks", String(figures.tracks || "")],
       ["Track breaks", String(figures.trackBreaks ?? "")],
       ["Jumps", String(figures.jumps ?? "")],
-      ["Possible swaps", String(possibleSwaps ?? "")],
+      ["Possible swaps", withSwapShare(String(possibleSwaps ?? ""), swapFrames)],
     ],
     unmeasured: cleanText(unmeasured),
     flags: flags.map(({ reason, ranges }) => ({ reason: cleanText(reason), ranges })),
-    swaps: row.possibleSwaps ?? [],
+    swaps: (row.possibleSwaps ?? []).map(({ tracks, ...place }) => ({
+...place,
+...tracks && { tracks: tracks.map(({ index, name }) => ({ index, name: cleanText(name) })) },
+})),
   };
 }

@@ -1,7 +1,7 @@
 /** Measures the animals of a frame, and chooses their colours and the size of their dots. Pure. */
 
 import type { PoseWindow } from "../../sleap/labels/preview_schema.ts";
-import { type Box, clamp, distance, meanPoint, type Point } from "./zoom.ts";
+import { boundingBox, type Box, clamp, distance, meanPoint, type Point } from "./zoom.ts";
 
 /** These are legible on dark and bright videos, and in both themes. */
 const TRACK_COLOURS = [
@@ -40,10 +40,7 @@ export function locateAnimals(poses: readonly Pose[]): Animal[] {
   return poses.flatMap((pose) => {
     const points = pose.points.filter((point) => point !== null);
     if (points.length === 0) return [];
-    const [xs, ys] = [points.map(([x]) => x), points.map(([, y]) => y)];
-    const [left, top] = [Math.min(...xs), Math.min(...ys)];
-    const box = { left, top, width: Math.max(...xs) - left, height: Math.max(...ys) - top };
-    return { ...pose, centre: meanPoint(points), box };
+    return { ...pose, centre: meanPoint(points), box: boundingBox(points) };
   });
 }
 

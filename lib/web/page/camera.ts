@@ -10,6 +10,7 @@ import {
   nearestAnimal,
   sameAnimal,
 } from "./animals.ts";
+import { useSize } from "./element_size.ts";
 import {
   type Box,
   confined,
@@ -21,6 +22,7 @@ import {
   type Point,
   positionAt,
   type View,
+  viewOfArea,
   WHOLE_PICTURE,
 } from "./zoom.ts";
 
@@ -28,6 +30,8 @@ import {
 const REACH_PX = 12;
 /** One step of the keyboard, as a share of the screen's shorter side. */
 const PAN_STEP = 0.15;
+/** The room around a framed area, in body lengths. */
+const AREA_MARGIN = 0.4;
 
 /** The picture, and the animals in the current frame. */
 export interface Scene {
@@ -62,6 +66,11 @@ export interface Camera {
   /** Follows the animal in the middle of the view, or else the one after the followed animal. */
   followNext(): void;
   release(): void;
+  /**
+   * Holds the view still on an area, in the video's pixels. Without one, it returns from the last
+   * area to the whole picture, unless the reader has changed the view since.
+   */
+  frameArea(area: Box | undefined): void;
   /** Returns the animal at a point of the viewport. */
   animalAt(point: Point): Animal | undefined;
 }
@@ -70,6 +79,8 @@ interface CameraState {
   readonly view: View;
   /** The followed animal, where it was last seen. */
   readonly target?: Pick<Animal, "track" | "centre">;
+  /** Replaces `view`, so that the area also fits after the screen has changed its size. */
+  readonly area?: Box;
 }
 
 export function useCamera({ width, height, aspect, animals, build }: Scene): Camera {
@@ -79,7 +90,17 @@ export function useCamera({ width, height, aspect, animals, build }: Scene): Cam
   // Coordinates count from the centre of the first pixel.
   const toPosition = ([x, y]: Point): Point => [(x + 0.5) / width, (y + 0.5) / height];
   const toPixels = ([x, y]: Point): Point => [x * width - 0.5, y * height - 0.5];
-  const settled = ({ view, target }: CameraState): CameraState => {
+  const withMargin = (area: Box): Box => {
+    const margin = AREA_MARGIN * bodyLength(build);
+    const [left, top] = toPosition([area.left - margin, area.top - margin]);
+    const size = {
+      width: (area.width + 2 * margin) / width,
+      height: (area.height + 2 * margin) / height,
+    };
+    return { left, top, ...size };
+  };
+  const settled = ({ view, target, area }: CameraState): CameraState => {
+    if (area !== undefined) return { view: viewOfArea(area, screen) };
     const animal = target && sameAnimal(animals, target);
     return animal === undefined
       ? { view: confined(view, screen), ...(target && { target }) }
@@ -123,23 +144,11 @@ export function useCamera({ width, height, aspect, animals, build }: Scene): Cam
       if (next !== undefined) follow(next);
     },
     release: () => change(({ view }) => ({ view })),
+    frameArea(area) {
+      if (area !== undefined) setState({ view, area: withMargin(area) });
+      else setState((old) => old.area ? { view: WHOLE_PICTURE } : old);
+    },
     animalAt: (point) =>
       animalAt(animals, toPixels(positionAt(view, point, screen)), REACH_PX * width / box.width),
   };
-}
-
-/** A hidden element has the size of one pixel, so that nothing is divided by zero. */
-function useSize(element: RefObject<HTMLElement | null>): Pick<Box, "width" | "height"> {
-  const [size, setSize] = useState({ width: 1, height: 1 });
-  useLayoutEffect(() => {
-    const measured = element.current;
-    if (measured === null) return undefined;
-    const measure = () =>
-      setSize({ width: measured.clientWidth || 1, height: measured.clientHeight || 1 });
-    const observer = new ResizeObserver(measure);
-    observer.observe(measured);
-    measure();
-    return () => observer.disconnect();
-  }, []);
-  return size;
 }

@@ -1,8 +1,8 @@
-/** Turns the mouse, the wheel and fingers on the picture into movements of the camera. */
+/** Turns the mouse, the wheel and fingers into movements of the picture or the timeline. */
 
+import type { RefObject } from "preact";
 import { useRef } from "preact/hooks";
-import type { Camera } from "./camera.ts";
-import { clamp, distance, type Point, pointerMovement } from "./zoom.ts";
+import { clamp, distance, type Movement, type Point, pointerMovement } from "./zoom.ts";
 
 /** A pointer that strays no further is a click, in CSS pixels. */
 const CLICK_PX_MAX = 6;
@@ -11,7 +11,19 @@ const DOUBLING_PX = { wheel: 240, pinch: 70 } as const;
 /** Limits one event, because wheels report anything from 3 lines to hundreds of pixels for a notch. */
 const NOTCH_DOUBLINGS = 0.5;
 
-/** The event handlers of the viewport. */
+/** Something that can be zoomed and dragged. */
+export interface GestureSurface {
+  /** Points count from this element's corner. */
+  readonly origin: RefObject<HTMLElement | null>;
+  readonly isZoomed: boolean;
+  /** @param dragged The element on which a single pointer was pressed. Null for the wheel or a pinch. */
+  move(movement: Movement, dragged: EventTarget | null): void;
+  onDragStart?(): void;
+  /** Called for a click or tap that has not moved anything. */
+  onClick(point: Point, clicked: EventTarget | null): void;
+}
+
+/** The event handlers of a surface. Several elements may share them. */
 export interface Gestures {
   onPointerDown(event: PointerEvent): void;
   onPointerMove(event: PointerEvent): void;
@@ -20,47 +32,50 @@ export interface Gestures {
   onWheel(event: WheelEvent): void;
 }
 
-/** @param onClick Called for a click or tap that has not moved the picture. */
-export function useGestures(camera: Camera, onClick: (point: Point) => void): Gestures {
+export function useGestures(surface: GestureSurface): Gestures {
   const pointers = useRef(new Map<number, Point>()).current;
-  const isClick = useRef(false);
+  const gesture = useRef<"click" | "drag" | "pinch">("click");
   const pointOf = ({ clientX, clientY }: MouseEvent): Point => {
-    const { left = 0, top = 0 } = camera.viewport.current?.getBoundingClientRect() ?? {};
+    const { left = 0, top = 0 } = surface.origin.current?.getBoundingClientRect() ?? {};
     return [clientX - left, clientY - top];
   };
   return {
     onPointerDown(event) {
-      if (event.button !== 0) return;
-      camera.viewport.current?.setPointerCapture(event.pointerId);
+      if (event.button !== 0 || !(event.currentTarget instanceof Element)) return;
+      event.currentTarget.setPointerCapture(event.pointerId);
       pointers.set(event.pointerId, pointOf(event));
-      isClick.current = pointers.size === 1;
+      gesture.current = pointers.size === 1 ? "click" : "pinch";
     },
     onPointerMove(event) {
       const [last, point] = [pointers.get(event.pointerId), pointOf(event)];
       if (last === undefined) return;
-      if (isClick.current) {
+      if (gesture.current === "click") {
         if (distance(last, point) <= CLICK_PX_MAX) return;
-        isClick.current = false;
-        camera.release();
+        gesture.current = "drag";
+        surface.onDragStart?.();
       }
       const before = [...pointers.values()];
       pointers.set(event.pointerId, point);
-      camera.move(pointerMovement(before, [...pointers.values()]));
+      const dragged = gesture.current === "drag" ? event.currentTarget : null;
+      surface.move(pointerMovement(before, [...pointers.values()]), dragged);
     },
     onPointerUp(event) {
-      if (pointers.delete(event.pointerId) && isClick.current) onClick(pointOf(event));
+      if (pointers.delete(event.pointerId) && gesture.current === "click") {
+        surface.onClick(pointOf(event), event.currentTarget);
+      }
     },
     onPointerCancel: (event) => void pointers.delete(event.pointerId),
     onWheel(event) {
-      const { deltaY, deltaMode, ctrlKey, cancelable } = event;
-      // The page scrolls on if it is already moving, or if the picture cannot shrink.
-      if (!cancelable || (camera.zoom === 1 && deltaY >= 0 && !ctrlKey)) return;
+      const { deltaX, deltaY, deltaMode, ctrlKey, cancelable } = event;
+      // The page scrolls on if it is already moving, or if the surface cannot shrink.
+      if (!cancelable || (!surface.isZoomed && deltaY >= 0 && !ctrlKey)) return;
       event.preventDefault();
       const doublings = deltaMode === event.DOM_DELTA_PIXEL
         ? -deltaY / DOUBLING_PX[ctrlKey ? "pinch" : "wheel"]
         : -deltaY;
       const factor = 2 ** clamp(doublings, -NOTCH_DOUBLINGS, NOTCH_DOUBLINGS);
-      camera.move({ from: pointOf(event), to: pointOf(event), factor });
+      const [x, y] = pointOf(event);
+      surface.move({ from: [x, y], to: [x - deltaX, y], factor }, null);
     },
   };
 }

@@ -1,5 +1,6 @@
 /** Defines the data of a job's page, shared by `top --web` and the browser. */
 
+import type { PossibleSwap } from "../../sleap/quality/video_quality.ts";
 import type { PageJob, PagePoint } from "./model.ts";
 
 /** The actions that a job's page can offer. */
@@ -153,16 +154,17 @@ export interface PageQuality {
   /** Higher is worse. */
   readonly severity: number;
   readonly score: number | null;
-  /** These three are null unless they were measured. The share is from 0 to 1. */
+  /** These four are null unless they were measured. The shares of frames are from 0 to 1. */
   readonly completeFrames: number | null;
   readonly droppedDetections: number | null;
   readonly possibleSwaps: number | null;
+  readonly swapFrames: number | null;
   readonly figures: readonly (readonly [name: string, value: string])[];
   /** Why it has no figures; empty if it has. */
   readonly unmeasured: string;
   readonly flags: readonly PageFlag[];
   /** In order. There may be fewer than `possibleSwaps`. */
-  readonly swaps: readonly { readonly kind: string; readonly range: PageRange }[];
+  readonly swaps: readonly PossibleSwap[];
 }
 
 /** A reason to check a video, and the frames that it concerns, worst first. */

@@ -39,6 +39,17 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
   const configured = models.filter(({ training }) => training?.config);
   return (
     <>
+      {Object.entries(results).map(([taskId, found]) =>
+        found?.predictions && (
+          <PlayerPanel
+            key={taskId}
+            id={taskId}
+            job={detail.job}
+            predictions={found.predictions}
+            quality={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)}
+          />
+        )
+      )}
       <StatePanel detail={detail} results={results} problem={problem || quality.problem} />
       {models.length > 1 && <ModelsPanel id={id} models={models} />}
       {detail.tasks.length > 0 && (
@@ -47,16 +58,6 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       <MetricsPanel models={models} />
       <CurvesPanel models={models} />
       <PreviewsPanel models={models} isLive={isLive} />
-      {Object.entries(results).map(([taskId, found]) =>
-        found?.predictions && (
-          <PlayerPanel
-            key={taskId}
-            id={taskId}
-            predictions={found.predictions}
-            quality={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)}
-          />
-        )
-      )}
       {!isBatch && <QualityPanel rows={quality.rows} />}
       {detail.maySave && <FilesPanel id={id} results={results} models={models} />}
       {detail.mayReadLog ? <LogPanel id={id} isLive={isLive} /> : (

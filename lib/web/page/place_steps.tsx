@@ -1,49 +1,117 @@
 /** Offers the steps from one flag or possible swap to the next, and lists the flags. */
 
 import type { VNode } from "preact";
-import { count } from "../../base/text/amount.ts";
-import type { PageFlag } from "./job_model.ts";
-import { placesAround, type PlaceToCheck, rangeText } from "./places.ts";
+import { trackColour } from "./animals.ts";
+import type { PageFlag, PageQuality } from "./job_model.ts";
+import type { PlaceTour } from "./place_tour.ts";
+import { type PlaceToCheck, rangeText } from "./places.ts";
 import type { Playback } from "./playback.ts";
+import { placesSummary } from "./quality_text.ts";
 
 /** The stretches of one flag that get a button. The timeline has all. */
 const RANGE_BUTTONS_MAX = 4;
 
-/** Says why the current frame is worth checking, between the buttons for its neighbours. */
+interface StepsProps {
+  readonly tour: PlaceTour;
+  readonly quality: Pick<PageQuality, "swaps" | "possibleSwaps" | "swapFrames">;
+  readonly playback: Playback;
+}
+
+/** The buttons come before the text, so that they stay under the pointer from one place to the next. */
 export function PlaceSteps(
-  { places, playback: { position, isPlaying, seek } }: {
-    readonly places: readonly PlaceToCheck[];
-    readonly playback: Playback;
-  },
+  { tour, quality, playback: { isPlaying, seek } }: StepsProps,
 ): VNode | null {
-  const { previous, current, next } = placesAround(places, position);
+  const { places, previous, current, next, open, order } = tour;
   // A disabled button would lose the focus, and with it the player's keys.
-  const button = (label: string, place: PlaceToCheck | undefined) => (
+  const button = (label: string, key: string, place: PlaceToCheck | undefined) => (
     <button
       type="button"
+      title={`${label} (${key})`}
+      aria-keyshortcuts={key}
       aria-disabled={!place}
-      onClick={() => place && seek(place.range[0])}
+      onClick={() => tour.visit(place)}
     >
       {label}
     </button>
   );
   return places.length === 0 ? null : (
-    <div class="controls steps">
-      {button("Previous place", previous)}
-      {button("Next place", next)}
-      <p aria-live={isPlaying ? "off" : "polite"}>
+    <div class="steps">
+      <div class="controls">
+        {button("Previous place", "P", previous)}
+        {button("Replay", "R", current)}
+        {button("Next place", "N", next)}
+      </div>
+      <div class="place" aria-live={isPlaying && open === undefined ? "off" : "polite"}>
         {current === undefined
-          ? <span class="muted">{count(places.length, "place")} to check</span>
-          : (
-            <span class={current.isFlagged ? "dot flag" : "dot swaps"}>
-              {current.reasons.join(". ")}.{" "}
-              <span class="muted">
-                {rangeText(current.range)}, place {places.indexOf(current) + 1} of {places.length}
-              </span>
-            </span>
-          )}
-      </p>
+          ? (
+            <p class="muted">
+              {next
+                ? "Press N or Next place to play a place slowly."
+                : "There are no further places."}
+            </p>
+          )
+          : <PlaceText place={current} places={places} seek={seek} />}
+      </div>
+      <div class="spread">
+        <p class="muted">{placesSummary(quality, places.length - quality.swaps.length)}</p>
+        {quality.swaps.length > 0 && (
+          <button
+            type="button"
+            title="Step by likelihood instead of time (L)"
+            aria-keyshortcuts="L"
+            aria-pressed={order === "likelihood"}
+            onClick={tour.toggleOrder}
+          >
+            Likeliest first
+          </button>
+        )}
+      </div>
     </div>
+  );
+}
+
+/** Possible swaps and flags are counted apart, as in the terminal. */
+function PlaceText(
+  { place, places, seek }:
+    & { readonly place: PlaceToCheck }
+    & Pick<PlaceTour, "places">
+    & Pick<Playback, "seek">,
+): VNode {
+  const { type, reason, range, clip, animals, rank, frame } = place;
+  const alike = places.filter((other) => other.type === type);
+  const isCut = clip[0] > range[0] || clip[1] < range[1];
+  return (
+    <>
+      <p>
+        <b>
+          {type === "swap" ? "Possible swap" : "Flagged stretch"} {alike.indexOf(place) + 1} of{" "}
+          {alike.length}:
+        </b>{" "}
+        {reason}
+      </p>
+      {animals.length > 0 && (
+        <ul aria-label="Animals concerned">
+          {animals.map(({ track, name }, index) => (
+            <li key={index} class="dot" style={{ "--tone": trackColour(track) }}>
+              <bdi>{name}</bdi>
+              {track === null && " (deleted)"}
+            </li>
+          ))}
+        </ul>
+      )}
+      <p class="muted">
+        {rangeText(range)}
+        {isCut && ` (plays ${clip.join("–")})`}
+        {frame !== undefined && (
+          <>
+            , rank {rank}, likeliest at{" "}
+            <button type="button" title="Show this frame" onClick={() => seek(frame)}>
+              {frame}
+            </button>
+          </>
+        )}
+      </p>
+    </>
   );
 }
 

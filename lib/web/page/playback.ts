@@ -8,10 +8,16 @@ import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { fetchAnswer, jobUrl } from "./api.ts";
 import { evenTimes, frameStartingAt, seekTime } from "./frame_times.ts";
-import type { PagePredictions } from "./job_model.ts";
+import type { PagePredictions, PageRange } from "./job_model.ts";
+import { clamp } from "./zoom.ts";
 
 /** The pace without a video, in frames a second. */
 const TIMER_FPS = 30;
+/** The pace of a clip, in frames a second, and at most as a share of the video's own pace. */
+const CLIP_FPS = 10;
+const CLIP_RATE_MAX = 0.5;
+/** Browsers refuse to play more slowly. */
+const RATE_MIN = 1 / 16;
 /** Containers round a frame's time to a millisecond at most. */
 const STAMP_ERROR_MAX_S = 0.002;
 
@@ -39,18 +45,34 @@ export interface Playback {
   toggle(): void;
   /** Pauses at a frame. */
   seek(frame: number): void;
+  /** The clip that waits for `roll`, once its first frame is on screen. */
+  readonly cued: PageRange | undefined;
+  /** Goes to the start of a clip. */
+  cue(clip: PageRange): void;
+  /** Plays the cued clip slowly, and pauses at its end. */
+  roll(): void;
+}
+
+interface Clip {
+  readonly range: PageRange;
+  readonly state: "cued" | "rolling";
 }
 
 /** Plays the predictions of task `id` at `speed` times their normal pace. */
-export function usePlayback(id: string, predictions: PagePredictions, speed: number): Playback {
-  const { frames, first } = predictions;
+export function usePlayback(
+  id: string,
+  predictions: PagePredictions,
+  { speed, startFrame }: { readonly speed: number; readonly startFrame: number },
+): Playback {
+  const { frames } = predictions;
   const video = useRef<HTMLVideoElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
   const { picture, problem } = usePicture(id, predictions, video);
   const [{ frame, sought }, setPlace] = useState<{ frame: number; sought?: number }>(
-    { frame: first },
+    { frame: startFrame },
   );
   const [isPlaying, setPlaying] = useState(false);
+  const [clip, setClip] = useState<Clip>();
   const position = sought ?? frame;
 
   const show = (wanted: number) => {
@@ -62,6 +84,15 @@ export function usePlayback(id: string, predictions: PagePredictions, speed: num
     }
     paint(canvas.current, null);
     setPlace({ frame: to });
+  };
+
+  const stop = () => {
+    setPlaying(false);
+    setClip(undefined);
+  };
+  const seek = (to: number) => {
+    stop();
+    show(to);
   };
 
   // A deferred effect would undo a seek that is made just as the video loads.
@@ -85,42 +116,54 @@ export function usePlayback(id: string, predictions: PagePredictions, speed: num
       paint(canvas.current, element);
       setPlace(({ frame, sought }) => ({ frame: sought ?? frame }));
     }, { signal });
-    element.addEventListener("ended", () => setPlaying(false), { signal });
+    element.addEventListener("ended", stop, { signal });
     return () => {
       listening.abort();
       element.cancelVideoFrameCallback(request);
     };
   }, [picture]);
 
-  useEffect(() => {
+  // A busy browser may have skipped the clip's last frame.
+  useLayoutEffect(() => {
+    if (clip?.state === "rolling" && frame >= clip.range[1]) seek(clip.range[1]);
+  }, [clip, frame]);
+
+  // A deferred effect would let the timer move on from a frame that was just sought.
+  useLayoutEffect(() => {
     const element = video.current;
-    if (!isPlaying) return undefined;
-    if (picture !== undefined && element !== null) {
-      element.playbackRate = speed;
+    if (!isPlaying || clip?.state === "cued") return undefined;
+    const rateAt = (fps: number) =>
+      Math.max(RATE_MIN, speed * (clip ? clamp(CLIP_FPS / fps, RATE_MIN, CLIP_RATE_MAX) : 1));
+    if (picture !== undefined && element !== null && position < picture.times.length) {
+      element.playbackRate = rateAt(picture.times.length / element.duration);
       // A pause interrupts the request. Other failures also raise the video's error event.
-      element.play().catch(() => setPlaying(!element.paused));
+      element.play().catch(({ name }: Error) => name === "AbortError" || stop());
       return () => element.pause();
     }
+    const fps = rateAt(TIMER_FPS) * TIMER_FPS;
     const startedAt = performance.now();
     const timer = setInterval(() => {
-      const next = position + Math.floor((performance.now() - startedAt) * speed * TIMER_FPS / 1e3);
+      const next = position + Math.floor((performance.now() - startedAt) * fps / 1e3);
       setPlace({ frame: Math.min(next, frames - 1) });
       if (next >= frames - 1) setPlaying(false);
     }, 1e3 / TIMER_FPS);
     return () => clearInterval(timer);
-  }, [isPlaying, picture, speed]);
+  }, [isPlaying, picture, speed, clip]);
 
   return {
-    ...{ video, canvas, picture, problem, frame, position, isPlaying },
+    ...{ video, canvas, picture, problem, frame, position, isPlaying, seek },
     toggle() {
       const end = Math.min(frames, picture?.times.length ?? frames) - 1;
-      if (!isPlaying && position >= end) show(0);
+      if (!isPlaying && clip === undefined && position >= end) show(0);
       setPlaying(!isPlaying);
     },
-    seek(to) {
-      setPlaying(false);
-      show(to);
+    cued: clip?.state === "cued" && sought === undefined ? clip.range : undefined,
+    cue(range) {
+      show(range[0]);
+      setClip({ range, state: "cued" });
+      setPlaying(true);
     },
+    roll: () => setClip((old) => old && { ...old, state: "rolling" }),
   };
 }
 

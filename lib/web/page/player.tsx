@@ -1,40 +1,61 @@
 /** Plays a prediction: skeletons over the video, with a timeline of its tracks and places to check. */
 
 import type { VNode } from "preact";
-import { useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { count } from "../../base/text/amount.ts";
 import { locateAnimals, typicalBuild } from "./animals.ts";
-import { type Camera, useCamera } from "./camera.ts";
+import { readBookmark } from "./bookmark.ts";
+import { useCamera } from "./camera.ts";
 import { useFullScreen } from "./full_screen.ts";
 import type { PagePredictions, PageQuality } from "./job_model.ts";
-import { Panel } from "./panel.tsx";
+import type { PageJob } from "./model.ts";
+import { JobStateDot, Panel } from "./panel.tsx";
 import { FlagList, PlaceSteps } from "./place_steps.tsx";
-import { placesAround, placesToCheck } from "./places.ts";
-import { type Playback, usePlayback } from "./playback.ts";
-import { handleKey, KeyHelp, ZOOM_STEP } from "./player_keys.tsx";
+import { usePlaceTour } from "./place_tour.ts";
+import { usePlayback } from "./playback.ts";
+import { usePlayerAddress } from "./player_address.ts";
+import { LookControls, PlayControls, ViewControls } from "./player_controls.tsx";
+import { handleKey, KeyHelp } from "./player_keys.tsx";
 import { usePoses } from "./pose_windows.ts";
 import { type Look, PlayerStage } from "./stage.tsx";
+import { useTimelineZoom } from "./timeline_zoom.ts";
 import { TrackBars } from "./track_bars.tsx";
+import { areaCovered, TRAIL_FRAMES, trailsOf } from "./trails.ts";
 
-const SPEEDS = [0.1, 0.25, 0.5, 1, 2, 4];
-const BRIGHTNESS_MAX = 5;
-const UNMEASURED = { flags: [], swaps: [], possibleSwaps: null } as const;
+/** How long the first frame of a place stands still, so that the reader can find its animals. */
+const HOLD_MS = 300;
+const UNMEASURED = { flags: [], swaps: [], possibleSwaps: null, swapFrames: null } as const;
 
 interface PlayerProps {
   readonly id: string;
+  readonly job: PageJob;
   readonly predictions: PagePredictions;
-  readonly quality: Pick<PageQuality, "flags" | "swaps" | "possibleSwaps"> | undefined;
+  readonly quality: Pick<PageQuality, keyof typeof UNMEASURED> | undefined;
 }
 
 /** The skeletons are drawn over the video if the browser can play it, and alone otherwise. */
-export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerProps): VNode {
-  const { width, height, frames, tracks } = predictions;
-  const { flags, swaps, possibleSwaps } = quality;
+export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: PlayerProps): VNode {
+  const { width, height, frames, tracks, windowFrames } = predictions;
+  const [start] = useState(() => readBookmark(location.href, predictions));
   const [speed, setSpeed] = useState(1);
   const [look, setLook] = useState<Look>({ hasSkeletons: true, hasNames: true, brightness: 1 });
-  const playback = usePlayback(id, predictions, speed);
-  const { picture, frame, position } = playback;
-  const { poses, problem } = usePoses(id, predictions, frame);
+  const playback = usePlayback(id, predictions, { speed, startFrame: start.frame });
+  const { picture, frame, position, isPlaying, cued } = playback;
+  const tour = usePlaceTour(quality, { predictions, playback, startKey: start.place });
+  const { open } = tour;
+  const timeline = useTimelineZoom(predictions, position);
+  usePlayerAddress({ frame: position, place: tour.visitedKey }, predictions, isPlaying);
+
+  const trailed = open && [frame - TRAIL_FRAMES, frame] as const;
+  const loaded = usePoses(id, predictions, [
+    [frame, frame],
+    open?.clip,
+    trailed,
+    [frame, frame + windowFrames],
+    timeline.detailed,
+    open && tour.next?.clip,
+  ]);
+  const poses = loaded.windowAt(frame);
   const inFrame = poses?.frames.find((one) => one.frame === frame)?.animals;
   const animals = useMemo(() => locateAnimals(inFrame ?? []), [inFrame]);
   const build = useMemo(
@@ -45,11 +66,41 @@ export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerPro
   const camera = useCamera(scene);
   const player = useRef<HTMLDivElement>(null);
   const [isFull, setFull] = useFullScreen(player);
-  const places = useMemo(() => placesToCheck(quality, frames), [quality, frames]);
   const trackNames = useMemo(
     () => new Map<number | null, string>(tracks.map(({ id, name }) => [id, name])),
     [tracks],
   );
+
+  const concerned = useMemo(
+    () => new Set<number | null>(open?.animals.flatMap(({ track }) => track ?? [])),
+    [open],
+  );
+  const trails = trailsOf((trailed && loaded.within(trailed)) ?? [], concerned);
+  const clipFrames = useMemo(() => open ? loaded.within(open.clip) : [], [open, loaded]);
+  const isClipReady = clipFrames !== undefined && poses !== undefined;
+  useLayoutEffect(() => {
+    if (clipFrames !== undefined) camera.frameArea(areaCovered(clipFrames, concerned));
+  }, [open?.key, clipFrames === undefined]);
+  useLayoutEffect(() => {
+    if (cued === undefined || !isClipReady) return undefined;
+    const timer = setTimeout(playback.roll, HOLD_MS);
+    return () => clearTimeout(timer);
+  }, [cued, isClipReady]);
+
+  const deck = useRef<HTMLDivElement>(null);
+  const focusPicture = () => camera.viewport.current?.focus({ preventScroll: true });
+  // In an upright window, the deck may be too tall to show at once.
+  const reveal = () =>
+    (innerWidth > innerHeight ? deck : camera.viewport).current?.scrollIntoView({
+      block: "nearest",
+    });
+  // The player may appear while the reader is busy with another panel.
+  useLayoutEffect(() => {
+    if (scrollY > 0 || document.activeElement !== document.body) return;
+    focusPicture();
+    reveal();
+  }, []);
+  useLayoutEffect(() => void (cued && reveal()), [cued]);
 
   const found = poses === undefined ? "loading" : count(inFrame?.length ?? 0, "animal");
   const followedName = trackNames.get(camera.followedTrack ?? null) ?? "an animal";
@@ -57,149 +108,53 @@ export function PlayerPanel({ id, predictions, quality = UNMEASURED }: PlayerPro
   const notes = [
     playback.problem && `Skeletons only. ${playback.problem}.`,
     picture?.caveat,
-    problem && `Cannot load the poses: ${problem}`,
-    (possibleSwaps ?? 0) > swaps.length &&
-    `The timeline has ${swaps.length} of the ${possibleSwaps} possible swaps.`,
+    loaded.problem && `Cannot load the poses: ${loaded.problem}`,
     ...predictions.notes,
   ];
   const onKeyDown = (event: KeyboardEvent) =>
     handleKey(event, {
-      ...{ playback, camera, isFull, setFull, places: placesAround(places, position) },
+      ...{ playback, camera, isFull, setFull, tour, timeline },
       toggleSkeletons: () => setLook({ ...look, hasSkeletons: !look.hasSkeletons }),
     });
   // After a click with a pointer, the space bar plays instead of repeating that click.
   const onClick = ({ detail, target }: MouseEvent) => {
-    if (
-      detail > 0 && target instanceof Element && target.closest("button, .strip:not(.scrubber)")
-    ) {
-      camera.viewport.current?.focus({ preventScroll: true });
-    }
+    if (detail > 0 && target instanceof Element && target.closest("button, .strip")) focusPicture();
   };
+  const tools = (
+    <>
+      <b class="clip">{job.name}</b>
+      <JobStateDot job={job} />
+    </>
+  );
   return (
-    <Panel id="predictions" title="Predictions">
+    <Panel id="predictions" title="Predictions" tools={tools}>
       <div ref={player} class={isFull ? "player full" : "player"} {...{ onKeyDown, onClick }}>
-        <PlayerStage
-          {...{ scene, trackNames, look, camera, playback }}
-          edges={poses?.edges ?? []}
-          label={`Frame ${frame}, ${found}`}
-        >
-          {camera.followedTrack !== undefined && (
-            <p class="following">Following {followedName}{isLost && ", not in this frame"}</p>
-          )}
-        </PlayerStage>
-        <div class="toolbar">
-          <PlayControls {...{ playback, frames, speed, setSpeed }} />
-          <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>
-          <ViewControls {...{ camera, isFull, setFull }} />
-          <LookControls {...{ look, setLook }} hasTracks={tracks.length > 0} />
+        <div ref={deck} class="deck">
+          <PlayerStage
+            {...{ scene, trackNames, concerned, trails, look, camera, playback }}
+            edges={poses?.edges ?? []}
+            label={`Frame ${frame}, ${found}`}
+          >
+            {camera.followedTrack !== undefined && (
+              <p class="following">Following {followedName}{isLost && ", not in this frame"}</p>
+            )}
+          </PlayerStage>
+          <div class="toolbar">
+            <PlaceSteps {...{ tour, quality, playback }} />
+            <PlayControls {...{ playback, frames, speed, setSpeed, focusPicture }} />
+            <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>
+            <ViewControls {...{ camera, isFull, setFull }} />
+            <LookControls {...{ look, setLook }} hasTracks={tracks.length > 0} />
+            {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
+          </div>
+          <TrackBars
+            {...{ predictions, animals, concerned, tour, timeline, camera, playback }}
+            poses={loaded}
+          />
         </div>
-        <TrackBars {...{ predictions, flags, swaps, animals, camera, playback }} />
-        <PlaceSteps places={places} playback={playback} />
-        <FlagList flags={flags} playback={playback} />
-        {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
+        <FlagList flags={quality.flags} playback={playback} />
         <KeyHelp />
       </div>
     </Panel>
-  );
-}
-
-interface PlayProps {
-  readonly playback: Playback;
-  readonly frames: number;
-  readonly speed: number;
-  setSpeed(speed: number): void;
-}
-
-function PlayControls(
-  { playback: { position, isPlaying, seek, toggle }, frames, speed, setSpeed }: PlayProps,
-): VNode {
-  return (
-    <div class="controls">
-      <button type="button" class="play" onClick={toggle}>{isPlaying ? "Pause" : "Play"}</button>
-      <button type="button" aria-label="Previous frame" onClick={() => seek(position - 1)}>
-        ‹
-      </button>
-      <button type="button" aria-label="Next frame" onClick={() => seek(position + 1)}>›</button>
-      <select
-        aria-label="Speed"
-        value={speed}
-        onChange={(event) => setSpeed(Number(event.currentTarget.value))}
-      >
-        {SPEEDS.map((one) => <option key={one} value={one}>{one}×</option>)}
-      </select>
-      <input
-        type="number"
-        aria-label="Go to frame"
-        placeholder="Go to"
-        min={0}
-        max={frames - 1}
-        onChange={({ currentTarget: { valueAsNumber: to } }) => Number.isNaN(to) || seek(to)}
-        onBlur={({ currentTarget }) => currentTarget.value = ""}
-      />
-    </div>
-  );
-}
-
-interface ViewProps {
-  readonly camera: Camera;
-  readonly isFull: boolean;
-  setFull(isFull: boolean): void;
-}
-
-function ViewControls({ camera, isFull, setFull }: ViewProps): VNode {
-  const isFollowing = camera.followedTrack !== undefined;
-  return (
-    <div class="controls">
-      <button type="button" aria-label="Zoom out" onClick={() => camera.zoomBy(1 / ZOOM_STEP)}>
-        −
-      </button>
-      <button type="button" aria-label="Zoom in" onClick={() => camera.zoomBy(ZOOM_STEP)}>+</button>
-      <button type="button" title="Show the whole picture" onClick={camera.reset}>Fit</button>
-      <button
-        type="button"
-        aria-pressed={isFollowing}
-        onClick={isFollowing ? camera.release : camera.followNext}
-      >
-        Follow
-      </button>
-      <button type="button" aria-pressed={isFull} onClick={() => setFull(!isFull)}>
-        Full screen
-      </button>
-    </div>
-  );
-}
-
-interface LookProps {
-  readonly look: Look;
-  readonly hasTracks: boolean;
-  setLook(look: Look): void;
-}
-
-function LookControls({ look, hasTracks, setLook }: LookProps): VNode {
-  const toggle = (label: string, key: "hasSkeletons" | "hasNames") => (
-    <button
-      type="button"
-      aria-pressed={look[key]}
-      onClick={() => setLook({ ...look, [key]: !look[key] })}
-    >
-      {label}
-    </button>
-  );
-  return (
-    <div class="controls look">
-      {toggle("Skeletons", "hasSkeletons")}
-      {hasTracks && toggle("Names", "hasNames")}
-      <label class="brightness muted">
-        Brightness
-        <input
-          type="range"
-          min={1}
-          max={BRIGHTNESS_MAX}
-          step={0.25}
-          value={look.brightness}
-          onInput={(event) => setLook({ ...look, brightness: event.currentTarget.valueAsNumber })}
-        />
-      </label>
-    </div>
   );
 }

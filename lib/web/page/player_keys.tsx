@@ -3,8 +3,9 @@
 import type { VNode } from "preact";
 import type { Camera } from "./camera.ts";
 import { Facts } from "./panel.tsx";
-import type { PlacesAround } from "./places.ts";
+import type { PlaceTour } from "./place_tour.ts";
 import type { Playback } from "./playback.ts";
+import type { TimelineZoom } from "./timeline_zoom.ts";
 
 /** The factor of one step of zooming. */
 export const ZOOM_STEP = Math.SQRT2;
@@ -13,7 +14,8 @@ export const ZOOM_STEP = Math.SQRT2;
 export interface KeyTargets {
   readonly playback: Playback;
   readonly camera: Camera;
-  readonly places: PlacesAround;
+  readonly tour: PlaceTour;
+  readonly timeline: TimelineZoom;
   readonly isFull: boolean;
   setFull(isFull: boolean): void;
   toggleSkeletons(): void;
@@ -22,7 +24,11 @@ export interface KeyTargets {
 const HELP = [
   ["Play or pause", "Space, or click the picture"],
   ["Previous or next frame", "← →"],
-  ["Previous or next place to check", "P, N"],
+  ["Play the previous or next place", "P, N"],
+  ["Replay the place", "R"],
+  ["Likeliest first, or by time", "L"],
+  ["Zoom the timeline in or out", "Z and X, the wheel, or pinch"],
+  ["Pan the timeline", "Drag its frame numbers"],
   ["Zoom", "+ and −, the wheel, or pinch"],
   ["Pan", "Shift and an arrow, or drag"],
   ["Whole picture", "0"],
@@ -38,7 +44,8 @@ export function handleKey(event: KeyboardEvent, targets: KeyTargets): void {
   const { key, shiftKey, ctrlKey, metaKey, altKey, target } = event;
   const name = key.startsWith("Arrow") && shiftKey ? `shift+${key}` : key;
   if (ctrlKey || metaKey || altKey || !(target instanceof Element)) return;
-  if (target.matches("select, input:not([type=range])")) return;
+  if (target.matches("[type=search], .finder select")) return;
+  if (target.matches("select, [type=number]") && !/^[a-z]$/i.test(key)) return;
   if (target.matches("input") && name.startsWith("Arrow")) return;
   if (target.matches("button, summary") && name === " ") return;
   const action = actionsOf(targets).get(name.toLowerCase());
@@ -48,15 +55,19 @@ export function handleKey(event: KeyboardEvent, targets: KeyTargets): void {
 }
 
 function actionsOf(
-  { playback, camera, places: { previous, next }, isFull, setFull, toggleSkeletons }: KeyTargets,
+  { playback, camera, tour, timeline, isFull, setFull, toggleSkeletons }: KeyTargets,
 ): ReadonlyMap<string, () => void> {
   const { position, seek, toggle } = playback;
   return new Map<string, () => void>([
     [" ", toggle],
     ["arrowleft", () => seek(position - 1)],
     ["arrowright", () => seek(position + 1)],
-    ["p", () => previous && seek(previous.range[0])],
-    ["n", () => next && seek(next.range[0])],
+    ["p", () => tour.visit(tour.previous)],
+    ["n", () => tour.visit(tour.next)],
+    ["r", () => tour.visit(tour.current)],
+    ["l", tour.toggleOrder],
+    ["z", () => timeline.zoomBy(1)],
+    ["x", () => timeline.zoomBy(-1)],
     ["+", () => camera.zoomBy(ZOOM_STEP)],
     ["=", () => camera.zoomBy(ZOOM_STEP)],
     ["-", () => camera.zoomBy(1 / ZOOM_STEP)],

@@ -1,45 +1,64 @@
-/** Loads the poses around the current frame, so that a video of any length needs little memory. */
+/** Loads only the poses that the player needs, so that a video of any length takes little memory. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { PoseWindow } from "../../sleap/labels/preview_schema.ts";
 import { fetchJson, jobUrl, poll } from "./api.ts";
-import type { PagePredictions } from "./job_model.ts";
+import type { PagePredictions, PageRange } from "./job_model.ts";
 
-/** Windows that are kept on each side of the current one. */
-const KEPT = 3;
+/** The latest windows are kept although they are no longer needed, for a step back. */
+const KEPT = 6;
 
-/** The window that holds a frame, or else why it has not loaded. */
+/** The poses that have loaded. It is a new object whenever they change. */
 export interface LoadedPoses {
-  readonly poses: PoseWindow | undefined;
+  /** Why the last request failed. */
   readonly problem: string;
+  windowAt(frame: number): PoseWindow | undefined;
+  /** Returns the saved frames of a range in order, once all of them have loaded. */
+  within(range: PageRange): PoseWindow["frames"] | undefined;
 }
 
-/** Loads one window at a time: that of `frame`, then the next. A failed request is repeated. */
+/** Loads one window at a time, in the order of `ranges`. A failed request is repeated. */
 export function usePoses(
   id: string,
   { frames, windowFrames }: PagePredictions,
-  frame: number,
+  ranges: readonly (PageRange | undefined)[],
 ): LoadedPoses {
   const [windows, setWindows] = useState<ReadonlyMap<number, PoseWindow>>(new Map());
   const [problem, setProblem] = useState("");
   const [loading, setLoading] = useState<number>();
-  const current = Math.floor(frame / windowFrames);
-  const wanted = [current, current + 1]
-    .find((number) => number * windowFrames < frames && !windows.has(number));
+  const numberOf = (frame: number) => Math.floor(frame / windowFrames);
+  const numbersOf = ([first, last]: PageRange) => {
+    const [from, to] = [numberOf(Math.max(first, 0)), numberOf(Math.min(last, frames - 1))];
+    return Array.from({ length: to - from + 1 }, (_, index) => from + index);
+  };
+  const needed = useRef<readonly number[]>([]);
+  needed.current = ranges.flatMap((range) => range ? numbersOf(range) : []);
+  const wanted = needed.current.find((number) => !windows.has(number));
   // A request is never abandoned, so dragging the slider cannot pile up work on the server.
   useEffect(() => setLoading(loading ?? wanted), [loading, wanted]);
   useEffect(() => {
     if (loading === undefined) return undefined;
     return poll(async (signal) => {
       const poses = await fetchJson<PoseWindow>(jobUrl(id, `/poses/${loading}`), { signal });
-      setWindows((all) =>
-        new Map([...all].filter(([number]) => Math.abs(number - loading) <= KEPT))
-          .set(loading, poses)
-      );
+      setWindows((all) => {
+        const kept = [...all]
+          .filter(([number], index) => index >= all.size - KEPT || needed.current.includes(number));
+        return new Map(kept).set(loading, poses);
+      });
       setProblem("");
       setLoading(undefined);
       return false;
     }, setProblem);
   }, [id, loading]);
-  return { poses: windows.get(current), problem };
+  return useMemo(() => ({
+    problem,
+    windowAt: (frame) => windows.get(numberOf(frame)),
+    within(range) {
+      const found = numbersOf(range).map((number) => windows.get(number));
+      if (!found.every((poses) => poses !== undefined)) return undefined;
+      return found.flatMap((poses) => poses.frames)
+        .filter(({ frame }) => range[0] <= frame && frame <= range[1])
+        .sort((one, other) => one.frame - other.frame);
+    },
+  }), [windows, problem, frames, windowFrames]);
 }

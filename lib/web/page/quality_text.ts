@@ -1,5 +1,7 @@
 /** Formats what the server and the page both say about quality. Pure. */
 
+import { count } from "../../base/text/amount.ts";
+import type { PageQuality } from "./job_model.ts";
 import type { PageJob } from "./model.ts";
 
 /** Returns a job's state as every list shows it, such as `done, flagged`. */
@@ -9,5 +11,23 @@ export function stateText({ state, isFlagged }: Pick<PageJob, "state" | "isFlagg
 
 /** Formats the share of frames with all animals. Only a video without any loss shows 100%. */
 export function completeText(share: number): string {
-  return `${Math.min(100 * share, share < 1 ? 99.9 : 100).toFixed(1)}%`;
+  return `${Math.floor(1_000 * share) / 10}%`;
+}
+
+/** Follows a number of possible swaps with their share of the frames, if that was measured. */
+export function withSwapShare(places: string, swapFrames: number | null): string {
+  return swapFrames ? `${places} (${completeText(swapFrames)} of the frames)` : places;
+}
+
+/** Says what the player steps through. The number of possible swaps is the terminal's. */
+export function placesSummary(
+  { swaps, possibleSwaps, swapFrames }: Pick<PageQuality, "swaps" | "possibleSwaps" | "swapFrames">,
+  flagged: number,
+): string {
+  const all = possibleSwaps ?? swaps.length;
+  return [
+    all > 0 && withSwapShare(count(all, "possible swap"), swapFrames),
+    all > swaps.length && `${swaps.length} of them listed`,
+    flagged > 0 && `${flagged} flagged ${flagged === 1 ? "stretch" : "stretches"}`,
+  ].filter(Boolean).join(", ");
 }

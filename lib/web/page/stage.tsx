@@ -6,6 +6,7 @@ import { type Animal, dotSize, isBelowNeighbour, trackColour } from "./animals.t
 import type { Camera, Scene } from "./camera.ts";
 import { useGestures } from "./gestures.ts";
 import type { Playback } from "./playback.ts";
+import type { Trail } from "./trails.ts";
 import { clamp } from "./zoom.ts";
 
 /** Pixels along the canvas's longer side. Higher: phones refuse it; lower: zooming shows less detail. */
@@ -23,6 +24,9 @@ interface StageProps {
   readonly scene: Scene;
   readonly edges: PoseWindow["edges"];
   readonly trackNames: ReadonlyMap<number | null, string>;
+  /** The tracks of the open place. If there are any, the other animals are dimmed and not named. */
+  readonly concerned: ReadonlySet<number | null>;
+  readonly trails: readonly Trail[];
   /** Describes the frame to a screen reader. */
   readonly label: string;
   readonly look: Look;
@@ -34,15 +38,25 @@ interface StageProps {
 
 /** A click on an animal follows it. Any other click plays or pauses. */
 export function PlayerStage(
-  { scene, edges, trackNames, label, look, camera, playback, children }: StageProps,
+  { scene, edges, trackNames, concerned, trails, label, look, camera, playback, children }:
+    StageProps,
 ): VNode {
   const { width, height, aspect, animals, build } = scene;
   const { box, followed } = camera;
-  const gestures = useGestures(camera, (point) => {
-    const animal = camera.animalAt(point);
-    if (animal === undefined || animal === followed) playback.toggle();
-    else camera.follow(animal);
+  const gestures = useGestures({
+    origin: camera.viewport,
+    isZoomed: camera.zoom > 1,
+    move: camera.move,
+    onDragStart: camera.release,
+    onClick(point) {
+      const animal = camera.animalAt(point);
+      if (animal === undefined || animal === followed) playback.toggle();
+      else camera.follow(animal);
+    },
   });
+  const isDimmed = (animal: Animal) =>
+    concerned.size > 0 && !concerned.has(animal.track) && animal !== followed;
+  const prominent = animals.filter((animal) => !isDimmed(animal));
   const scale = Math.min(1, CANVAS_SIDE_MAX / Math.max(width, height));
   // Without any tracks, colours only tell the animals of one frame apart.
   const colourOf = ({ track }: Animal, index: number) =>
@@ -81,21 +95,23 @@ export function PlayerStage(
           role="img"
           aria-label={label}
         >
+          {look.hasSkeletons && trails.map((trail) => <TrailLine key={trail.track} {...trail} />)}
           {look.hasSkeletons && animals.map((animal, index) => (
             <Skeleton
               key={index}
               points={animal.points}
               edges={edges[animal.skeleton] ?? []}
               colour={colourOf(animal, index)}
+              isDimmed={isDimmed(animal)}
             />
           ))}
         </svg>
-        {look.hasNames && animals.map((animal, index) =>
+        {look.hasNames && prominent.map((animal, index) =>
           trackNames.has(animal.track) && (
             <span
               key={index}
-              class={isBelowNeighbour(animal, animals) ? "name below" : "name"}
-              aria-current={animal === followed}
+              class={isBelowNeighbour(animal, prominent) ? "name below" : "name"}
+              aria-current={animal === followed || concerned.has(animal.track)}
               style={{
                 "--tone": colourOf(animal, index),
                 "--above": `${100 * animal.box.top / height}%`,
@@ -117,16 +133,29 @@ interface SkeletonProps {
   readonly points: Animal["points"];
   readonly edges: PoseWindow["edges"][number];
   readonly colour: string;
+  readonly isDimmed: boolean;
 }
 
-function Skeleton({ points, edges, colour }: SkeletonProps): VNode {
+function Skeleton({ points, edges, colour, isDimmed }: SkeletonProps): VNode {
   const bones = edges.map(([from, to]) =>
     points[from] && points[to] ? `M${points[from]}L${points[to]}` : ""
   );
   return (
-    <g stroke={colour}>
+    <g stroke={colour} class={isDimmed ? "dimmed" : undefined}>
       <path class="bones" d={bones.join("")} />
       <path class="joints" d={points.map((point) => point ? `M${point}h0` : "").join("")} />
+    </g>
+  );
+}
+
+/** A dark edge tells a trail from the skeletons, and its older half is paler. */
+function TrailLine({ track, points }: Trail): VNode {
+  const line = `M${points.join("L")}`;
+  return (
+    <g class="trail" stroke={trackColour(track)}>
+      <path class="casing" d={line} />
+      <path class="older" d={line} />
+      <path d={`M${points.slice(points.length >> 1).join("L")}`} />
     </g>
   );
 }

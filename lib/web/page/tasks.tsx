@@ -28,7 +28,7 @@ const ORDERS: Readonly<Record<string, Order>> = {
   "As submitted": () => 0,
 };
 
-type Figure = "score" | "completeFrames" | "droppedDetections" | "possibleSwaps";
+type Figure = "score" | "completeFrames" | "droppedDetections" | "possibleSwaps" | "swapFrames";
 
 /** The columns of figures. Each is shown if any video has its figure. */
 const FIGURES: readonly (readonly [head: string, Figure, format: (value: number) => string])[] = [
@@ -36,9 +36,10 @@ const FIGURES: readonly (readonly [head: string, Figure, format: (value: number)
   ["Frames with all animals", "completeFrames", completeText],
   ["Dropped detections", "droppedDetections", String],
   ["Possible swaps", "possibleSwaps", String],
+  ["Frames in possible swaps", "swapFrames", completeText],
 ];
 
-/** A task with several videos is shown by its worst, with the counts of all. */
+/** A task with several videos is shown by its worst, with the counts of all and the highest share of swaps. */
 function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
   const tasks = new Map<string, PageQuality>();
   for (const row of quality.toSorted(byFlags)) {
@@ -49,6 +50,9 @@ function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
       ...worst ?? row,
       droppedDetections: sum("droppedDetections"),
       possibleSwaps: sum("possibleSwaps"),
+      swapFrames: (worst?.swapFrames ?? -1) > (row.swapFrames ?? -1)
+        ? worst?.swapFrames ?? null
+        : row.swapFrames,
     });
   }
   return tasks;

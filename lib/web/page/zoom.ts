@@ -103,6 +103,22 @@ export function followingZoom(length: number, screen: ScreenArea): number {
   return clamp(FOLLOWED_SHARE * Math.min(screen.width, screen.height) / onScreen, 1, ZOOM_MAX);
 }
 
+/** Returns the closest view that shows all of an area, which is given in shares of the picture. */
+export function viewOfArea({ left, top, width, height }: Box, screen: ScreenArea): View {
+  const whole = pictureBox(WHOLE_PICTURE, screen);
+  const zoom = Math.min(
+    screen.width / (width * whole.width),
+    screen.height / (height * whole.height),
+  );
+  return confined({ zoom, centre: [left + width / 2, top + height / 2] }, screen);
+}
+
+export function boundingBox(points: readonly Point[]): Box {
+  const [xs, ys] = [points.map(([x]) => x), points.map(([, y]) => y)];
+  const [left, top] = [Math.min(...xs), Math.min(...ys)];
+  return { left, top, width: Math.max(...xs) - left, height: Math.max(...ys) - top };
+}
+
 export function distance(one: Point, other: Point): number {
   return Math.hypot(one[0] - other[0], one[1] - other[1]);
 }

@@ -1,0 +1,26 @@
+/** Keeps the player's position in the address bar, without adding steps to the Back button. */
+
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { type Bookmark, withBookmark } from "./bookmark.ts";
+import type { PagePredictions } from "./job_model.ts";
+
+/** The least time between changes. Browsers limit their rate, and may list each as a visited page. */
+const INTERVAL_MS = { paused: 400, playing: 10_000 } as const;
+
+export function usePlayerAddress(
+  bookmark: Bookmark,
+  predictions: PagePredictions,
+  isPlaying: boolean,
+): void {
+  const changedAtMs = useRef(-Infinity);
+  useLayoutEffect(() => {
+    const dueAtMs = changedAtMs.current + INTERVAL_MS[isPlaying ? "playing" : "paused"];
+    const timer = setTimeout(() => {
+      const address = withBookmark(location.href, bookmark, predictions);
+      if (address === location.href) return;
+      history.replaceState(null, "", address);
+      changedAtMs.current = performance.now();
+    }, Math.max(0, dueAtMs - performance.now()));
+    return () => clearTimeout(timer);
+  }, [bookmark.frame, bookmark.place, isPlaying]);
+}
