@@ -3,12 +3,12 @@
 import type { Job } from "../api/job.ts";
 import type { Room } from "../api/room.ts";
 import type { JobId } from "../base/id.ts";
-import { formatRate } from "../base/text/amount.ts";
+import { formatRate, formatShare } from "../base/text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { PageQuality } from "./page/job_model.ts";
-import { completeText, withSwapShare } from "./page/quality_text.ts";
+import { withSwapShare } from "./page/quality_text.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
 const JOBS_MAX = 16;
@@ -54,7 +54,7 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
     figures: figures === undefined ? [] : [
       ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
       ["Animals per frame", String(figures.animalsPerFrame)],
-      ["Frames with all animals", completeFrames === null ? "" : completeText(completeFrames)],
+      ["Frames with all animals", completeFrames === null ? "" : formatShare(completeFrames)],
       ["Dropped detections", String(droppedDetections ?? "")],
       ["Mean score", figures.scoreMean === null ? "" : formatRate(figures.scoreMean)],
       ["Missing points", percent(figures.missingPoints)],

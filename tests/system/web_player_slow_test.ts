@@ -22,6 +22,30 @@ const LONG_TRACKS = 400;
 const LONG_NAME = "cohort2.220516_093004.Camera0.open_field.both_flies.project.slp";
 const HOSTILE = "<img src=x onerror=alert(1)>.mp4";
 
+/** The second track has been renamed since, and the eighth is not in the predictions. */
+const SWAPS: VideoMeasures["possible_swaps"] = {
+  count: 4,
+  frames: 17,
+  places: [
+    { kind: "contact", range: [20, 22], rank: 3, frame: 21, tracks: [{ index: 7, name: HOSTILE }] },
+    {
+      kind: "contact",
+      range: [25, 26],
+      rank: 2,
+      frame: 25,
+      tracks: [{ index: 0, name: "track_0" }],
+    },
+    { kind: "crossing", range: [50, 51], rank: 1, frame: 51, tracks: [{ index: 1, name: "male" }] },
+  ],
+};
+
+/** The parts of the player that are hidden, or at least partly outside the window. */
+const OUT_OF_VIEW = `[...document.querySelectorAll(".viewport, .place, .swaps, .toolbar button")]
+  .filter((part) => {
+    const { left, width, top, bottom } = part.getBoundingClientRect();
+    return [top + 2, bottom - 2].some((y) => !part.contains(document.elementFromPoint(left + width / 2, y)));
+  }).map((part) => part.textContent)`;
+
 /** The number that the bars of `dropped.mp4` spell on the canvas, and the frame of the skeletons. */
 const ON_SCREEN = `(() => {
   const { data } = document.querySelector(".stage canvas").getContext("2d").getImageData(0, 2, 64, 1);
@@ -95,15 +119,18 @@ async function canOldLabels({ folder }: Stage): Promise<void> {
 async function canQuality(
   { folder }: Stage,
   name: string,
-  score: number,
-  ranges: [number, number][],
+  { score, ranges = [], swaps }: {
+    score: number;
+    ranges?: [number, number][];
+    swaps?: typeof SWAPS;
+  },
 ): Promise<void> {
   const none = { frames: 0, ranges: [] };
   const video: VideoMeasures = {
     ...{ name, index: 0, frames_expected: 100, frames_read: 100, stop: 100, is_file_cut: false },
     ...{ animals_per_frame: 2, animal_counts: [{ animals: 2, frames: 100, ranges: [[0, 99]] }] },
     ...{ missing_points: 0, score_mean: score, score_p5: score, low_scores: none, body_px: 10 },
-    ...{ jumps: null, tracks: 0, track_breaks: null },
+    ...{ jumps: null, tracks: 0, track_breaks: null, possible_swaps: swaps },
     picture: {
       ...{ width: 64, height: 64, brightness: 100, sharpness: 1, frozen: none },
       blank: { frames: ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0), ranges },
@@ -151,6 +178,10 @@ Deno.test({
         await page.getByLabel("Go to frame").fill(String(frame));
         await page.keyboard.press("Enter");
       };
+      const stopsAt = async (frame: number) => {
+        await page.getByRole("button", { name: "Play", exact: true }).waitFor();
+        await seesFrame(frame);
+      };
       const save = async (name: string | RegExp) => {
         const [download] = await Promise.all([
           page.waitForEvent("download"),
@@ -184,8 +215,8 @@ Deno.test({
 
       await stage.worker("gpu", await poseTrainer(stage, "Training"));
       await canLongVideo(stage);
-      await canQuality(stage, "clean.mp4", 0.8, []);
-      await canQuality(stage, "onerror", 0.9, [[60, 79], [10, 14]]);
+      await canQuality(stage, "clean.mp4", { score: 0.8, swaps: SWAPS });
+      await canQuality(stage, "onerror", { score: 0.9, ranges: [[60, 79], [10, 14]] });
       await Deno.writeTextFile(join(folder, "canned", "clean.mp4", "predictions.csv"), "x,y\n");
       await canOldLabels(stage);
       await Deno.mkdir(join(folder, "videos"));
@@ -310,7 +341,7 @@ Deno.test({
             .observe(document.querySelector(".stage svg"), { attributes: true })`);
         await page.keyboard.press("Space");
         await holds("document.querySelector('video').ended");
-        await page.getByRole("button", { name: "Play" }).waitFor();
+        await page.getByRole("button", { name: "Play", exact: true }).waitFor();
         const seen = z.array(z.array(z.number())).parse(await page.evaluate("seen"));
         notEqual(seen.length, 0);
         deepEqual(seen.filter(([picture, poses]) => picture !== poses), []);
@@ -390,12 +421,11 @@ Deno.test({
         await click("Full screen");
         await holds("document.fullscreenElement?.matches('.player.full')");
         await click("Next place");
-        await seesFrame(10);
+        await stopsAt(22);
         await page.keyboard.press("n");
-        await seesFrame(60);
-        await browser.sees("Predictions", /Flag: .*blank.*Frames 60–79, place 2 of 2/);
+        await browser.sees("Predictions", /Flagged stretch 2 of 2: .*blank.*Frames 60–79/);
         await page.keyboard.press("p");
-        await seesFrame(10);
+        await stopsAt(22);
         await page.keyboard.press("f");
         await holds("!document.fullscreenElement && !document.querySelector('.full')");
         // An iPhone has no full screen for a part of a page.
@@ -409,7 +439,7 @@ Deno.test({
       });
 
       await test.step("a video is served in ranges, and files only by number", async () => {
-        const task = page.url().split("/").at(-1);
+        const task = new URL(page.url()).pathname.split("/").at(-1);
         const part = await own.request(`${task}/video`, { headers: { range: "bytes=4-7" } });
         deepEqual([part.status, await part.text()], [206, "ftyp"]);
         for (const path of ["files/99", "files/..%2Fconfig.yaml", "poses/x", "images/length"]) {
@@ -455,25 +485,102 @@ Deno.test({
         await browser.sees("Predictions", `Frame ${LONG_FRAMES / 2} of`);
       });
 
-      await test.step("possible swaps are counted and stepped through, but flag nothing", async () => {
-        await page.route(/\/quality\?/, async (route) => {
-          const rows = z.array(z.looseObject({})).parse(await (await route.fetch()).json());
-          const swaps = [{ kind: "contact", range: [20, 30] }, {
-            kind: "crossing",
-            range: [50, 51],
-          }];
-          await route.fulfill({ json: rows.map((row) => ({ ...row, swaps, possibleSwaps: 3 })) });
-        });
-        await page.goto(own.at(batch));
-        await browser.sees("Tasks", /Possible swaps.*clean.mp4done0.8003.*no flags.*not flags/);
-        await open("clean.mp4");
-        for (const frame of [20, 50]) {
-          await click("Next place");
-          await seesFrame(frame);
+      await test.step("the timeline zooms by keys, wheel and fingers, and pans", async () => {
+        const shows = (frames: string) =>
+          page.getByRole("img", { name: new RegExp(`^Showing frames ${frames}$`) }).waitFor();
+        await goTo(30_000);
+        for (let step = 0; step < 8; step++) await page.keyboard.press("z");
+        await shows("29988 to 30012");
+        await page.locator(".ruler").scrollIntoViewIfNeeded();
+        const { middle: [x, y], width } = await boxOf(".ruler .strip");
+        await page.mouse.click(x + width / 5, y);
+        await browser.sees("Predictions", "Frame 30005 of");
+        await page.mouse.down();
+        await page.mouse.move(x - 0.3 * width, y, { steps: 3 });
+        await page.mouse.up();
+        await shows("30000 to 30025");
+        await click("Show all frames");
+        await page.mouse.move(x, y);
+        for (let notch = 0; notch < 2; notch++) await page.mouse.wheel(0, -120);
+        await shows("12... to 37...");
+        const session = await page.context().newCDPSession(page);
+        await session.send("Emulation.setTouchEmulationEnabled", { enabled: true });
+        const [, fingerY] = (await boxOf(".scrubber")).middle;
+        for (
+          const [type, offsets] of [["touchStart", [-40, 40]], ["touchMove", [-80, 80]], [
+            "touchEnd",
+            [],
+          ]] as const
+        ) {
+          const touchPoints = offsets.map((offset, id) => ({ id, x: x + offset, y: fingerY }));
+          await session.send("Input.dispatchTouchEvent", { type, touchPoints });
         }
-        await browser.sees("Predictions", /Possible swap: crossing.*2 of the 3 possible swaps/);
+        await shows("18... to 31...");
+        await session.detach();
+        await browser.sees("Predictions", "Frame 30005 of");
+      });
+
+      await test.step("possible swaps are counted with their share of frames, but flag nothing", async () => {
+        await page.goto(own.at(batch));
+        await browser.sees(
+          "Tasks",
+          /Possible swaps.*clean.mp4done0.800.*417%.*no flags.*not flags/,
+        );
+        await open("clean.mp4");
+        await browser.sees("Predictions", "4 possible swaps (17% of the frames), 3 of them listed");
         await browser.sees("Quality", /no flags.*Accuracy itself is not checked/);
-        await page.unrouteAll();
+      });
+
+      await test.step("one key plays a place slowly with its animals, and stops", async () => {
+        const named = page.getByRole("list", { name: "Animals concerned" });
+        await page.keyboard.press("n");
+        await stopsAt(30);
+        equal(await named.innerText(), HOSTILE);
+        await page.keyboard.press("n");
+        await browser.sees("Predictions", "Possible swap 2 of 3: contact");
+        for (const key of ["l", "n"]) await page.keyboard.press(key);
+        await browser.sees("Predictions", /Possible swap 1 of 3: crossing.*Frames 50–51, rank 1/);
+        await stopsAt(59);
+        ok(await page.evaluate("document.querySelector('video').playbackRate <= 0.5"));
+        equal(await named.innerText(), "track_1");
+        deepEqual(await page.locator(".zoomed .stage .name").allTextContents(), ["track_1"]);
+        for (const drawn of [".trail", ".dimmed"]) equal(await page.locator(drawn).count(), 1);
+        await click("51");
+        await seesFrame(51);
+        await page.keyboard.press("r");
+        await stopsAt(59);
+        await click("Fit");
+        await inspect("place");
+      });
+
+      await test.step("a reload keeps the frame, the place and the order", async () => {
+        await goTo(48);
+        await page.keyboard.press("ArrowRight");
+        await page.waitForURL(/\?frame=49&place=swap1$/);
+        await page.reload();
+        await browser.sees("Predictions", "Possible swap 1 of 3: crossing");
+        await seesFrame(49);
+        await page.keyboard.press("n");
+        await stopsAt(34);
+        await page.goBack();
+        equal(new URL(page.url()).pathname, batch);
+      });
+
+      await test.step("the player fits a laptop, and a phone that is held sideways", async () => {
+        for (const size of [{ width: 1_440, height: 790 }, { width: 844, height: 390 }]) {
+          await page.goto("about:blank");
+          await page.setViewportSize(size);
+          await page.goto(own.at(`${batch}t1?frame=51&place=swap1`));
+          await browser.sees("Predictions", "Possible swap 1 of 3");
+          await seesFrame(51);
+          for (const isFull of [false, true]) {
+            deepEqual(await page.evaluate(OUT_OF_VIEW), [], `at ${size.width}`);
+            ok((await boxOf(".viewport")).height > 0.55 * size.height);
+            await page.keyboard.press("f");
+            await page.locator(".full").waitFor({ state: isFull ? "detached" : "visible" });
+          }
+        }
+        await browser.use("laptop");
       });
 
       await test.step("a downloaded video of a batch links to its exports", async () => {

@@ -19,8 +19,14 @@ function rowWith(figures: Partial<QualityFigures>): VideoQuality {
 
 Deno.test("a count of zero is shown, and a figure that an older worker lacks is not", () => {
   const table: [Partial<QualityFigures>, string[]][] = [
-    [{ completeFrames: 0.84, droppedDetections: 0, possibleSwaps: 16 }, ["84.0%", "0", "16"]],
-    [{ completeFrames: 0, droppedDetections: null, possibleSwaps: 0 }, ["0.0%", "", "0"]],
+    [{ completeFrames: 0.84, droppedDetections: 0, possibleSwaps: 16 }, ["84%", "0", "16"]],
+    [{ completeFrames: 0, droppedDetections: null, possibleSwaps: 0 }, ["0%", "", "0"]],
+    [{ completeFrames: 0.9899, possibleSwaps: 3, swapFrames: 0.47 }, [
+      "98.9%",
+      "",
+      "3 (47% of the frames)",
+    ]],
+    [{ completeFrames: 0.99999 }, ["99.9%", "", ""]],
     [{}, ["", "", ""]],
   ];
   for (const [figures, texts] of table) {

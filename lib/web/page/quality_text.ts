@@ -1,6 +1,6 @@
 /** Formats what the server and the page both say about quality. Pure. */
 
-import { count } from "../../base/text/amount.ts";
+import { count, formatShare } from "../../base/text/amount.ts";
 import type { PageQuality } from "./job_model.ts";
 import type { PageJob } from "./model.ts";
 
@@ -9,14 +9,9 @@ export function stateText({ state, isFlagged }: Pick<PageJob, "state" | "isFlagg
   return isFlagged ? `${state}, flagged` : state;
 }
 
-/** Formats the share of frames with all animals. Only a video without any loss shows 100%. */
-export function completeText(share: number): string {
-  return `${Math.floor(1_000 * share) / 10}%`;
-}
-
 /** Follows a number of possible swaps with their share of the frames, if that was measured. */
 export function withSwapShare(places: string, swapFrames: number | null): string {
-  return swapFrames ? `${places} (${completeText(swapFrames)} of the frames)` : places;
+  return swapFrames ? `${places} (${formatShare(swapFrames)} of the frames)` : places;
 }
 
 /** Says what the player steps through. The number of possible swaps is the terminal's. */

@@ -2,11 +2,10 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { formatRate } from "../../base/text/amount.ts";
+import { formatRate, formatShare } from "../../base/text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
-import { completeText } from "./quality_text.ts";
 
 interface TasksProps {
   readonly tasks: readonly PageTask[];
@@ -33,10 +32,10 @@ type Figure = "score" | "completeFrames" | "droppedDetections" | "possibleSwaps"
 /** The columns of figures. Each is shown if any video has its figure. */
 const FIGURES: readonly (readonly [head: string, Figure, format: (value: number) => string])[] = [
   ["Score", "score", formatRate],
-  ["Frames with all animals", "completeFrames", completeText],
+  ["Frames with all animals", "completeFrames", formatShare],
   ["Dropped detections", "droppedDetections", String],
   ["Possible swaps", "possibleSwaps", String],
-  ["Frames in possible swaps", "swapFrames", completeText],
+  ["Frames in possible swaps", "swapFrames", formatShare],
 ];
 
 /** A task with several videos is shown by its worst, with the counts of all and the highest share of swaps. */

@@ -1,4 +1,4 @@
-/** Tests how the player picks and draws animals, and steps through the places to check. */
+/** Tests how the player picks, draws and frames animals. */
 
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
 import {
@@ -11,7 +11,8 @@ import {
   trackColour,
   typicalBuild,
 } from "../../../lib/web/page/animals.ts";
-import { placesAround, placesToCheck } from "../../../lib/web/page/places.ts";
+import { areaCovered, trailsOf } from "../../../lib/web/page/trails.ts";
+import { viewOfArea, WHOLE_PICTURE } from "../../../lib/web/page/zoom.ts";
 
 /** An animal of 30 by 40 pixels, of which one body part was not found. */
 function pose(track: number | null, x: number, y: number): Pose {
@@ -59,31 +60,24 @@ Deno.test("names point away from a neighbour, and ten tracks differ in colour", 
   notEqual(trackColour(300), trackColour(null));
 });
 
-Deno.test("steps visit every flag and possible swap once, in order", () => {
-  const places = placesToCheck({
-    flags: [
-      { reason: "blank", ranges: [[60, 79], [10, 14]] },
-      { reason: "truncated", ranges: [[100, 199]] },
-      { reason: "unlike the batch", ranges: [] },
-    ],
-    swaps: [{ kind: "contact", range: [10, 20] }, { kind: "crossing", range: [65, 66] }],
-  }, 100);
-  deepEqual(places, [
-    { range: [10, 20], reasons: ["Flag: blank", "Possible swap: contact"], isFlagged: true },
-    { range: [60, 79], reasons: ["Flag: blank"], isFlagged: true },
-    { range: [65, 66], reasons: ["Possible swap: crossing"], isFlagged: false },
-    { range: [99, 99], reasons: ["Flag: truncated"], isFlagged: true },
-  ]);
-  const table = [
-    [0, undefined, undefined, 10],
-    [10, undefined, 10, 60],
-    [15, 10, 10, 60],
-    [65, 60, 65, 99],
-    [70, 65, 60, 99],
-    [99, 65, 99, undefined],
-  ] as const;
-  for (const [frame, ...starts] of table) {
-    const { previous, current, next } = placesAround(places, frame);
-    deepEqual([previous, current, next].map((place) => place?.range[0]), starts, `frame ${frame}`);
-  }
+const CLIP = [
+  [pose(0, 0, 0), pose(1, 100, 0), pose(2, 900, 900), pose(null, 5, 5)],
+  [pose(1, 90, 0), UNSEEN],
+  [pose(0, 20, 60), pose(1, 80, 0)],
+].map((animals, frame) => ({ frame, animals }));
+
+Deno.test("a trail bridges the frames that lack its animal, and needs a track", () => {
+  deepEqual(trailsOf(CLIP, new Set([0])), [{ track: 0, points: [[15, 20], [35, 80]] }]);
+  deepEqual(trailsOf(CLIP, new Set()).map(({ track }) => track), [0, 1, 2]);
+});
+
+Deno.test("the view of a place holds its animals throughout the clip", () => {
+  deepEqual(areaCovered(CLIP, new Set([0, 1])), { left: 0, top: 0, width: 130, height: 100 });
+  equal(areaCovered(CLIP, new Set([9])), undefined);
+  const screen = { width: 800, height: 400, aspect: 1 };
+  deepEqual(viewOfArea({ left: 0.5, top: 0, width: 0.25, height: 0.25 }, screen), {
+    zoom: 4,
+    centre: [0.625, 0.125],
+  });
+  deepEqual(viewOfArea({ left: -1, top: -1, width: 2, height: 2 }, screen), WHOLE_PICTURE);
 });

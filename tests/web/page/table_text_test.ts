@@ -2,7 +2,6 @@
 
 import { deepEqual } from "node:assert/strict";
 import { wrappablePieces } from "../../../lib/web/page/line_breaks.ts";
-import { completeText } from "../../../lib/web/page/quality_text.ts";
 
 Deno.test("only long words may wrap, at their separators if they have any", () => {
   const table: [text: string, pieces: string[]][] = [
@@ -14,8 +13,4 @@ Deno.test("only long words may wrap, at their separators if they have any", () =
     ["e\u0301".repeat(15), ["e\u0301".repeat(14), "e\u0301"]],
   ];
   for (const [text, pieces] of table) deepEqual(wrappablePieces(text), pieces);
-});
-
-Deno.test("a share of complete frames is not rounded up to all of them", () => {
-  deepEqual([0, 0.8437, 0.99999, 1].map(completeText), ["0.0%", "84.4%", "99.9%", "100.0%"]);
 });
