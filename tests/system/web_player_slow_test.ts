@@ -40,7 +40,7 @@ const SWAPS: VideoMeasures["possible_swaps"] = {
 };
 
 /** The parts of the player that are hidden, or at least partly outside the window. */
-const OUT_OF_VIEW = `[...document.querySelectorAll(".viewport, .place, .swaps, .toolbar button")]
+const OUT_OF_VIEW = `[...document.querySelectorAll(".viewport, .visit, .swaps, .toolbar button")]
   .filter((part) => {
     const { left, width, top, bottom } = part.getBoundingClientRect();
     return [top + 2, bottom - 2].some((y) => !part.contains(document.elementFromPoint(left + width / 2, y)));

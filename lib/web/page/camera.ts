@@ -31,7 +31,7 @@ const REACH_PX = 12;
 /** One step of the keyboard, as a share of the screen's shorter side. */
 const PAN_STEP = 0.15;
 /** The room around a framed area, in body lengths. */
-const AREA_MARGIN = 0.4;
+const AREA_MARGIN = 0.3;
 
 /** The picture, and the animals in the current frame. */
 export interface Scene {

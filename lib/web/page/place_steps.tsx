@@ -41,7 +41,7 @@ export function PlaceSteps(
         {button("Replay", "R", current)}
         {button("Next place", "N", next)}
       </div>
-      <div class="place" aria-live={isPlaying && open === undefined ? "off" : "polite"}>
+      <div class="visit" aria-live={isPlaying && open === undefined ? "off" : "polite"}>
         {current === undefined
           ? (
             <p class="muted">

@@ -146,14 +146,14 @@ export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: Play
             <ViewControls {...{ camera, isFull, setFull }} />
             <LookControls {...{ look, setLook }} hasTracks={tracks.length > 0} />
             {notes.map((text) => text && <p key={text} class="muted">{text}</p>)}
+            <FlagList flags={quality.flags} playback={playback} />
+            <KeyHelp />
           </div>
           <TrackBars
             {...{ predictions, animals, concerned, tour, timeline, camera, playback }}
             poses={loaded}
           />
         </div>
-        <FlagList flags={quality.flags} playback={playback} />
-        <KeyHelp />
       </div>
     </Panel>
   );
