@@ -285,7 +285,18 @@ Deno.test({
         await browser.sees("Predictions", /Frame 0 of 100, 1 animal.*1 frame are user labels/);
         await goTo(42);
         await seesFrame(42);
-        doesNotMatch(await page.locator("#predictions").innerText(), /Skeletons only/);
+        doesNotMatch(
+          await page.locator("#predictions").innerText(),
+          /Skeletons only|worker's copy/,
+        );
+        const saved = join(folder, "predictions");
+        for (const { name } of Deno.readDirSync(saved)) {
+          if (/both_flies.*\.slp$/.test(name)) {
+            await Deno.copyFile(fixture("predictions.slp"), join(saved, name));
+          }
+        }
+        await page.reload();
+        await browser.sees("Predictions", "the worker's copy, without your edits");
         await page.goBack();
       });
 

@@ -45,6 +45,8 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
             key={taskId}
             id={taskId}
             job={detail.job}
+            isDownloadChanged={found.folder === "" &&
+              detail.sources.some((one) => one.taskId === taskId && one.download !== "")}
             predictions={found.predictions}
             quality={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)}
           />

@@ -29,12 +29,16 @@ const UNMEASURED = { flags: [], swaps: [], possibleSwaps: null, swapFrames: null
 interface PlayerProps {
   readonly id: string;
   readonly job: PageJob;
+  /** Whether these are the worker's predictions, although they were downloaded. */
+  readonly isDownloadChanged: boolean;
   readonly predictions: PagePredictions;
   readonly quality: Pick<PageQuality, keyof typeof UNMEASURED> | undefined;
 }
 
 /** The skeletons are drawn over the video if the browser can play it, and alone otherwise. */
-export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: PlayerProps): VNode {
+export function PlayerPanel(
+  { id, job, isDownloadChanged, predictions, quality = UNMEASURED }: PlayerProps,
+): VNode {
   const { width, height, frames, tracks, windowFrames } = predictions;
   const [start] = useState(() => readBookmark(location.href, predictions));
   const [speed, setSpeed] = useState(1);
@@ -88,12 +92,15 @@ export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: Play
   }, [cued, isClipReady]);
 
   const deck = useRef<HTMLDivElement>(null);
+  const toolbar = useRef<HTMLDivElement>(null);
   const focusPicture = () => camera.viewport.current?.focus({ preventScroll: true });
   // In an upright window, the deck may be too tall to show at once.
-  const reveal = () =>
+  const reveal = () => {
     (innerWidth > innerHeight ? deck : camera.viewport).current?.scrollIntoView({
       block: "nearest",
     });
+    toolbar.current?.scrollTo(0, 0);
+  };
   // The player may appear while the reader is busy with another panel.
   useLayoutEffect(() => {
     if (scrollY > 0 || document.activeElement !== document.body) return;
@@ -106,6 +113,8 @@ export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: Play
   const followedName = trackNames.get(camera.followedTrack ?? null) ?? "an animal";
   const isLost = camera.followed === undefined && poses !== undefined;
   const notes = [
+    isDownloadChanged &&
+    "The downloaded results were edited or moved. This is the worker's copy, without your edits.",
     playback.problem && `Skeletons only. ${playback.problem}.`,
     picture?.caveat,
     loaded.problem && `Cannot load the poses: ${loaded.problem}`,
@@ -139,7 +148,7 @@ export function PlayerPanel({ id, job, predictions, quality = UNMEASURED }: Play
               <p class="following">Following {followedName}{isLost && ", not in this frame"}</p>
             )}
           </PlayerStage>
-          <div class="toolbar">
+          <div ref={toolbar} class="toolbar">
             <PlaceSteps {...{ tour, quality, playback }} />
             <PlayControls {...{ playback, frames, speed, setSpeed, focusPicture }} />
             <output class="muted figure" aria-live="off">Frame {frame} of {frames}, {found}</output>
