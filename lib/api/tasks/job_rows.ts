@@ -14,7 +14,7 @@ import { bindingIn } from "../../protocol/name/identity.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { measuredIds, withFlags } from "../view/flagged_view.ts";
-import { type JobRow, rowOf, settledRowSchema } from "../view/job_row.ts";
+import { type JobRow, settledRow, settledRowSchema } from "../view/job_row.ts";
 import { compareJobs } from "../view/job_view.ts";
 import type { JobView } from "../view/task_view.ts";
 import {
@@ -116,7 +116,7 @@ function jobStamps({ keeper, store, options }: JobContext): Map<JobId, string> {
 async function flaggedRow(view: JobView, { store }: JobContext): Promise<Entry | undefined> {
   const flags = await store.flags.read(parentJobId(view.jobId)).catch(() => undefined);
   const isComplete = flags !== undefined && measuredIds(view).every((id) => flags.has(id));
-  return isComplete ? rowOf(withFlags(view, flags)) : undefined;
+  return isComplete ? settledRow(withFlags(view, flags)) : undefined;
 }
 
 function digest(value: unknown): string {

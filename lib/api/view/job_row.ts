@@ -52,7 +52,7 @@ export type JobRow =
   & { readonly tasks: Readonly<SettledRow["tasks"]> };
 
 /** Returns the row of a job, or `undefined` if the job has not ended. */
-export function rowOf(job: JobView): SettledRow | undefined {
+export function settledRow(job: JobView): SettledRow | undefined {
   return settledRowSchema.safeParse({ ...job, tasks: job.tasks.filter(({ epochs }) => epochs) })
     .data;
 }

@@ -175,6 +175,7 @@ Deno.test("a resumed batch examines each record once, and saves flags under the 
     await Deno.writeTextFile(recordPath, JSON.stringify(provenance));
     const examined: unknown[] = [];
     using _spy = spyOn(Deno, "stat", ([path]) => examined.push(path));
+    using _syncSpy = spyOn(Deno, "statSync", ([path]) => examined.push(path));
     const log = { write: () => fail("a file was not written") };
     const placed = await readPlacedVideos([{ name: "a.mp4", state: "succeeded" }], [place]);
     const quality = await saveBatchQuality(id, placed, { log, study: studyOf(undefined) });
