@@ -47,6 +47,7 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
   const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;
   return {
     taskId,
+    video: cleanText(row.video),
     videoIndex,
     severity,
     score: figures?.scoreMean ?? null,
@@ -66,8 +67,8 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
     unmeasured: cleanText(unmeasured),
     flags: flags.map(({ reason, ranges }) => ({ reason: cleanText(reason), ranges })),
     swaps: (row.possibleSwaps ?? []).map(({ tracks, ...place }) => ({
-...place,
-...tracks && { tracks: tracks.map(({ index, name }) => ({ index, name: cleanText(name) })) },
-})),
+      ...place,
+      ...tracks && { tracks: tracks.map(({ index, name }) => ({ index, name: cleanText(name) })) },
+    })),
   };
 }

@@ -1,6 +1,6 @@
 /** Tests the dashboard's player, downloads and shared link in a real browser. */
 
-import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, fail, match, notEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { TextWriter, Uint8ArrayReader, ZipReader } from "@zip.js/zip.js";
 import { z } from "zod";
@@ -290,11 +290,15 @@ Deno.test({
           /Skeletons only|worker's copy/,
         );
         const saved = join(folder, "predictions");
-        for (const { name } of Deno.readDirSync(saved)) {
-          if (/both_flies.*\.slp$/.test(name)) {
-            await Deno.copyFile(fixture("predictions.slp"), join(saved, name));
-          }
-        }
+        const name = [...Deno.readDirSync(saved)].find(({ name }) =>
+          /both_flies.*\.slp$/.test(name)
+        )?.name;
+        const path = join(saved, name ?? fail("The predictions were not saved"));
+        await Deno.copyFile(fixture("predictions.slp"), path);
+        await page.reload();
+        await browser.sees("Predictions", /Frame \d+ of/);
+        doesNotMatch(await page.locator("#predictions").innerText(), /user labels|worker's copy/);
+        await Deno.rename(path, `${path}.moved`);
         await page.reload();
         await browser.sees("Predictions", "the worker's copy, without your edits");
         await page.goBack();
@@ -312,8 +316,7 @@ Deno.test({
       const batch = `/jobs/${id}`;
 
       await test.step("a batch is sorted by its flags, or by score", async () => {
-        const names = () =>
-          page.locator("#tasks a").allTextContents();
+        const names = () => page.locator("#tasks a").allTextContents();
         await browser.sees("Tasks", /2 of 4 flagged.*blank.*no flags.*not measured/);
         deepEqual(await names(), ["broken.mp4", HOSTILE, "clean.mp4", "long.mp4"]);
         await browser.sees("Tasks", "Accuracy itself is not checked");

@@ -1,8 +1,11 @@
 /** Finds the last download of a task's results, without contacting a worker. */
 
+import { join } from "node:path";
 import type { JobId } from "../../base/id.ts";
+import { infoIfPresent } from "../../os/folder_content.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import { modelFoldersIn, type ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import { batchVideos } from "./batch_videos.ts";
@@ -11,7 +14,7 @@ import { batchVideos } from "./batch_videos.ts";
 export interface LastDownload {
   /** Differs between runs, and between the folders of one run. */
   readonly key: string;
-  /** Returns the files, or `undefined` if they have since been moved or changed. */
+  /** Returns the files, or `undefined` if they have since been moved. Of changed files, only predictions count. */
   files(): Promise<ResultFiles | undefined>;
 }
 
@@ -27,13 +30,25 @@ export async function lastDownload(
       key: `${run.job_id} ${run.saved.folder}`,
       files: async () => {
         const saved = await store.tasks.results(id);
-        const place = saved ? undefined : await filledPlace(id, context);
-        return place ? await place.predictionsAndExports() : saved;
+        if (saved !== undefined) return saved;
+        const place = await filledPlace(id, context);
+        return await (place ? place.predictionsAndExports() : editedFiles(id, context));
       },
     };
   }
   const place = await filledPlace(id, context);
   return place && { key: id, files: () => place.predictionsAndExports() };
+}
+
+/** These are not compared with their digests, so a link that someone has put in their place is left out. */
+async function editedFiles(id: JobId, { store }: JobContext): Promise<ResultFiles | undefined> {
+  const edited = await store.tasks.editedResults(id);
+  if (edited === undefined || modelFoldersIn(edited).length > 0) return undefined;
+  const infos = await mapInGroups(
+    edited.files,
+    ({ path }) => infoIfPresent(join(edited.folder, path)),
+  );
+  return { folder: edited.folder, files: edited.files.filter((_, at) => infos[at]?.isFile) };
 }
 
 /** The provenance record beside a video's predictions names the task that made them. */

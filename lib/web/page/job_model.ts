@@ -148,7 +148,9 @@ export interface PageTrack {
 
 /** One row of `GET /api/jobs/ID/quality`. */
 export interface PageQuality {
+  /** It may belong to another job of the study. Empty if it is not known. */
   readonly taskId: string;
+  readonly video: string;
   /** Its index among the videos of the predictions. */
   readonly videoIndex: number;
   /** Higher is worse. */

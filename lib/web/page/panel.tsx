@@ -80,7 +80,9 @@ export function wrappable(content: ComponentChildren): ComponentChildren {
 }
 
 /** A job's state after a dot. A flagged job is never green. */
-export function JobStateDot({ job }: { readonly job: PageJob }): VNode {
+export function JobStateDot(
+  { job }: { readonly job: Pick<PageJob, "state" | "isFlagged"> },
+): VNode {
   const tone = job.isFlagged && job.state === "done" ? "flagged" : job.state;
   return <span class="dot figure" data-state={tone}>{stateText(job)}</span>;
 }

@@ -42,10 +42,10 @@ const FIGURES: readonly (readonly [head: string, Figure, format: (value: number)
 function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
   const tasks = new Map<string, PageQuality>();
   for (const row of quality.toSorted(byFlags)) {
-    const worst = tasks.get(row.taskId);
+    const worst = tasks.get(row.taskId || row.video);
     const sum = (figure: Figure) =>
       row[figure] === null ? worst?.[figure] ?? null : row[figure] + (worst?.[figure] ?? 0);
-    tasks.set(row.taskId, {
+    tasks.set(row.taskId || row.video, {
       ...worst ?? row,
       droppedDetections: sum("droppedDetections"),
       possibleSwaps: sum("possibleSwaps"),
@@ -57,10 +57,24 @@ function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
   return tasks;
 }
 
-export function TasksPanel({ tasks, quality }: TasksProps): VNode {
+/** Adds the videos that other jobs of the study have submitted. Only their quality is known. */
+function withOtherVideos(tasks: readonly PageTask[], rows: ReadonlyMap<string, PageQuality>) {
+  const own = new Set(tasks.map(({ jobId }) => jobId));
+  const others = [...rows].filter(([id]) => !own.has(id)).map(([jobId, row]) => ({
+    jobId,
+    name: row.video,
+    state: row.unmeasured === "" ? "done" : "not measured",
+    failure: row.unmeasured,
+    ...{ worker: "", time: "", progress: "", isActive: false, isFlagged: false },
+  }));
+  return [...others, ...tasks];
+}
+
+export function TasksPanel({ tasks: own, quality }: TasksProps): VNode {
   const [state, choose] = useState("");
   const [order, setOrder] = useState("Worst first");
   const worst = rowsByTask(quality);
+  const tasks = withOtherVideos(own, worst);
   const figures = FIGURES.filter(([, figure]) => quality.some((row) => row[figure] !== null));
   const [shown, more] = usePaging(
     tasks.filter((task) => state === "" || task.state === state)
@@ -102,7 +116,9 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
           // The table is more recent than a task's own state while its batch runs.
           const isFlagged = row ? task.state === "done" && row.flags.length > 0 : task.isFlagged;
           return [
-            <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
+            row?.taskId === ""
+              ? task.name
+              : <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
             <JobStateDot key="state" job={{ ...task, isFlagged }} />,
             ...figures.map(([, figure, format]) => {
               const value = row?.[figure] ?? null;
