@@ -94,10 +94,12 @@ export function keepingText(size: BatchSize, spaces: readonly KeeperSpace[]): st
   if (best === undefined) return "No worker can keep this batch now. Keep this computer on.";
   const [name, share] = [workerName(best.worker), keptShare(size, best.report)];
   if (share >= 1) {
-    const condition = size.isPartial ? " If the videos fit too, you" : " You";
-    return `${name} has space to keep it.${condition} can switch this computer off after the last upload.`;
+    return size.isPartial
+      ? `${name} has space for the labels files. The size of their videos is not known yet, ` +
+        "so keep this computer on until the last file is uploaded."
+      : `${name} has space for the whole batch. You can switch this computer off after the last upload.`;
   }
-  return `No worker has space to keep all of it: ${name} can take ${
+  return `No worker has space for the whole batch: ${name} can take ${
     formatBytes(keepableBytes(best.report))
   }, about ${count(Math.floor(share * size.videos), "video")}. Keep this computer on: it ` +
     "uploads the rest as videos finish.";

@@ -9,7 +9,7 @@ import {
   share,
 } from "../../base/text/amount.ts";
 import { formatDuration, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
-import { finishingStatus, hasLosses, type JobProgress, type Progress } from "./job_progress.ts";
+import { finishingStatus, type JobProgress, type Progress } from "./job_progress.ts";
 
 /** Plain output reports a transfer in this many steps. */
 const PLAIN_STEPS = 4;
@@ -111,8 +111,7 @@ export function framesLines(before: Progress | undefined, after: Progress | unde
 export function resultStageLines(before: JobProgress, after: JobProgress): string[] {
   const { resultStage } = after;
   if (resultStage === undefined || resultStage === before.resultStage) return [];
-  const kept = hasLosses(after) ? "" : "; `stop` would keep the predictions";
-  return [`Now ${resultStage.name}${kept}`];
+  return [`Now ${resultStage.name}`];
 }
 
 /** Returns a line for each quarter of a transfer, or the text `nothing` if it is empty. */

@@ -75,7 +75,7 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
     "Now finishing the tracks and writing the file; this can be slow for long videos",
     "Still finishing the tracks and writing the file, for 10m",
     "Still finishing the tracks and writing the file, for 20m",
-    "Now writing csv; `stop` would keep the predictions",
+    "Now writing csv",
     "Still writing csv, for 1m",
     "Predicted in 21m",
   ]);
