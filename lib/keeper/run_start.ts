@@ -20,12 +20,15 @@ import { isCapable } from "../protocol/worker/capability.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { isTemporary } from "./core/keeper_choice.ts";
+import { cpuTurns } from "./cpu_turns.ts";
 import type { SessionPool } from "./session_pool.ts";
 
 /** For a room whose admin has just died to answer again. */
 const DISCOVER_AGAIN_MS = SECOND_MS;
 /** Between two attempts at a worker that is held for the run and could not be reached. */
 const TURN_AGAIN_MS = SECOND_MS;
+/** The first pause for a CPU slot, and its growth. Higher: the slot idles between short tasks. */
+const CPU_TURN_AGAIN_MS = 100;
 
 /** A run's request in the room's queue. Disposing of it leaves the queue. */
 export type QueuedRun = Pick<QueuePlace, "turn" | "change" | "workers"> & AsyncDisposable;
@@ -112,7 +115,11 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
   const eligibility = eligibilityOf(request, queue);
   let restriction: Pick<Needs, "workers"> = {};
   const needs = () => queue.narrow({ ...queue.needs(), ...restriction });
-  await using queued = await queue.join(needs);
+  const [isCpuOnly, join] = [queue.needs().cpu_only, () => queue.join(needs)];
+  await using queued = isCpuOnly
+    ? cpuTurns({ needs, workers: request.workers, join })
+    : await join();
+  let attempts = 0;
   const turns = new RejectedTurns();
   for (;;) {
     const worker = await queued.turn((workers) => eligibility.isWorthAsking(workers));
@@ -125,7 +132,10 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
       if (rejection === undefined) return;
       if (turns.isLasting(worker.peer_id, rejection, systemClock.now())) {
         eligibility.refused(worker, rejection.failure);
-      } else await delay(TURN_AGAIN_MS, request.signal);
+      } else {
+        const pauseMs = isCpuOnly ? CPU_TURN_AGAIN_MS * ++attempts : TURN_AGAIN_MS;
+        await delay(Math.min(pauseMs, TURN_AGAIN_MS), request.signal);
+      }
     }
     if (!eligibility.hasRefusals) continue;
     const { workers } = await requireWillingWorker(eligibility, queued.workers);

@@ -16,6 +16,7 @@ import type { Publication } from "../../protocol/job/publication.ts";
 import type { Dependency } from "../../protocol/job/run.ts";
 import type { Priority } from "../../protocol/worker/shares.ts";
 import type { InputFile, UnpackedArchive } from "../../sleap/labels/input_bundle.ts";
+import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
 import type { SplitInfo } from "./provenance.ts";
@@ -213,6 +214,7 @@ export function constraintsOf(
     runner,
     ...(durationMs !== undefined && !canResume && { durationMs }),
     ...(gpus === undefined ? {} : { gpus }),
+    ...(isExportOnly(spec) && { isCpuOnly: true }),
     ...(worker === undefined ? {} : { worker }),
     ...(workers && { workers }),
     ...(priority && { priority }),

@@ -146,6 +146,9 @@ function obstacleOf(
   if (!alive) return is("away", "is not responding");
   const unfit = unfitReason(worker, needs);
   if (unfit !== undefined) return is("unfit", unfit);
+  if (needs.cpu_only && (status === "busy" || status === "reserved")) {
+    return is("free", "will run it in its next free CPU slot");
+  }
   const request = waitingJob(list, jobId);
   const hold = request && holdAgainst(worker, ownerOf(request));
   if (hold !== undefined) {

@@ -11,7 +11,7 @@ import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { NEWEST_LISTED } from "../../sleap/config/config_keys.ts";
 import { bodyPartCountIn, modelTypeIn } from "../../sleap/config/model_pipeline.ts";
-import { rendersVideo } from "../../sleap/runner/prediction_export.ts";
+import { isExportOnly, rendersVideo } from "../../sleap/runner/prediction_export.ts";
 import { needsOwnFilters } from "../../sleap/runner/prediction_filter.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
 import { trackingSchema, trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
@@ -35,6 +35,9 @@ const NO_AUTO_BATCH_SIZE = "--batch-size auto needs a newer sleap-rtc on the wor
 const NO_RENDERING = "--export mp4 needs a newer sleap-rtc on the worker; update it there, or " +
   "remove the option";
 
+const NO_EXPORTS =
+  "Exporting without tracking needs a newer sleap-rtc on the worker; update it there";
+
 const NO_FILTERS = "Filtering existing predictions needs a newer sleap-rtc on the worker; update " +
   "it there, or remove the filter options";
 
@@ -57,6 +60,10 @@ export async function trainerRefusals(
   for (const { peer_id, metadata } of workers) {
     if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
       refusals.set(peer_id, NO_AUTO_BATCH_SIZE);
+      continue;
+    }
+    if (isExportOnly(request.spec)) {
+      if (!isCapable(metadata, "exports")) refusals.set(peer_id, NO_EXPORTS);
       continue;
     }
     if (rendersVideo(request.spec) && !isCapable(metadata, "rendering")) {

@@ -26,6 +26,8 @@ export interface WorkerConstraints {
   readonly priority?: Priority;
   /** The number of GPUs that the job uses at once. Defaults to 1. */
   readonly gpus?: number;
+  /** Whether it needs no GPU. */
+  readonly isCpuOnly?: boolean;
   /** Minimum time that the worker must have left. */
   readonly durationMs?: number | undefined;
   /** The runner that it must have. */
@@ -71,13 +73,15 @@ export function chooseWorkers(
 
 /** Converts the constraints to their wire format. */
 export function needsOf(
-  { worker, workers, minGpuMemoryMb, priority, runner, gpus, durationMs }: WorkerConstraints,
+  { worker, workers, minGpuMemoryMb, priority, runner, gpus, isCpuOnly, durationMs }:
+    WorkerConstraints,
 ): Needs {
   return {
     runner,
     min_gpu_memory_mb: minGpuMemoryMb ?? 0,
     free_gpu_memory_mb: runnerCalled(runner)?.freeGpuMemoryMb ?? 0,
     ...(gpus === undefined ? {} : { gpus }),
+    ...(isCpuOnly && { cpu_only: true }),
     worker: worker ?? null,
     ...(workers && { workers: [...workers] }),
     ...(priority && { priority }),
@@ -98,6 +102,7 @@ export function mismatchOf(
   const slot = awaitedSlotOf(worker, needs);
   if (slot.status === "available" || unfit !== undefined) return unfit;
   if (slot.status === "maintenance") return maintenanceReason(slot, nowMs);
+  if (needs.cpu_only && (slot.status === "busy" || slot.status === "reserved")) return undefined;
   return `is ${slot.status}${freeTimeText(freeAtMsOf(slot), nowMs)}`;
 }
 

@@ -1007,6 +1007,10 @@ function lanesOf({ type }: TaskOperation, info: TaskInfo): Wanted["lanes"] {
   const job = jobLane(type, parentJobId(info.id));
   switch (type) {
     case "start":
+      // Runs that wait for GPUs must not hold up those that need none.
+      if (info.needs.cpu_only) {
+        return [[job, 1], [needsLane(info), QUEUED_PER_NEEDS_MAX], ["cpu start", QUEUED_MAX]];
+      }
       return [
         [job, 1],
         [needsLane(info), QUEUED_PER_NEEDS_MAX],

@@ -29,6 +29,7 @@ const CAPABILITIES = "capabilities";
  * - `smaller_batches`: halves the batch size if the GPU runs out of memory, and obeys `auto_batch_size`.
  * - `filters`: applies filters to existing predictions, or refuses a job if it cannot.
  * - `copy_checks`: compares a task's record with its disk, and copies a lost result again.
+ * - `exports`: obeys `export_only`, and runs such a job in a CPU slot.
  */
 export type Capability =
   | "queue"
@@ -49,6 +50,7 @@ export type Capability =
   | "smaller_batches"
   | "filters"
   | "copy_checks"
+  | "exports"
   | "snapshots";
 
 /** The capabilities of this version. */
@@ -72,6 +74,7 @@ const KNOWN: readonly Capability[] = [
   "smaller_batches",
   "filters",
   "copy_checks",
+  "exports",
 ];
 
 /** Returns the property that advertises this version's capabilities. */

@@ -22,7 +22,7 @@ export function unfitReason(member: Listed, needs: Needs): string | undefined {
     const left = formatDuration(timeLeftMs(worker));
     return isPool(worker) ? `limits jobs to ${left}` : `has only ${left} left`;
   }
-  const lack = gpuShortage(worker, needs);
+  const lack = needs.cpu_only ? undefined : gpuShortage(worker, needs);
   if (lack !== undefined) return lack;
   const { trainer_fault: trainerFault, tried_runner: tried } = worker.metadata.properties;
   if (needs.runner === tried && typeof trainerFault === "string") {

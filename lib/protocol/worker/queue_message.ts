@@ -40,6 +40,8 @@ export const needsSchema = z.object({
   free_gpu_memory_mb: z.int().min(0).max(2 ** 31 - 1).optional(),
   /** Number of GPUs on one worker. Defaults to 1. */
   gpus: z.int().min(1).max(SLOTS_MAX).optional(),
+  /** Set if it runs in a CPU slot, whatever the state of the GPUs. */
+  cpu_only: z.literal(true).optional(),
   /** Time in ms that the worker must have left; absent if unknown, or if the job can resume elsewhere. */
   duration_ms: z.int().min(0).max(2 ** 31 - 1).optional(),
   /** The only worker that may run it. Null for any. */

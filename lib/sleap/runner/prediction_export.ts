@@ -14,3 +14,13 @@ export function rendersVideo({ export: formats }: Readonly<Record<string, unknow
 export function exportLoss(format: ExportFormat): string {
   return `The ${format} export is missing`;
 }
+
+/** Returns whether a job's specification exports and measures its input as it is, without a GPU. */
+export function isExportOnly(spec: Readonly<Record<string, unknown>>): boolean {
+  return spec["export_only"] === true;
+}
+
+/** Returns the format of an exported file. */
+export function exportFormatOf(path: string): ExportFormat | undefined {
+  return EXPORT_FORMATS.find((format) => path.endsWith(`.${format}`));
+}

@@ -25,7 +25,7 @@ export function qualityStages(
 ): Stage[] {
   if (python === undefined || !isMeasured(spec)) return [];
   const [range, ...more] = spec.frames === undefined ? [] : frameRanges(spec.frames);
-  const isListed = spec.package.endsWith(".slp") || more.length > 0;
+  const isListed = spec.export_only || spec.package.endsWith(".slp") || more.length > 0;
   const order = {
     range: isListed ? null : [range?.from ?? 0, range?.to ?? null],
     keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
@@ -35,7 +35,8 @@ export function qualityStages(
     max_tracks: spec.options?.["max_tracks"],
   };
   const record = `${output}/${QUALITY_NAME}`;
-  const args = [inputOf(spec.package), `${output}/${PREDICTIONS_NAME}`, names, record];
+  const measured = spec.export_only ? inputOf(spec.package) : `${output}/${PREDICTIONS_NAME}`;
+  const args = [inputOf(spec.package), measured, names, record];
   return [{
     title: QUALITY_TITLE,
     command: pythonCommand(python, [

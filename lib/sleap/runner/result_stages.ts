@@ -20,11 +20,16 @@ interface ResultOptions {
   readonly export?: readonly ExportFormat[] | undefined;
 }
 
-/** Returns the stages that follow a prediction or training. If one fails, the results are still delivered. */
+/**
+ * Returns the stages that follow a prediction or training. If one fails, the results are still delivered.
+ *
+ * @param source The file to export in place of the job's predictions.
+ */
 export function resultStages(
   { restore_source_videos: restored = false, export: formats = [], ...spec }: ResultOptions,
   { output, names }: RunnerPaths,
   python: string | undefined,
+  source?: string,
 ): Stage[] {
   if (python === undefined) return [];
   const [predictions, warnings] = [`${output}/${PREDICTIONS_NAME}`, `${output}/${WARNINGS_NAME}`];
@@ -52,7 +57,16 @@ export function resultStages(
       exportTitle(format),
       exportLoss(format),
       unfinished,
-      [...exporter, predictions, names, format, unfinished, warnings, reading],
+      [
+        ...exporter,
+        predictions,
+        names,
+        format,
+        unfinished,
+        warnings,
+        reading,
+        ...source ? [source] : [],
+      ],
     );
   return [
     // Rendering reads the extracted frames, which the restored predictions no longer name.

@@ -135,7 +135,10 @@ export const sleapNn = defineRunner<Training | Tracking>({
     },
   ),
   takenSchema: z.discriminatedUnion("kind", [trainingSchema.strip(), trackingSchema.strip()]),
-  job: (spec) => spec.kind === "train" ? trainingJob(spec) : trackingJob(spec),
+  job: (spec) => {
+    if (spec.kind === "train") return trainingJob(spec);
+    return spec.export_only ? exportJob(spec) : trackingJob(spec);
+  },
 });
 
 /**
@@ -282,6 +285,24 @@ function trackingJob(spec: Tracking): RunnerJob {
     deviceIn,
     needsCleanExit: true,
     workFiles: [TRACKER_INPUT_NAME],
+    lacking: ({ length }) => length === 0 ? "file" : undefined,
+  };
+}
+
+/** Its results have no `.slp` file, so no download can take the place of the input. */
+function exportJob(spec: Tracking): RunnerJob {
+  return {
+    inputs: [{ path: spec.package, what: "package", isLabels: true }],
+    texts: [],
+    logs: [],
+    epochsMax: () => undefined,
+    refusal: (executables) =>
+      pinRefusal(spec, executables) ?? resultRefusal(spec, pythonOf(executables)),
+    stages: (paths, executables) => [
+      ...resultStages(spec, paths, pythonOf(executables), paths.inputOf(spec.package)),
+      ...qualityStages(spec, paths, executables.programs[PROGRAM.name]),
+    ],
+    needsCleanExit: true,
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

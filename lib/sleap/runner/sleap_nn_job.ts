@@ -122,6 +122,8 @@ export const trackingSchema = z.strictObject({
   next_predictions: nextPredictionsSchema,
   /** Formats to export the predictions in. */
   export: z.array(z.enum(EXPORT_FORMATS)).min(1).max(EXPORT_FORMATS.length).optional(),
+  /** Exports and measures the input as it is. Workers of earlier releases refuse the field. */
+  export_only: z.literal(true).optional(),
   /** The number of ranges that the video is split into. Without `shard`, the task merges them. */
   shards: z.int().min(2).max(DEPENDENCIES_MAX).optional(),
   /** The range to predict, from 0. */
@@ -130,7 +132,13 @@ export const trackingSchema = z.strictObject({
   ({ shard, shards = 0 }) => shard === undefined || shard < shards,
   "`shard` must be less than `shards`",
 ).refine(
-  ({ models, options }) => models.length > 0 || options?.["tracking"] === true,
+  ({ models, options, export_only }) =>
+    export_only || models.length > 0 || options?.["tracking"] === true,
   "A model is required, unless `tracking` is used on existing predictions",
+).refine(
+  (spec) =>
+    !spec.export_only ||
+    spec.export !== undefined && spec.models.length === 0 && !spec.options?.["tracking"],
+  "`export_only` needs `export`, and takes neither a model nor `tracking`",
 );
 export type Tracking = z.infer<typeof trackingSchema>;

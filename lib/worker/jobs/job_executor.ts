@@ -22,6 +22,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { ownerName } from "../../protocol/name/peer_name.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { frameCacheBytes } from "../../sleap/runner/frame_cache.ts";
+import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
   boundVersion,
@@ -55,6 +56,10 @@ const READER_KEPT_MS = 10 * SECOND_MS;
 const WARM_NAME = "warm";
 /** Stands for the GPU in the names of warm slots, if the worker has none. */
 const NO_GPU = "cpu";
+/** Stands for the GPU in the names of the warm slots of exports, which leave the others alone. */
+const EXPORTS = "exports";
+/** The files that an export must have to start a warm process, which also imports PyTorch. */
+const WARM_EXPORTS_MIN = 8;
 
 /** Whether a stopping worker ends its trainers, or leaves them running for its next start. */
 export type ShutdownMode = "end_job" | "leave_job";
@@ -291,7 +296,11 @@ export class JobExecutor {
     const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
     const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
-    const warm = this.#warmSlotsFor(jobId, warmJob, slots.map((_, at) => gpuUuids[at] ?? NO_GPU));
+    const isExport = isExportOnly(spec);
+    const devices = isExport && (spec.run?.terms?.count ?? 1) >= WARM_EXPORTS_MIN
+      ? [EXPORTS]
+      : slots.map((_, at) => gpuUuids[at] ?? NO_GPU);
+    const warm = this.#warmSlotsFor(jobId, warmJob, devices);
     const ended = new AbortController();
     if (slots.length === 0) this.#onCpu.add(jobId);
     if (mayFork) this.#lastVersion = boundVersion(spec);
@@ -304,7 +313,12 @@ export class JobExecutor {
       { frameCacheBytes: frameCacheBytes(readMemory(), share) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
-      executables: { ...withTrainer(executables, boundVersion(spec)), gpuUuids, ...cache },
+      executables: {
+        ...withTrainer(executables, boundVersion(spec)),
+        gpuUuids,
+        ...cache,
+        ...isExport && { hidesGpus: true },
+      },
       pythonPackage: this.#pythonPackage,
       sandbox,
       clock,
@@ -325,7 +339,8 @@ export class JobExecutor {
           this.#dispatch({ type: "printed", jobId, stream, text, reported }),
         remarked: remark,
         gpuUnneeded: (pid) => {
-          if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, ended.signal);
+          if (isExport) this.#mark(jobId, folder.run, "on_cpu");
+          else if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, ended.signal);
         },
         askedForMemory: (request) =>
           this.#memory.ask({ jobId, folder: folder.run, remark }, request),

@@ -1,4 +1,6 @@
-"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS count|seek
+"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS count|seek [SOURCE]
+
+The exports are named after PREDICTIONS. With SOURCE, that file is read in its place.
 
 NAMES is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
 it. Each table and analysis file covers one video, like those that SLEAP's window exports. So
@@ -279,34 +281,40 @@ def export(order: Order, labels: Any) -> "Iterator[tuple[str, str | None]]":
             yield name, "the predictions have no frames to export"
 
 
-def export_all(order: Order) -> "Iterable[tuple[str, str | None]]":
+def export_all(order: Order, source: str) -> "Iterable[tuple[str, str | None]]":
     if order.file_format in SAVERS:
         try:
-            streamed = StreamedPredictions(order.predictions)
+            streamed = StreamedPredictions(source)
         except NotStreamable as reason:
             print(f"Exporting with sleap-io {sio.__version__}, in memory, because {reason}")
         else:
-            admit_stage(order.predictions, Size())
+            admit_stage(source, Size())
             print("Exporting in blocks")
             name_as_owner(order, streamed.labels)
             save = streamed.save_csv if order.file_format == "csv" else streamed.save_analysis
             return [("", write_file(order, "", save))]
-    refusal = admit_export(order.predictions, order.file_format)
+    refusal = admit_export(source, order.file_format)
     if refusal is not None:
         return [("", refusal)]
     # Only with open videos does sleap-io find the frames of one video out of a package.
-    return export(order, sio.load_slp(order.predictions))
+    return export(order, sio.load_slp(source))
 
 
 def main(
-    predictions: str, names: str, file_format: str, scratch: str, warnings: str, reading: str
+    predictions: str,
+    names: str,
+    file_format: str,
+    scratch: str,
+    warnings: str,
+    reading: str,
+    source: str = "",
 ) -> None:
     with open(names, encoding="utf-8") as file:
         places = {os.path.normpath(here): there for here, there in json.load(file)}
     order = Order(predictions, places, file_format, scratch, warnings, reading)
     missing: dict[str, list[str]] = {}
     os.makedirs(scratch, exist_ok=True)
-    for name, reason in export_all(order):
+    for name, reason in export_all(order, source or predictions):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(scratch)

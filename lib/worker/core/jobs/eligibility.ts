@@ -2,6 +2,7 @@
 
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
+import { isExportOnly } from "../../../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../../../sleap/runner/registry.ts";
 import type { Executables } from "../../../sleap/runner/runner_command.ts";
 import { trainerRefusal } from "../../../sleap/runner/trainer_choice.ts";
@@ -32,7 +33,7 @@ export function refusalFor(
   { runners, executables, slotCount = 1 }: Offer,
   { gpuFault, trainerFault, trainerChange }: JobConditions = {},
 ): Refused | undefined {
-  if (gpuFault !== undefined) return { code: "closed", reason: gpuFault };
+  if (gpuFault !== undefined && !isExportOnly(spec)) return { code: "closed", reason: gpuFault };
   if (trainerChange !== undefined) {
     return { code: "no_runner", reason: trainerChange, isTemporary: true };
   }

@@ -123,7 +123,7 @@ export type JobEffect =
   /** The drain has finished: no job or client is left to wait for, or the deadline has passed. */
   | { readonly type: "drained" }
   /** Set a timer that delivers `woke` for the same slot. */
-  | { readonly type: "wake"; readonly at: Instant; readonly slot: number | undefined }
+  | { readonly type: "wake"; readonly at: Instant; readonly slot: number | JobId | undefined }
   /** Write to the worker's log. */
   | {
     readonly type: "log";

@@ -106,4 +106,4 @@ export type JobInput =
   /** The worker is stopping now. Remaining job events and client messages are still handled. */
   | { readonly type: "stopping" }
   /** A timer set by `wake` has fired. */
-  | { readonly type: "woke"; readonly slot: number | undefined };
+  | { readonly type: "woke"; readonly slot: number | JobId | undefined };

@@ -6,7 +6,8 @@
  * status.
  *
  * A run that needs its GPUs no longer moves to a _CPU slot_, which exists only while it has that run.
- * If there are too many, the run keeps its GPUs until one ends, so CPU work cannot pile up.
+ * If there are too many, the run keeps its GPUs until one ends, so CPU work cannot pile up. A job that
+ * needs no GPU at all leases a CPU slot from the start.
  */
 
 import type { JobId, PeerId } from "../../../base/id.ts";
@@ -20,6 +21,7 @@ import {
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { rankGpus } from "../../../protocol/worker/gpu_fit.ts";
 import type { SlotWork } from "../../../protocol/worker/worker.ts";
+import { isExportOnly } from "../../../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../../../sleap/runner/registry.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { JobSlot } from "../slot/slot.ts";
@@ -35,6 +37,8 @@ const RECOVERING: Refused = {
   code: "busy",
   reason: "The worker is recovering its jobs after a restart",
 };
+
+const NO_CPU_SLOT: Refused = { code: "busy", reason: "All CPU slots of the worker are in use" };
 
 /** A client's request for slots. */
 type Reservation = Extract<JobInquiry, { type: "job_reserve" }>;
@@ -53,6 +57,8 @@ export class JobSlots {
   readonly #slots: readonly JobSlot[];
   readonly #cpuSlotCount: number;
   readonly #cpuSlots = new Map<JobId, JobSlot>();
+  /** Never has a job. It tracks whether the whole worker is closed or obstructed. */
+  readonly #cpuGate = new JobSlot();
   /** The runs that wait for a CPU slot, in order. */
   readonly #movable = new Set<JobId>();
   readonly #held = new Map<JobId, HeldJob>();
@@ -74,8 +80,9 @@ export class JobSlots {
     return this.#cpuSlots.size > 0 || this.#slots.some(({ jobId }) => jobId !== undefined);
   }
 
-  /** Whether any slot has no job. */
-  get hasFree(): boolean {
+  /** Whether a slot of the kind that `spec` needs has no job. */
+  hasFreeFor(spec: Reservation["spec"]): boolean {
+    if (isExportOnly(spec)) return this.#cpuSlots.size < this.#cpuSlotCount;
     return this.#leads.some(({ jobId }) => jobId === undefined);
   }
 
@@ -101,6 +108,7 @@ export class JobSlots {
 
   /** Applies an input to every slot, or to those in `only`. */
   stepAll(input: SlotInput, now: Instant, only?: readonly number[]): void {
+    if (only === undefined) this.#cpuGate.step(input, now);
     const steps = this.#slots.filter((_, position) => only?.includes(position) ?? true)
       .concat(only === undefined ? [...this.#cpuSlots.values()] : [])
       .flatMap((slot) => slot.step(input, now).map((effect) => ({ slot, effect })));
@@ -143,16 +151,19 @@ export class JobSlots {
     const refusals = this.#leads.map((slot, position) =>
       slot.refusalAt(now) ?? (awaited.includes(position) ? RECOVERING : undefined)
     );
-    const slots = chooseSlots(request, refusals, conditions);
+    const slots = isExportOnly(spec)
+      ? this.#cpuGate.refusalAt(now) ?? (this.hasFreeFor(spec) ? [] : NO_CPU_SLOT)
+      : chooseSlots(request, refusals, conditions);
     if ("code" in slots) return this.#clients.send(client, refusalMessage(request, slots));
     const owner = mandatedOwner(spec) ?? this.#clients.asOwner(client);
     this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots });
+    if (slots.length === 0) this.#addCpuSlot(jobId);
     this.step(jobId, input, now);
   }
 
-  /** Delivers a timer to its slot. */
-  wake(number: number, now: Instant): void {
-    const slot = this.#slots[number];
+  /** Delivers a timer to its slot. A CPU slot is named by its job. */
+  wake(name: number | JobId, now: Instant): void {
+    const slot = typeof name === "number" ? this.#slots[name] : this.#cpuSlots.get(name);
     if (slot !== undefined) this.#step(slot, { type: "woke" }, now);
   }
 
@@ -175,7 +186,7 @@ export class JobSlots {
   adoptNext(now: Instant): boolean {
     for (const survivor of this.#survivors) {
       const free = this.#leads.flatMap(({ jobId }, slot) => jobId === undefined ? [slot] : []);
-      const { slots: own = [], isOnCpu = false } = survivor;
+      const { slots: own = [], isOnCpu = isExportOnly(survivor.spec) } = survivor;
       const slots = isOnCpu ? [] : own.length > 0 ? own : free.slice(0, 1);
       const isFree = slots.length > 0 && slots.every((slot) => free.includes(slot));
       if (!isOnCpu && !isFree) continue;
@@ -233,10 +244,7 @@ export class JobSlots {
   #adopt(survivor: Survivor, slots: readonly number[], now: Instant): void {
     const { jobId, owner, spec, sequence, startedAt, told: reported } = survivor;
     this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots, reported });
-    if (slots.length === 0) {
-      this.#cpuSlots.set(jobId, new JobSlot());
-      this.#publishCpuJobs();
-    }
+    if (slots.length === 0) this.#addCpuSlot(jobId);
     this.#emit({ type: "take_up", jobId, slots });
     const adopted = { client: owner.client_id, jobId, spec, sequence, startedAt: startedAt ?? now };
     this.step(jobId, { type: "adopted", ...adopted }, now);
@@ -244,6 +252,11 @@ export class JobSlots {
       return this.#emit({ type: "run", jobId, slots, owner, spec, reported });
     }
     this.end(jobId, { type: "lost", reason: "The worker stopped before the trainer started" }, now);
+  }
+
+  #addCpuSlot(jobId: JobId): void {
+    this.#cpuSlots.set(jobId, new JobSlot());
+    this.#publishCpuJobs();
   }
 
   /** The lead of each slot: the first slot of the job that holds it, or else the slot itself. */
@@ -290,12 +303,15 @@ export class JobSlots {
         return this.#emit(effect);
       case "discard":
         this.#held.delete(effect.jobId);
+        if (this.#cpuSlots.delete(effect.jobId)) this.#publishCpuJobs();
         return this.#emit(effect);
       case "status":
         this.#statuses.set(slot, effect);
         return this.#publishStatus();
-      case "wake":
-        return this.#emit({ ...effect, slot: this.#slots.indexOf(slot) });
+      case "wake": {
+        const position = this.#slots.indexOf(slot);
+        return this.#emit({ ...effect, slot: position < 0 ? slot.jobId : position });
+      }
     }
     effect satisfies never;
   }
