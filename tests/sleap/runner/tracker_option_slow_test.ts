@@ -183,3 +183,58 @@ test("the older track command keeps a label too", async () => {
   const printed = await withFolder((folder) => sleapPython(TRACK_CORRECTION, folder));
   equal(printed.split("\n").at(-1), "1");
 });
+
+/** Arguments: a folder and command lines. Three animals are labelled in frames 0 and 2 of four. */
+const TRACK_LABELS = `
+import contextlib, os, sys, numpy as np, sleap_io as sio
+import sleap_nn.cli, sleap_nn.inference.run, sleap_nn.legacy_predict
+from sleap_rtc_worker.prediction_entry import predict_here
+os.chdir(sys.argv[1])
+sio.save_video(np.zeros((4, 32, 32, 3), np.uint8), "a.mp4")
+video, skeleton = sio.load_video("a.mp4"), sio.Skeleton(["a", "b"])
+places = [np.array([[0.0, 0], [6, 6]]) + 10 * animal for animal in range(3)]
+def poses(at):
+    found = [sio.PredictedInstance.from_numpy(x, skeleton, np.ones(2), 7) for x in places if at]
+    return found + [sio.Instance.from_numpy(x, skeleton) for x in places if at % 2 == 0]
+sio.Labels([sio.LabeledFrame(video, at, poses(at)) for at in range(4)]).save("a.slp")
+counts = []
+for at, line in enumerate(sys.argv[2:]):
+    if os.fork() == 0:
+        with contextlib.suppress(SystemExit):
+            predict_here(f"{line} --data_path a.slp -o {at}.slp --tracking".split())
+        os._exit(0)
+    os.wait()
+    counts.append(os.path.exists(f"{at}.slp") and sum(len(x.user_instances) for x in sio.load_slp(f"{at}.slp")))
+print(*counts)
+`;
+
+test("no tracker option removes or repeats a label", async () => {
+  const classic = [
+    "",
+    "--max_tracks 2 --candidates_method local_queues",
+    "--max_instances 1",
+    "--min_new_track_points 5 --no_empty_frames",
+    "--tracking_clean_instance_count 1 --tracking_clean_iou_threshold 0.1",
+    "--tracking_target_instance_count 2 --tracking_pre_cull_to_target 1",
+    "--tracking_target_instance_count 2 --post_connect_single_breaks",
+    "--tracking_target_instance_count 2 --use_kalman",
+    "--use_flow --frames 0-2",
+  ];
+  const lines = [
+    ...classic.flatMap((options) => [`predict ${options}`, `track ${options}`]),
+    "predict --tracker bytetrack --max_tracks 1",
+    "predict --link_tracklets --max_tracks 1",
+    "predict --video_index 0 --max_tracks 1",
+  ];
+  await withFolder(async (folder) => {
+    const counts = (await sleapPython(TRACK_LABELS, folder, ...lines)).split("\n").at(-1)?.split(
+      " ",
+    );
+    deepEqual(lines.map((line, at) => [line, counts?.[at]]).filter(([, kept]) => kept !== "6"), []);
+    ok(
+      Deno.readTextFileSync(`${folder}/sleap-rtc-warnings.txt`).includes(
+        "no track to 2 of your labels",
+      ),
+    );
+  });
+});

@@ -31,8 +31,7 @@ def predict_here(args: list[str]) -> None:
     else:
         admit_stage(value_of(args, "--data_path") or "", LABELS_COST)
         collect_garbage_rarely()
-        if args[0] == "track" and "--filter_overlapping" in args:
-            keep_labels()
+        keep_labels(args[0], value_of(args, "-o") or "")
     predict_exactly(args)
 
 
