@@ -77,7 +77,7 @@ export const trackParser = merge(
     exports: multiple(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description:
-          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated`,
+          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated. Without a model or --tracking, exports .slp files as they are`,
       }),
     ),
     ignoreFlags: multiple(
@@ -117,6 +117,7 @@ export const trackCommand = defineCommand({
     "sleap-rtc track day1 --after job-abcdefghijkl --detach",
     "sleap-rtc track predictions.slp --tracking",
     "sleap-rtc track clip.mp4 --model run --export csv --export h5",
+    "sleap-rtc track proofread --export csv",
     "sleap-rtc track labels.pkg.slp --runner demo --model demo-run",
     "sleap-rtc track labels.slp --model run --only suggested --dry-run",
   ],

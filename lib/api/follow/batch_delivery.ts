@@ -5,21 +5,22 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
-import { provenancePathOf } from "../../client/job/provenance.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { isFinished, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
-import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import { joinCounts, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
+import { withExportStatus } from "../exports/export_status.ts";
+import { ExportPlace, submittedPlace } from "../local/export_place.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
 import { KnownPredictions } from "../local/known_predictions.ts";
-import { VideoPlace } from "../local/video_place.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 import { studyOf } from "../requests/study.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { batchRole, localJobOf } from "../tasks/study_videos.ts";
@@ -131,7 +132,11 @@ export class BatchDelivery implements Delivery {
       const { id, name, place, entry } = video;
       const local = await store.tasks.readAfterCleanup(id, { place, keeper }, log);
       const { task, state, download, predictions } = local;
-      const found = download === "here" ? await earlier.count(place.predictions) : undefined;
+      // A later job has exported the file again, and its results stand for this one's.
+      const isRenewed = place instanceof ExportPlace && predictions === "foreign";
+      const found = download === "here" || isRenewed
+        ? await countAt(place, (path) => earlier.count(path))
+        : undefined;
       // A video that was downloaded by itself lies in a folder of its own, and is moved into place.
       const isElsewhere = state === "succeeded" && download === "elsewhere" &&
         predictions === "absent" && !existsSync(place.folder);
@@ -222,11 +227,12 @@ export class BatchDelivery implements Delivery {
   async conclude(): Promise<FollowResult> {
     if (this.#videos.length === 0) return { type: "downloaded", folder: undefined };
     const placed = await readPlacedVideos(this.#videos, this.#places);
-    const videos = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
+    const warned = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
       const results = placed[index]?.results;
       const warnings = results ? await readWarnings(results) : [];
       return warnings.length === 0 ? video : { ...video, warnings };
     });
+    const videos = await withExportStatus(warned, placed);
     const { options: { log }, store } = this.#context;
     const isKnown = this.#description !== undefined && !this.#joinsStudy;
     const batch = isKnown ? undefined : await store.submission(this.#id);
@@ -296,11 +302,11 @@ export class BatchDelivery implements Delivery {
       ended: async ({ result, error }) => {
         if (result === undefined) return this.#rejectFollowed(video, id, place, error);
         try {
-          place.requirePredictions(result);
-          const found = await this.#known.countDownload(
-            place.predictions,
-            result,
-            (path) => this.#reader.labels.countPredictions(path),
+          if (!(place instanceof ExportPlace)) place.requirePredictions(result);
+          const countFile = (path: string) => this.#reader.labels.countPredictions(path);
+          const found = await countAt(
+            place,
+            (path) => this.#known.countDownload(path, result, countFile),
           );
           this.watch(video, {
             type: "predicted",
@@ -315,10 +321,12 @@ export class BatchDelivery implements Delivery {
     });
   }
 
-  #rejectFollowed(video: number, id: JobId, { predictions }: VideoPlace, error: unknown): void {
+  #rejectFollowed(video: number, id: JobId, place: VideoPlace, error: unknown): void {
+    const { predictions, record } = place;
     const task = this.#context.keeper.scheduler.get(id);
     const isTracked = task !== undefined && taskState(task) === "succeeded";
-    if (isTracked && existsSync(predictions) && !existsSync(provenancePathOf(predictions))) {
+    const isResult = isTracked && !(place instanceof ExportPlace);
+    if (isResult && existsSync(predictions) && !existsSync(record)) {
       const note = `Keeping ${predictions}. It has no provenance record to show which job made it.`;
       this.watch(video, { type: "note", note });
     }
@@ -335,7 +343,7 @@ export class BatchDelivery implements Delivery {
       for (const entry of entries) {
         const { id, name, stem = id, error } = entry;
         const isWanted = wanted.has(id) || (jobId === this.#id && error !== undefined);
-        if (isWanted) videos.push({ id, name, entry, place: new VideoPlace(stem) });
+        if (isWanted) videos.push({ id, name, entry, place: submittedPlace(entry, stem) });
       }
     }
     return videos;
@@ -347,11 +355,25 @@ export class BatchDelivery implements Delivery {
   }
 }
 
+/** The file of an export may have been moved, or be on another computer. */
+async function countAt(
+  place: VideoPlace,
+  countFile: (path: string) => Promise<PredictionCount>,
+): Promise<PredictionCount> {
+  const isAway = place instanceof ExportPlace && !existsSync(place.predictions);
+  return isAway ? joinCounts([]) : await countFile(place.predictions);
+}
+
 /** Returns the initial view of a video. */
 export function plannedView(
-  { file: name, bytes, place: { predictions }, found }: Omit<BatchVideo, "earlier">,
+  { file: name, bytes, place, found }: Omit<BatchVideo, "earlier">,
 ): BatchVideoView {
-  const view = { name, bytes, predictions };
+  const view = {
+    name,
+    bytes,
+    predictions: place.predictions,
+    ...place instanceof ExportPlace && { exports: [] },
+  };
   return found === undefined
     ? { ...view, state: "queued" }
     : { ...view, state: "succeeded", found };

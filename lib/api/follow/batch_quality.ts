@@ -19,7 +19,15 @@ import {
 } from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
-import { isExportedFile } from "../../sleap/runner/result_files.ts";
+import { isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import {
+  hasRenewedTable,
+  readTableSource,
+  renewQualityTable,
+  type TableSource,
+} from "../exports/renewed_table.ts";
+import { trackedRows } from "../exports/tracked_rows.ts";
+import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import { type Study, trackAdvice } from "../requests/study.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
@@ -73,10 +81,7 @@ export function makersOf(videos: readonly VideoAtPlace[]): Map<string, JobId> {
 
 /** Returns the paths of the videos' exports. */
 export function exportsAmong(videos: readonly VideoAtPlace[]): string[] {
-  return videos.flatMap(({ results }) =>
-    results?.files.flatMap(({ path }) => isExportedFile(path) ? join(results.folder, path) : []) ??
-      []
-  );
+  return videos.flatMap(({ results }) => results ? exportPathsIn(results) : []);
 }
 
 /** Assesses the videos. A table that cannot be written is only logged. */
@@ -92,6 +97,14 @@ export async function saveBatchQuality(
   const saveIn = async (folder: string) => {
     const wanted = join(folder, QUALITY_TABLE);
     try {
+      if (videos[0]?.place instanceof ExportPlace || hasRenewedTable(folder)) {
+        // A watch may try a failed video again.
+        const listed = videos.filter(({ results }) => results !== undefined || !isAppended);
+        return await renewQualityTable(folder, listed.map(tableSource), {
+          ignored: study.ignoredFlags,
+          recognize: (path) => uneditedRows(path, folders),
+        });
+      }
       const save = isAppended ? appendQualityTable : saveQualityTable;
       return await save(wanted, id, inputs, study.ignoredFlags);
     } catch (error) {
@@ -159,6 +172,29 @@ export async function appendQualityTable(
   }
   await removeStagingFiles(path);
   return path;
+}
+
+function tableSource({ place, results, input }: VideoAtPlace): TableSource {
+  const saved = results?.files.find(({ path }) => isQualityFile(path));
+  const measured = saved ? join(dirname(place.stem), saved.path) : place.pathOf(QUALITY_NAME);
+  return {
+    name: input.video ?? place.predictions,
+    predictions: place.predictions,
+    measured,
+    isCurrent: place instanceof ExportPlace,
+    input,
+  };
+}
+
+/** Returns the rows of a batch's table, if its predictions in `folders` give exactly that table. */
+async function uneditedRows(
+  path: string,
+  folders: readonly string[],
+): Promise<TableSource[] | undefined> {
+  const old = await readTable(path);
+  if (old === undefined) return undefined;
+  const rows = await trackedRows(old, folders);
+  return old === earlierTable(old, await mapInGroups(rows, readTableSource)) ? rows : undefined;
 }
 
 async function readTable(path: string): Promise<string | undefined> {

@@ -29,6 +29,7 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { showsTrainedModel } from "../../sleap/runner/stage_title.ts";
 import { askOldKeepers } from "../compat/old_keepers.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { ExportPlace } from "../local/export_place.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { mayRestart } from "../tasks/job_tasks.ts";
@@ -41,6 +42,7 @@ import {
   type FollowRules,
   TaskFollower,
 } from "./core/task_follower.ts";
+import { ExportFolder } from "./export_folder.ts";
 import { VideoFolder } from "./video_folder.ts";
 
 /** The events of the run itself, which are suppressed if only a download is wanted. */
@@ -317,7 +319,9 @@ export class TaskDriver {
         key: runKey(run),
         state: wantsReplay ? new JobState() : heard,
         shown: heard.heard.sequence,
-        folder: target instanceof VideoPlace
+        folder: target instanceof ExportPlace
+          ? new ExportFolder(target, jobId, { hasExisted: entry?.stem === target.stem })
+          : target instanceof VideoPlace
           ? new VideoFolder(target, jobId, { hasExisted: entry?.stem === target.stem })
           : await prepareFolder(target, jobId, { entry, known }),
       };

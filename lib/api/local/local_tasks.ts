@@ -32,6 +32,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
+import { ExportPlace } from "./export_place.ts";
 import { VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
@@ -118,7 +119,7 @@ export class LocalTasks {
       task,
       record,
       isStaged: (await Promise.all(folders.map(isStaged))).includes(true),
-      predictions: isVideo ? await originOf(place, taskId) : "unread",
+      predictions: isVideo ? await originOf(place, taskId, task) : "unread",
       isUnassessed: existsSync(this.#markerOf(taskId)),
     });
     return { ...state, id: taskId, task, run: record && savedRun(record) };
@@ -271,7 +272,15 @@ async function isStaged({ stagingFolder }: ResultFolder): Promise<boolean> {
   return await Deno.stat(stagingFolder).then(() => true, () => false);
 }
 
-async function originOf(place: VideoPlace, id: JobId): Promise<PredictionsOrigin> {
+async function originOf(
+  place: VideoPlace,
+  id: JobId,
+  task: Task | undefined,
+): Promise<PredictionsOrigin> {
+  // An export replaces earlier ones, but not later ones.
+  if (place instanceof ExportPlace && await place.maker() !== id) {
+    return await place.isNewerThan(task?.info.submitted_at_ms ?? 0) ? "foreign" : "absent";
+  }
   if (!await place.isFilled()) return "absent";
   const maker = await place.maker();
   if (maker === undefined) return "unrecorded";

@@ -18,7 +18,12 @@ const savedStudySchema = z.object({
   /** Identifies the command's inputs and output. */
   source: z.string(),
   /** Each video as the user named it, and the path that the names of its results begin with. */
-  videos: z.array(z.object({ name: z.string(), stem: z.string() })),
+  videos: z.array(z.object({
+    name: z.string(),
+    stem: z.string(),
+    /** The path of a file that is only exported. */
+    exported: z.string().exactOptional(),
+  })),
 });
 /** The videos of one command. */
 export type SavedStudy = z.infer<typeof savedStudySchema>;

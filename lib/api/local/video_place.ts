@@ -1,6 +1,6 @@
 /** Names one video's results in a shared folder after that video: `trial1.predictions.slp`. */
 
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
@@ -10,13 +10,18 @@ import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
-import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { isExportedFile, isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
 /** The downloaded results of one video. */
 export interface VideoResults extends ResultFiles {
   /** The task that made them, if their provenance says so. */
   readonly maker: JobId | undefined;
+  readonly record: Provenance | undefined;
+  /** The file that was exported, if the results have no predictions of their own. */
+  readonly source?: string;
+  /** Whether no file is missing, and the size and time of the predictions rule out an edit. */
+  readonly isUntouched: boolean;
 }
 
 /** The destination of one video's results. */
@@ -31,6 +36,11 @@ export class VideoPlace {
   /** The path of the predictions. They are moved into place last, after all other results. */
   get predictions(): string {
     return this.pathOf(PREDICTIONS_NAME);
+  }
+
+  /** The path of the provenance record. */
+  get record(): string {
+    return provenancePathOf(this.predictions);
   }
 
   /** The folder for the results if the video's task is downloaded by itself. */
@@ -51,18 +61,28 @@ export class VideoPlace {
 
   /** Returns the task that made the predictions, if their provenance says so. */
   async maker(): Promise<JobId | undefined> {
-    return makerIn(await readProvenance(provenancePathOf(this.predictions)));
+    return makerIn(await readProvenance(this.record));
   }
 
   /** Returns the results that came with the predictions. A user may have deleted some. */
   async results(): Promise<VideoResults> {
-    const record = await readProvenance(provenancePathOf(this.predictions), readTextInline);
-    const folder = dirname(this.predictions);
+    const record = await readProvenance(this.record, readTextInline);
+    const folder = dirname(this.record);
     // Only the computer that submitted the job writes a provenance record.
     const listed = record?.results ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
-    const files = listed.filter(({ path }) => existsSync(join(folder, path)));
-    return { folder, files, maker: makerIn(record) };
+    const infos = listed.map(({ path }) => statSync(join(folder, path), { throwIfNoEntry: false }));
+    const files = listed.filter((_, at) => infos[at] !== undefined);
+    const at = listed.findIndex(({ path }) => path === basename(this.predictions));
+    // The measurements are downloaded after the predictions, and the record is written last.
+    const [info, measured] = [
+      infos[at],
+      infos[listed.findIndex(({ path }) => isQualityFile(path))],
+    ];
+    const isUntouched = files.length === listed.length && info !== undefined &&
+      info.size === record?.results[at]?.bytes &&
+      (info.mtimeMs <= (measured?.mtimeMs ?? 0) || info.mtimeMs <= statSync(this.record).mtimeMs);
+    return { folder, files, maker: makerIn(record), record, isUntouched };
   }
 
   /**

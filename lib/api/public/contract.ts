@@ -295,7 +295,10 @@ export interface TrackOptions extends PublicJobOptions {
   readonly videoIndex?: number;
   /** Into how many ranges to split one video. The default depends on its length and the free GPUs. */
   readonly shards?: number | "off";
-  /** Further formats for the predictions. */
+  /**
+   * Further formats for the predictions. Without a model or `tracking`, the job is a batch that exports
+   * `.slp` files as they are, and skips those whose exports are up to date.
+   */
   readonly exports?: readonly ("csv" | "h5" | "nwb" | "mp4")[];
   /** The quality rules to turn off, in place of the setting `ignore_flags`. */
   readonly ignoreFlags?: readonly QualityFlagKind[];

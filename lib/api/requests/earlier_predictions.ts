@@ -1,6 +1,7 @@
 /** Checks that predictions from an earlier command are the ones that a job would make now. */
 
 import { statSync } from "node:fs";
+import { dirname } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import {
   describeInputs,
@@ -9,11 +10,12 @@ import {
   packagePlace,
   requestDigest,
 } from "../../client/job/job_request.ts";
-import { provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import { provenancePathOf, readProvenance, type RequestInfo } from "../../client/job/provenance.ts";
 import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { fileStamp, fileStampSync } from "../../os/disk/file_stamp.ts";
+import { shellWord } from "../../os/shell_word.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
@@ -47,6 +49,10 @@ export class EarlierPredictions implements AsyncDisposable {
     }
   }
 
+  digest(predictions: string): Promise<string> {
+    return this.#fact(predictions, "sha256", async () => (await digestFile(predictions)).sha256);
+  }
+
   /**
    * Returns `undefined` if a record proves that `request` made the file, or a warning if the file
    * only refers to the right video. Edited files and older results may allow no stronger check.
@@ -61,15 +67,11 @@ export class EarlierPredictions implements AsyncDisposable {
   ): Promise<string | undefined> {
     const job: OriginalJob = request.original ?? request;
     const input = packagePlace(request);
-    const mismatch = (problem: string) =>
+    const mismatch = (problem: string, advice = "Move it away, or choose another --output.") =>
       new UsageError(
-        `${predictions} cannot be reused for ${input}: it ${problem}. Move it away, or choose another --output.`,
+        `${predictions} cannot be reused for ${input}: it ${problem}. ${advice}`,
       );
-    const sha256 = await this.#fact(
-      predictions,
-      "sha256",
-      async () => (await digestFile(predictions)).sha256,
-    );
+    const sha256 = await this.digest(predictions);
     const isListed = (files: readonly { sha256: string }[] = []) =>
       files.some((file) => file.sha256 === sha256);
     const record = await readProvenance(provenancePathOf(predictions));
@@ -77,7 +79,9 @@ export class EarlierPredictions implements AsyncDisposable {
     const info = maker?.request_facts ?? record?.request;
     if (info) {
       const difference = await this.#comparison.difference(info, job);
-      if (difference !== undefined) throw mismatch(`was made ${difference}`);
+      if (difference !== undefined) {
+        throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
+      }
       if (maker?.request_facts || isListed(record?.results)) return undefined;
     } else if (maker?.package !== undefined && maker.package !== input) {
       throw mismatch(`was made from ${maker.package}`);
@@ -136,6 +140,21 @@ export class EarlierPredictions implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#known.save();
     await this.#labels[Symbol.asyncDispose]();
+  }
+
+  /** Returns how to add formats, if they are all that the recorded job lacks. */
+  async #exportAdvice(
+    predictions: string,
+    info: RequestInfo,
+    job: OriginalJob,
+  ): Promise<string | undefined> {
+    const formats = job.spec["export"];
+    if (!Array.isArray(formats)) return undefined;
+    const options = { ...info.options, export: formats.toSorted() };
+    if (await this.#comparison.difference({ ...info, options }, job)) return undefined;
+    const flags = formats.map((format) => `--export ${format}`).join(" ");
+    return "Resume with the original --export options. To export the existing predictions, run: " +
+      `sleap-rtc track ${shellWord(dirname(predictions))} ${flags}`;
   }
 
   /** Calls `read` unless the fact is known about this version of the file. */

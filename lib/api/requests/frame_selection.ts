@@ -17,9 +17,9 @@ const PACKED_PREDICTIONS_MAX = 10_000;
 /**
  * From the most to the least demanding. `opened`: the trainer only checks that the video exists, which
  * a package of the needed frames satisfies too. `legacy`: only `sleap-nn track`, the predecessor of
- * `predict`, opens it.
+ * `predict`, opens it. `optional`: it is read if this computer has it.
  */
-const NEEDS = ["frames", "opened", "legacy", "none"] as const;
+const NEEDS = ["frames", "opened", "optional", "legacy", "none"] as const;
 /** How much a job depends on a video. */
 export type Need = typeof NEEDS[number];
 
@@ -84,6 +84,7 @@ const predictionSchema = z.object({
   frames: z.string().optional(),
   video_index: z.number().optional(),
   export: z.array(z.string()).optional(),
+  export_only: z.boolean().optional(),
   options: z.record(z.string(), z.unknown()).optional(),
 });
 
@@ -103,6 +104,10 @@ export function predictionSelection(prediction: unknown): FrameSelection {
     need: ({ frames, ...video }, index) => {
       const selected = filter ? frames[filter] : frames.user + frames.predicted + frames.empty;
       if (only !== undefined && index !== only) return "none";
+      if (parsed.export_only && (usesPosesOnly || selected === 0)) {
+        // An NWB file takes the times of its frames from the video.
+        return selected > 0 && parsed.export?.includes("nwb") ? "optional" : "none";
+      }
       if (only === undefined && selected === 0) return opensWhenEmpty(video) ? "none" : "legacy";
       return usesPosesOnly ? "legacy" : "frames";
     },

@@ -119,3 +119,11 @@ export function withAbsolutePaths(description: JobDescription): JobDescription {
 export function parseJobOptions(given: unknown): JobOptions {
   return commonSchema.parse(given);
 }
+
+/** Returns whether a job exports existing files as they are: it has neither a model nor a tracker. */
+export function describesExport(
+  { exports, models, after, options }: Extract<JobDescription, { kind: "track" }>,
+): boolean {
+  return exports.length > 0 && models.length === 0 && after === undefined &&
+    options["tracking"] !== true;
+}

@@ -13,7 +13,7 @@ import { loneCentroidModel, selectModels } from "../../sleap/labels/model_folder
 import { runnerCalled } from "../../sleap/runner/registry.ts";
 import { trackerFault } from "../../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
-import type { JobDescription, JobOptions } from "./job_description.ts";
+import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
 import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
 import { checkOptions } from "./option_check.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
@@ -142,6 +142,9 @@ async function planTracking(
   const { files: inputs, models } = modelFiles
     ? await separateModels(description, modelFiles)
     : description;
+  if (expand === namedFiles && describesExport({ ...description, models })) {
+    return await planExport(description, context);
+  }
   const training = await trainingOf({ ...description, models }, context);
   const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
@@ -201,6 +204,28 @@ async function planTracking(
     modelFolders: folders,
     context,
     tracking,
+    async [Symbol.asyncDispose]() {},
+  };
+}
+
+/** An export is always a resumed batch, so that repeating it redoes only the files that have changed. */
+async function planExport(
+  given: BatchPlan["description"],
+  context: PlanContext,
+): Promise<BatchPlan> {
+  const { filesToExport, requireExportOptions } = await import("./export_files.ts");
+  const { files, subfolders, notes } = await filesToExport(given.files);
+  requireExportOptions(given);
+  notes.forEach((note) => context.tell(note));
+  const description = { ...given, resume: true, recursive: true };
+  return {
+    isBatch: true,
+    description,
+    files,
+    subfolders,
+    modelFolders: [],
+    context,
+    tracking: { ...description, isExportOnly: true },
     async [Symbol.asyncDispose]() {},
   };
 }

@@ -59,8 +59,9 @@ export async function findJobVideos(
   const notes = new Set<string>();
   for (const found of await findLocalVideos(listed, searchIn(bundle, search))) {
     const { match, rejected, isAmbiguous, ...video } = found;
-    videos.push({ ...video, local: match?.paths });
-    if (!video.isNeeded || video.need === "legacy" && match === undefined) continue;
+    const isNeeded = video.isNeeded && (video.need !== "optional" || match !== undefined);
+    videos.push({ ...video, isNeeded, local: match?.paths });
+    if (!isNeeded || video.need === "legacy" && match === undefined) continue;
     const { files: [first = ""], labels, folder } = video;
     if (match !== undefined) {
       // A file is uploaded under its name in the labels, by which sleap-nn then chooses a reader.

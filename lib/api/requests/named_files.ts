@@ -21,12 +21,13 @@ import {
 } from "./folder_input.ts";
 import { asUsageError } from "./input_option.ts";
 
-const LIST = /\.(txt|csv|tsv|lst|list)$/i;
+/** The name of a file that lists inputs. */
+export const LIST_FILE = /\.(txt|csv|tsv|lst|list)$/i;
 /**
  * Maximum number of files of a resumed batch, including the finished ones. Higher: a wrong list takes
  * longer to refuse. Lower: large studies must be split.
  */
-const RESUMED_FILES_MAX = 100_000;
+export const RESUMED_FILES_MAX = 100_000;
 
 /** The inputs of a `track` command. */
 export interface NamedFiles {
@@ -128,7 +129,7 @@ export async function namedFiles(
     if (!isOne && !existsSync(argument) && !isMisnamed(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
     }
-    const listed = LIST.test(argument) && !isFolder(argument)
+    const listed = LIST_FILE.test(argument) && !isFolder(argument)
       ? await (await import("./video_list_file.ts")).readVideoList(
         argument,
         filesMax,

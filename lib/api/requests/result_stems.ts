@@ -2,6 +2,7 @@
 
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { commonFolder } from "../../os/platform/paths.ts";
+import { EXPORT_ENDING } from "../local/export_place.ts";
 
 /** Returns the default folder for the predictions on `file`. */
 export function predictionsFolderOf(file: string): string {
@@ -42,6 +43,28 @@ export function resultStems(
     }),
     paths,
   );
+}
+
+/**
+ * Returns the stems of files that are only exported. Without `output`, they lie beside the files.
+ *
+ * @param subfolders Absent for a file that is named alone, whose exports are named like those of any
+ *   single job in `output`.
+ */
+export function exportStems(
+  files: readonly string[],
+  output?: string,
+  subfolders?: readonly string[],
+): readonly string[] {
+  const stems = files.map((file, at) => {
+    const name = basename(file).replace(/\.slp$/i, "");
+    if (output === undefined) return resolve(dirname(file), name);
+    return resolve(
+      output,
+      ...subfolders ? [...safeParts(subfolders[at] ?? ""), name] : ["predictions"],
+    );
+  });
+  return disambiguate(stems, files).map((stem) => stem + EXPORT_ENDING);
 }
 
 /** A subfolder may come from a worker's record, and must not lead out of the output folder. */

@@ -9,6 +9,7 @@ import type { PathMap } from "../../protocol/job/mount.ts";
 import { isReadableVideo, videoConversion } from "../../sleap/labels/conversion_advice.ts";
 import { type InputBundle, InputRefused } from "../../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../../sleap/labels/model_folder.ts";
+import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { indexedFrames } from "../../sleap/labels/videos/frame_index.ts";
 import { demo } from "../../sleap/runner/demo.ts";
 import { frameFields } from "../../sleap/runner/frame_selection.ts";
@@ -47,6 +48,8 @@ export interface TrackingOptions extends PredictionOptions {
   readonly training?: TrainingModels | undefined;
   /** Additional output formats. */
   readonly exports: readonly ExportFormat[];
+  /** Whether the input is exported as it is. */
+  readonly isExportOnly?: true;
   readonly shards?: number | "off" | undefined;
   readonly runName?: string | undefined;
   /** Prefixes of video paths and their replacements. */
@@ -63,11 +66,12 @@ export async function prepareTracking(
   flags: TrackingOptions,
   settings: readonly PathMap[] = [],
 ): Promise<PreparedJob> {
-  const { training } = flags;
-  if (flags.models.length === 0 && training === undefined && flags.options["tracking"] !== true) {
+  const { training, isExportOnly } = flags;
+  const hasModels = flags.models.length > 0 || training !== undefined;
+  if (!hasModels && !isExportOnly && flags.options["tracking"] !== true) {
     throw new UsageError(
       "No model was given. Add --model FOLDER or --model latest, or use --tracking to " +
-        "track existing predictions.",
+        "track existing predictions. To export them with the tracks that they have, use --export.",
     );
   }
   return await withBundle(flags.file, async (bundle) => {
@@ -82,6 +86,11 @@ export async function prepareTracking(
     const models = training === undefined
       ? await folderInputs(flags.models, modelFiles)
       : await trainingModelInputs(training, modelFiles);
+    if (isExportOnly && !await isLabels(local)) {
+      throw new InputRefused(
+        `${local} is not a SLEAP file. Save it again in SLEAP, or move it away.`,
+      );
+    }
     if (readsVideos) requireReadableInput(bundle, models.paths.length > 0);
     if (flags.runner === demo.name) requireDemoOptions(flags, models.paths.length);
     const maps = [...flags.maps, ...settings];
@@ -100,6 +109,7 @@ export async function prepareTracking(
       ...frameFields(flags.frames),
       video_index: flags.videoIndex,
       export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
+      export_only: isExportOnly,
       options: setOptions(flags.options),
     });
     const warnings = readsVideos && flags.frames ? await checkFrames(local, flags.frames) : [];
@@ -128,7 +138,9 @@ export async function prepareTracking(
       published: training?.published,
       after: models.after,
       notes: [
-        models.paths.length === 0
+        isExportOnly
+          ? `Exporting ${subject}, with all poses and tracks unchanged`
+          : models.paths.length === 0
           ? `Tracking the existing predictions in ${subject}`
           : `Predicting on ${subject} with ${count(models.paths.length, "model")}`,
         ...models.notes,

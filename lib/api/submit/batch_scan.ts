@@ -1,5 +1,6 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
@@ -14,8 +15,9 @@ import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
 import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
+import { ExportPlace } from "../local/export_place.ts";
 import { type BatchPlan, prepareInput } from "../requests/job_plan.ts";
-import { resultStems } from "../requests/result_stems.ts";
+import { exportStems, resultStems } from "../requests/result_stems.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
@@ -49,7 +51,8 @@ export async function scanBatch(
   const scanned: BatchVideo[] = [];
   for (const video of videos) {
     const { found, earlier } = video;
-    const isKept = !found && earlier !== undefined && await isPending(earlier.id, resume, context);
+    const isKept = !found && earlier !== undefined &&
+      await isPending(earlier.id, resume && !plan.tracking.isExportOnly, context);
     scanned.push(isKept ? video : { ...video, earlier: undefined });
   }
   return resume ? scanned : requireNewBatch(scanned);
@@ -84,7 +87,8 @@ async function scanFiles(
   const { room, signal } = options;
   const runs = (await store.tasks.followed(context.tell)).map(({ run }) => run).toReversed();
   const lastRuns = new Map(runs.map((run) => [run.output_folder, run]));
-  const stems = resultStems(files, description.output, subfolders);
+  const { isExportOnly } = plan.tracking;
+  const stems = (isExportOnly ? exportStems : resultStems)(files, description.output, subfolders);
   const destinations = new Set(stems.map((stem) => dirname(stem)));
   const submissions = await store.submissionsWhere(
     ({ folders }) => folders.some((folder) => destinations.has(folder)),
@@ -101,10 +105,12 @@ async function scanFiles(
   const finished: FinishedVideo[] = [];
   const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
   for await (const [index, file] of withScanProgress(files, signal, report)) {
-    const place = new VideoPlace(stems[index] ?? file);
+    const place = isExportOnly
+      ? new ExportPlace(file, stems[index])
+      : new VideoPlace(stems[index] ?? file);
     if (skipped.has(place.stem)) continue;
     const { predictions, folder: outputFolder } = place;
-    const input = inputs.find(predictions);
+    const input = isExportOnly ? undefined : inputs.find(predictions);
     if (input !== undefined) {
       throw new UsageError(
         `The predictions for ${file} would replace the input ${input}. Choose another --output.`,
@@ -119,17 +125,20 @@ async function scanFiles(
       : Deno.statSync(file);
     const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
     videos.push(video);
-    if (await place.isFilled()) finished.push(video);
+    if (isExportOnly ? existsSync(place.record) : await place.isFilled()) finished.push(video);
   }
-  const open = videos.length - finished.length;
-  if (open > TASKS_MAX) {
-    throw new UsageError(
-      `${open} files have no predictions yet, but one command tracks at most ${TASKS_MAX} files. Name fewer at a time.`,
-      { kind: "bad_input" },
-    );
-  }
+  requireTaskCount(videos.length - finished.length);
   const counts = await checkFinished(finished, plan, options);
+  requireTaskCount(videos.length - counts.size);
   return videos.map((video) => ({ ...video, found: counts.get(video) }));
+}
+
+function requireTaskCount(open: number): void {
+  if (open <= TASKS_MAX) return;
+  throw new UsageError(
+    `${open} files have no predictions yet, but one command tracks at most ${TASKS_MAX} files. Name fewer at a time.`,
+    { kind: "bad_input" },
+  );
 }
 
 /**

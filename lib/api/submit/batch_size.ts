@@ -79,12 +79,16 @@ export async function askKeeperSpace(
  *
  * @param hasModels False if there are none, or if they come from the workers and so are not counted.
  */
-export function batchSizeText({ videos, bytes, isPartial }: BatchSize, hasModels: boolean): string {
+export function batchSizeText(
+  { videos, bytes, isPartial }: BatchSize,
+  hasModels: boolean,
+  noun = "video",
+): string {
   const models = hasModels ? " and the models" : "";
   const total = formatBytes(bytes.values().reduce((sum, one) => sum + one));
   const inputs = isPartial
     ? `${count(videos, "labels file")}${models}, without their videos`
-    : `${count(videos, "video")}${models}`;
+    : `${count(videos, noun)}${models}`;
   return `Total size: ${total} (${inputs})`;
 }
 

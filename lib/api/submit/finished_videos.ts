@@ -8,6 +8,8 @@ import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
+import { hasCurrentExports } from "../exports/current_exports.ts";
+import { ExportPlace } from "../local/export_place.ts";
 import { KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
 import type { VideoPlace } from "../local/video_place.ts";
@@ -34,7 +36,7 @@ interface CommonJob {
 
 /**
  * Returns the counts of the videos' predictions. A long check reports its progress, and keeps it if
- * it is interrupted.
+ * it is interrupted. A file whose exports are outdated has no count.
  *
  * @throws {UsageError} If predictions are unreadable, or not those that the plan would make.
  */
@@ -57,6 +59,12 @@ export async function checkFinished(
   };
   for await (const [, video] of withScanProgress(videos, signal, report)) {
     const { predictions } = video.place;
+    if (video.place instanceof ExportPlace) {
+      if (await hasCurrentExports(video.place, await earlier.digest(predictions), plan.tracking)) {
+        counts.set(video, await earlier.count(predictions));
+      }
+      continue;
+    }
     const { count } = known.get(predictions, fileStampSync(predictions));
     counts.set(video, count ?? await earlier.count(predictions));
     const warning = await verify(video, plan, earlier, isPlain(video) ? common : undefined);

@@ -68,6 +68,7 @@ export async function rerunDescription(
       return { ...description, resume: true, skip: [...description.skip ?? [], ...skipped] };
     }
     if (output !== undefined) return { ...description, resume: false, output };
+    if (submission.tasks[0]?.is_export) return description;
     if (!tasks.some(isPending) && !await hasPredictions(submission)) return description;
     if (description.output === undefined) {
       throw new UsageError(

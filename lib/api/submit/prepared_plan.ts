@@ -3,6 +3,7 @@
  * done.
  */
 
+import { basename } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { inputFiles, type JobRequest } from "../../client/job/job_request.ts";
@@ -25,6 +26,7 @@ import {
   type RequestPlace,
 } from "../requests/job_plan.ts";
 import { lowSpaceWarning } from "../requests/result_place.ts";
+import { retrackingWarnings } from "../requests/retracking_warnings.ts";
 import {
   askKeeperSpace,
   type BatchSize,
@@ -79,6 +81,10 @@ export async function preparePlan(
   for (const note of [...job.notes, ...await lowSpaceWarning(place.outputFolder)]) {
     context.tell(note);
   }
+  if (description?.kind === "track") {
+    const name = job.unpacked ? basename(job.packagePath) : job.packagePath;
+    (await retrackingWarnings(job, name)).forEach((note) => context.tell(note));
+  }
   const given = { ...context, earlyDigest, ...place };
   await warnOfLinkedInputs(buildRequest(options, job, given), context.tell);
   return { ...await requestWithVideos(options, job, given, connection.options), description };
@@ -121,7 +127,8 @@ export async function prepareBatch(
   const first = await firstUsable(open, plan, connection.options.signal);
   if (first === undefined) return prepared;
   const done = videos.length - open.length;
-  const rest = done === 0 ? "" : ` (${done} already tracked)`;
+  const { isExportOnly } = plan.tracking;
+  const rest = done === 0 ? "" : ` (${done} ${isExportOnly ? "up to date" : "already tracked"})`;
   const noun = videos.some(({ file }) => /\.slp$/i.test(file)) ? "file" : "video";
   // A bad model or option is reported before anything is sent.
   await using job = await prepareInput(plan, first.file, `${count(videos.length, noun)}${rest}`);
@@ -129,9 +136,10 @@ export async function prepareBatch(
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);
   if (unsubmitted.length === 0) return prepared;
   const sharedBytes = await totalBytes(job.others.map(({ local }) => local));
-  const isPartial = (job.videos ?? []).length > 0;
+  const isPartial = (job.videos ?? []).some(({ isNeeded }) => isNeeded || !isExportOnly);
   const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
-  context.tell(batchSizeText(size, job.after === undefined && plan.modelFolders.length > 0));
+  const hasModels = job.after === undefined && plan.modelFolders.length > 0;
+  context.tell(batchSizeText(size, hasModels, isExportOnly && "file"));
   const request = buildRequest(description, job, { ...context, outputFolder: first.place.folder });
   return { ...prepared, unsubmitted: { size, request } };
 }
@@ -171,6 +179,7 @@ export async function requestOfInput(
   await using made = new AsyncDisposableStack();
   const job = made.use(await prepareInput(plan, video.file));
   job.videoNotes?.forEach((note) => tell(note));
+  (await retrackingWarnings(job, video.file)).forEach((note) => tell(note));
   // Suppress the notes on how each input is uploaded, which would flood a large batch's output.
   const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));

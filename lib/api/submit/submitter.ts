@@ -31,6 +31,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
+import { placeFields } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
@@ -216,7 +217,7 @@ export class JobSubmitter {
     await ResultFolder.prepare(dirname(place.stem), id, [{ from: "", to: "" }]);
     const identity = { id, name: file, subfolder, count: this.#newTasks };
     const signed = await signTask(request, inputs, identity, context);
-    return { ...signed, entry: { ...signed.entry, stem: place.stem } };
+    return { ...signed, entry: { ...signed.entry, ...placeFields(place) } };
   }
 
   async #signWhole(
@@ -293,7 +294,7 @@ export class JobSubmitter {
       name: file,
       package: resolve(file),
       output_folder: place.folder,
-      stem: place.stem,
+      ...placeFields(place),
       ...(subfolder !== undefined && { subfolder }),
       error: errorMessage(error),
     });

@@ -2,8 +2,9 @@
 
 import type { JobId } from "../../base/id.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import { resultStems } from "../requests/result_stems.ts";
-import { VideoPlace } from "../local/video_place.ts";
+import { submittedPlace } from "../local/export_place.ts";
+import { exportStems, resultStems } from "../requests/result_stems.ts";
+import type { VideoPlace } from "../local/video_place.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 
 /** One video of a batch. */
@@ -23,18 +24,19 @@ export async function batchVideos(
 ): Promise<VideoEntry[]> {
   const submission = await store.submission(batchId);
   if (submission !== undefined) return submittedVideos(submission, output);
-  const listed = keeper.tasksOf(batchId).map(({ info: { id, name, subfolder } }) => ({
+  const listed = keeper.tasksOf(batchId).map(({ info: { id, name, subfolder, needs } }) => ({
+    ...needs.cpu_only && { is_export: true as const },
     id,
     name,
     subfolder,
     package: name.replaceAll("\\", "/"),
   }));
   const stems = stemsIn(output ?? batchId, listed);
-  return listed.map(({ id, name }, at) => ({
-    id,
-    name,
+  return listed.map((video, at) => ({
+    id: video.id,
+    name: video.name,
     entry: undefined,
-    place: new VideoPlace(stems[at] ?? id),
+    place: submittedPlace(video, stems[at] ?? video.id),
   }));
 }
 
@@ -47,16 +49,21 @@ export function submittedVideos(
   return tasks.map((entry, at) => {
     const { id, name } = entry;
     const stem = (output === undefined ? entry.stem : undefined) ?? stems[at] ?? id;
-    return { id, name, entry, place: new VideoPlace(stem) };
+    return { id, name, entry, place: submittedPlace(entry, stem) };
   });
 }
 
 function stemsIn(
   folder: string,
-  videos: readonly { readonly package: string; readonly subfolder?: string | undefined }[],
+  videos: readonly {
+    readonly package: string;
+    readonly subfolder?: string | undefined;
+    readonly is_export?: true;
+  }[],
 ): readonly string[] {
   const subfolders = videos.some(({ subfolder }) => subfolder !== undefined)
     ? videos.map(({ subfolder = "" }) => subfolder)
     : undefined;
-  return resultStems(videos.map((video) => video.package), folder, subfolders);
+  const stemsOf = videos[0]?.is_export ? exportStems : resultStems;
+  return stemsOf(videos.map((video) => video.package), folder, subfolders);
 }

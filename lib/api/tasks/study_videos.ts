@@ -14,6 +14,7 @@ import { systemClock } from "../../os/clock.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { ExportPlace } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { SavedStudy } from "../local/saved_studies.ts";
 import { VideoPlace } from "../local/video_place.ts";
@@ -69,7 +70,11 @@ export async function saveStudy(
     job_id,
     saved_at_ms: systemClock.wallMs(),
     source: commandOf(description).source,
-    videos: videos.map(({ file, place }) => ({ name: file, stem: place.stem })),
+    videos: videos.map(({ file, place }) => ({
+      name: file,
+      stem: place.stem,
+      ...place instanceof ExportPlace && { exported: place.predictions },
+    })),
   });
 }
 
@@ -80,13 +85,20 @@ export async function studyVideos(batch: Submission, store: LocalStore): Promise
   if (role === "new" && saved === undefined) return [];
   const listed = new Map(saved?.videos.map(({ stem, name }) => [stem, name]));
   const names = new Map(listed);
+  const sources = new Map(saved?.videos.map(({ stem, exported }) => [stem, exported]));
   // Earlier releases saved no list when they resumed.
   const rounds = role === "part" || saved === undefined ? await sameCommands(batch, store) : [];
-  for (const { stem, name } of [...rounds, batch].flatMap(({ tasks }) => tasks)) {
+  for (
+    const { stem, name, is_export, package: path } of [...rounds, batch].flatMap(({ tasks }) =>
+      tasks
+    )
+  ) {
     if (stem !== undefined && !names.has(stem)) names.set(stem, name);
+    if (stem !== undefined && is_export) sources.set(stem, path);
   }
   const videos = await mapInGroups([...names], async ([stem, name]) => {
-    const place = new VideoPlace(stem);
+    const source = sources.get(stem);
+    const place = source === undefined ? new VideoPlace(stem) : new ExportPlace(source, stem);
     return { name, place, isFilled: await place.isFilled() };
   });
   const open = new Set(videos.flatMap((one) => one.isFilled ? [] : dirname(one.place.stem)));
@@ -111,6 +123,8 @@ async function findSaved(batch: Submission, store: LocalStore): Promise<SavedStu
   const stems = new Set(batch.tasks.map(({ stem }) => stem));
   const latest = new Map<string, SavedStudy>();
   for await (const study of store.studies.all()) {
+    // One folder may be both tracked and exported.
+    if (!study.videos[0]?.exported !== !batch.tasks[0]?.is_export) continue;
     const isLater = study.job_id === batch.job_id || study.saved_at_ms >= batch.submitted_at_ms;
     const applies = role === "part" && study.source === source ||
       isLater && study.videos.some(({ stem }) => stems.has(stem));
@@ -129,7 +143,8 @@ async function sameCommands(batch: Submission, store: LocalStore): Promise<Submi
   const roots = [...new Set([...paths, ...stems].map((path) => dirname(path)))];
   const isNear = (folder: string) => roots.some((root) => isWithin(root, folder));
   return (await batchesIn(isNear, batch, store))
-    .filter(({ description }) => commandOf(description).source === source);
+    .filter(({ description }) => commandOf(description).source === source)
+    .filter(({ tasks }) => tasks[0]?.is_export === batch.tasks[0]?.is_export);
 }
 
 /** Returns the batches with results in such a folder, oldest first. `jobs` reports unreadable ones. */

@@ -19,7 +19,10 @@ export function requireBatchExports(videos: readonly BatchVideoView[]): void {
   const failures = videos.filter(({ isOfOtherJob }) => !isOfOtherJob).flatMap((
     { name, warnings = [] },
   ) => failedExports(warnings).map((warning) => `${cleanText(name)}: ${warning}`));
-  refuse("All predictions are saved", failures);
+  refuse(
+    videos[0]?.exports ? "The input files are unchanged" : "All predictions are saved",
+    failures,
+  );
 }
 
 function refuse(saved: string, failures: readonly string[]): void {

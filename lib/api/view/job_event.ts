@@ -19,6 +19,8 @@ export interface BatchVideoView {
   readonly worker?: PeerId;
   /** The run that has started for it. */
   readonly jobId?: JobId;
+  /** Set if the job only exports it. Has the paths of its exports once the batch has ended. */
+  readonly exports?: readonly string[];
   /** A summary of its predictions. */
   readonly found?: PredictionCount;
   /** The warnings among its results, such as a missing export or a smaller batch. */

@@ -31,6 +31,8 @@ export const submittedTaskSchema = z.object({
   stem: z.string().exactOptional(),
   /** In a recursive batch, the folder of its results within any output folder. */
   subfolder: z.string().exactOptional(),
+  /** Set if the task only exports `package`. */
+  is_export: z.literal(true).exactOptional(),
   request_sha256: sha256Schema.exactOptional(),
   request_facts: requestFactsSchema.exactOptional(),
   /** Why it could not be submitted. */

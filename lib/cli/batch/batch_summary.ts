@@ -1,6 +1,6 @@
 /** Summarizes a finished batch: the results for each video, the failures, and the next steps. */
 
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { BatchQuality, BatchResult } from "../../api/view/follow_result.ts";
 import { errorMessage } from "../../base/error_message.ts";
@@ -46,6 +46,16 @@ const COLUMNS: readonly Column<BatchVideoView>[] = [
   { head: "PREDICTIONS", droppedAt: 1, cell: predictionsText },
 ];
 
+const EXPORT_COLUMNS: readonly Column<BatchVideoView>[] = [
+  { head: "FILE", droppedAt: 0, cell: ({ name }) => name },
+  { head: "EXPORTS", droppedAt: 1, cell: predictionsText },
+];
+
+/** Returns whether a batch exports existing files, and predicts nothing. */
+function isExport([first]: readonly BatchVideoView[]): boolean {
+  return first?.exports !== undefined;
+}
+
 /** Returns the column that names each video's flags, if any video has one. */
 function flagColumns(rows: BatchQuality["rows"]): Column<BatchVideoView>[] {
   if (!flagKinds(rows)?.length) return [];
@@ -61,14 +71,18 @@ export function printBatchSummary(
   io: Io,
   rows: BatchQuality["rows"] = [],
 ): void {
-  const table = COLUMNS.toSpliced(-1, 0, ...flagColumns(rows));
+  const table = (isExport(videos) ? EXPORT_COLUMNS : COLUMNS).toSpliced(
+    -1,
+    0,
+    ...flagColumns(rows),
+  );
   // Paths are only truncated on a terminal.
   const columns = io.isTerminal ? io.columns : Infinity;
   for (const line of tableLines(videos, table, { columns, isColored: io.isColored })) {
     io.out(line);
   }
   const empty = videos.filter(({ found }) => found?.animals === 0);
-  if (empty.length > 0) {
+  if (empty.length > 0 && !isExport(videos)) {
     io.err(
       `No animals were found in ${namesOf(empty)}. ` +
         "Try a lower --peak-threshold, more epochs, or more labels with `sleap-rtc review`.",
@@ -115,10 +129,15 @@ export function batchReport(
       earlier_job_id: earlierJobId,
     });
   }
-  const folders = new Set(videos.map(({ predictions }) => dirname(predictions)));
+  const folders = new Set(
+    videos.flatMap(({ predictions, exports = [predictions] }) => exports).map((path) =>
+      dirname(path)
+    ),
+  );
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
   const lacking = videos.filter(({ warnings = [] }) => missingExports(warnings).length > 0);
   const lacks = lacking.length === 0 ? "" : `. Some files are missing for ${namesOf(lacking)}.`;
+  if (isExport(videos)) return `Done: ${count(videos.length, "file")}, exports in ${place}${lacks}`;
   return `Done: ${count(videos.length, "video")}, ${
     foundText(found)
   }, predictions in ${place}${lacks}`;
@@ -182,10 +201,11 @@ export function batchFailure(videos: readonly BatchVideoView[], jobId: JobId | u
   }
   const rest = left === 0 ? "" : `, and ${count(left, "video")} did not start`;
   const isTracked = failed.every(({ isTracked }) => isTracked);
-  const problem = isTracked ? "Tracking succeeded, but the download failed" : "Tracking failed";
+  const [work, option] = isExport(videos) ? ["Exporting", "again"] : ["Tracking", "with --resume"];
+  const problem = isTracked ? `${work} succeeded, but the download failed` : `${work} failed`;
   const message = `${problem} for ${
     namesOf(failed)
-  }${rest}. To retry, run the same \`track\` command with --resume${
+  }${rest}. To retry, run the same \`track\` command ${option}${
     jobId === undefined || isTracked ? "" : `, or \`sleap-rtc rerun ${jobId} --failed\``
   }.`;
   if (failed.every(({ error }) => error instanceof UsageError)) {
@@ -216,7 +236,7 @@ export function printBatchDetached(
   const done = videos.filter(({ state }) => state === "succeeded").length;
   const others = videos.length - done - running.length;
   io.err(
-    `${done} of ${count(videos.length, "video")} tracked; ` +
+    `${done} of ${count(videos.length, "video")} ${isExport(videos) ? "exported" : "tracked"}; ` +
       `${
         running.length === 0 ? "" : `${running.length} still running on workers, and `
       }${others} ` +
@@ -225,11 +245,15 @@ export function printBatchDetached(
   if (jobId !== undefined) {
     io.err(`The submitted videos stay in the queue. To cancel them: sleap-rtc cancel ${jobId}`);
   }
-  io.err("To track the rest, run the same command with --resume");
+  io.err(
+    isExport(videos)
+      ? "To export the rest, run the same command again"
+      : "To track the rest, run the same command with --resume",
+  );
 }
 
-function predictionsText({ state, predictions }: BatchVideoView): string {
-  if (state === "succeeded") return predictions;
+function predictionsText({ state, predictions, exports }: BatchVideoView): string {
+  if (state === "succeeded") return exports?.map((path) => basename(path)).join(" ") ?? predictions;
   return state === "failed" ? "failed" : "not started";
 }
 

@@ -67,10 +67,11 @@ export async function followToEnd(
       received: async ({ home, results }) => {
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
+        const save = job.folder?.saveRecord;
         const { trainerVersion, device } = state;
         const outcome = recordedOutcome(state) ?? job.knownOutcome;
         const run = { jobId, worker: ranOn, trainerVersion, device, outcome };
-        await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log });
+        await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log, save });
         await job.received?.({ home, results });
       },
     });

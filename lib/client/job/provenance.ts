@@ -15,7 +15,6 @@ import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
 import { isExportedFile, marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { type TrainingOutcome, trainingOutcomeSchema } from "../core/job_state.ts";
-import type { SavedResults } from "./result_folder.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
 import { replaceText } from "./staging_file.ts";
 
@@ -82,6 +81,8 @@ export function modelTypes(info: RequestInfo | undefined): string[] {
 export const workerFactsSchema = z.looseObject({ id: z.string() });
 type WorkerInfo = z.infer<typeof workerFactsSchema>;
 
+const resultSchema = z.object({ path: z.string(), bytes: z.number(), sha256: z.string() });
+
 const provenanceSchema = z.object({
   format: z.literal(1),
   job_id: z.string(),
@@ -93,7 +94,9 @@ const provenanceSchema = z.object({
   batch_size_reductions: z.array(z.object({ step: z.string(), from: z.int(), to: z.int() }))
     .exactOptional(),
   /** Paths are relative to the record. */
-  results: z.array(z.object({ path: z.string(), bytes: z.number(), sha256: z.string() })),
+  results: z.array(resultSchema),
+  /** The files that earlier exports of the same input have left, with its digest at that time. */
+  earlier_exports: z.array(resultSchema.extend({ input_sha256: z.string() })).exactOptional(),
 });
 /** A provenance record. */
 export type Provenance = z.infer<typeof provenanceSchema>;
@@ -115,7 +118,9 @@ export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, trainerVersion, device, outcome, folder, files }: SavedResults & {
+  { jobId, worker, trainerVersion, device, outcome, folder, files }: {
+    readonly folder: string;
+    readonly files: readonly FileEntry[];
     readonly jobId: JobId;
     readonly worker: PeerId;
     readonly trainerVersion?: string | undefined;
@@ -124,7 +129,12 @@ export async function saveProvenance(
     readonly outcome?: TrainingOutcome | undefined;
   },
   known: { readonly request_facts?: RequestInfo; readonly worker_facts?: WorkerInfo },
-  { isShared, log }: { readonly isShared: boolean; readonly log: Log },
+  { isShared, log, save }: {
+    readonly isShared: boolean;
+    readonly log: Log;
+    /** Saves one record of all files, for a destination that depends on it. Its failure is thrown. */
+    readonly save?: ((record: Provenance) => Promise<void>) | undefined;
+  },
 ): Promise<void> {
   // A job from an earlier release has no details to record, and downloads as it did then.
   if (known.request_facts === undefined) return;
@@ -139,6 +149,7 @@ export async function saveProvenance(
       ...(device && { device }),
     },
   } as const;
+  if (save !== undefined) return await save({ ...info, results: [...files] });
   const isTraining = request.options["kind"] === "train";
   const depth = ({ path }: FileEntry) => path.split("/").length;
   const groups = isShared ? groupByRecord(files) : new Map([[PROVENANCE_NAME, files]]);
@@ -228,8 +239,13 @@ export async function moveProvenance(
   const results = record.results.map((file) => ({ ...file, path: rename(file.path) }));
   // The results that the older record at `to` describes have just been replaced.
   if (await readProvenance(to) === undefined) await write(to, { ...record, results });
-  else await replaceText(to, recordText({ ...record, results }));
+  else await replaceProvenance(to, { ...record, results });
   if (from !== to) await Deno.remove(from);
+}
+
+/** Replaces a record whose results have just been replaced. */
+export async function replaceProvenance(path: string, record: Provenance): Promise<void> {
+  await replaceText(path, recordText(record));
 }
 
 function recordText(record: Provenance): string {

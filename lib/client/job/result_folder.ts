@@ -19,6 +19,7 @@ import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
+import type { Provenance } from "./provenance.ts";
 import { arrangeResults, type ResultLayout } from "./result_layout.ts";
 import { hasFilesAt, moveIfAbsent, requireEmpty } from "./safe_move.ts";
 
@@ -42,6 +43,8 @@ export class ResultFolder {
   readonly path: string;
   /** Exists from the start of a download until it is finished. */
   readonly stagingFolder: string;
+  /** Set if the destination saves the provenance record itself. */
+  readonly saveRecord?: (record: Provenance) => Promise<void>;
   readonly #jobId: JobId;
   readonly #layout: ResultLayout | undefined;
   readonly #lock: string;

@@ -25,7 +25,12 @@ export function withoutResults(state: Exclude<TaskState, "succeeded"> | undefine
   return { predictions: undefined, record: { unmeasured }, hasFailed: state === "failed" };
 }
 
-/** Reads the record among downloaded results. */
-export async function downloadedQuality(results: ResultFiles): Promise<ResultQuality> {
-  return { predictions: predictionsIn(results)[0], record: await readQualityRecord(results) };
+/** Reads the record among downloaded results. Those of an export name its `source`. */
+export async function downloadedQuality(
+  results: ResultFiles & { readonly source?: string },
+): Promise<ResultQuality> {
+  return {
+    predictions: results.source ?? predictionsIn(results)[0],
+    record: await readQualityRecord(results),
+  };
 }

@@ -56,3 +56,14 @@ Deno.test("a score is refused only for the versions in which it fails", async ()
   deepEqual(await refused({ scoring_method: "oks" }, ["head"]), ["0.3.3", "0.3.5"]);
   deepEqual(await refused({ features: "centroids" }, ["head"]), ["0.2.0"]);
 });
+
+Deno.test("an earlier release gets no export without tracking", async () => {
+  await using job = await prepareTracking({
+    ...{ file: fixture("predictions.slp"), runner: "sleap-nn", excludeUserLabeled: false },
+    ...{ models: [], exports: ["csv"], maps: [], options: {}, isExportOnly: true },
+  });
+  const workers = [{ capabilities: ["tasks"] }, capabilityProperties()]
+    .map((properties, at) => worker(`w${at}`, { metadata: { tags: [], properties } }));
+  const refusals = await trainerRefusals({ ...job, outputFolder: ".", reattachMs: 0 }, workers);
+  deepEqual([...refusals.keys()], [workers[0]?.peer_id]);
+});

@@ -91,3 +91,54 @@ Deno.test("CPU slots: a drain waits for their runs", () => {
   deepEqual(scene.step(unneeded(ONE)), [`left_gpu ${ONE}`, `cpu_jobs ${ONE}`, "status draining -"]);
   deepEqual(scene.step(DONE).at(-1), "drained");
 });
+
+const EXPORT = {
+  ...RESERVE,
+  spec: {
+    kind: "track",
+    runner: "sleap-nn",
+    package: SPEC.package,
+    run_name: "a",
+    models: [],
+    export: ["csv"],
+    export_only: true,
+  },
+} as const;
+
+/** Bob's job is on the only GPU. */
+function busyScene(): WorkerScene {
+  const scene = new WorkerScene(1, 1, true);
+  scene.step({ type: "started", left: [BOBS] });
+  scene.come(ADA, "ada");
+  return scene;
+}
+
+Deno.test("CPU slots: an export leases one beside a busy GPU, until the lease expires", () => {
+  const scene = busyScene();
+  scene.inquire(ADA, EXPORT);
+  deepEqual(scene.examined(), [
+    `cpu_jobs ${ONE}`,
+    `prepare ${ONE}`,
+    "tell ada job_lease",
+    "wake 15000",
+  ]);
+  scene.now = 15_000;
+  deepEqual(scene.step({ type: "woke", slot: ONE }), ["cpu_jobs", `discard ${ONE}`]);
+});
+
+Deno.test("CPU slots: an export waits for one, and leaves the GPU free", () => {
+  const scene = new WorkerScene(1, 1, true);
+  scene.run(EXPORT);
+  deepEqual(scene.inquire(ADA, { ...EXPORT, job_id: TWO }), [
+    "tell ada busy: All CPU slots of the worker are in use",
+  ]);
+  scene.inquire(ADA, { ...RESERVE, job_id: TWO });
+  ok(scene.examined().includes("tell ada job_lease"));
+});
+
+Deno.test("CPU slots: a worker under maintenance takes no export", () => {
+  const scene = busyScene();
+  scene.step({ type: "obstructed", by: "maintenance", reason: "Upgrading" });
+  scene.inquire(ADA, EXPORT);
+  deepEqual(scene.examined(), ["tell ada closed: Upgrading"]);
+});

@@ -58,8 +58,10 @@ export class WorkerScene {
   /** The latest effect that requested a disk operation. */
   asked: Extract<JobEffect, { type: "examine" | "look_up" | "list_results" }> | undefined;
 
-  constructor(slotCount = 1, cpuSlotCount = 0) {
-    const offer = { runners: ["demo"], executables: { programs: {} }, slotCount, cpuSlotCount };
+  constructor(slotCount = 1, cpuSlotCount = 0, hasTrainer = false) {
+    const programs = hasTrainer ? { "sleap-nn": { path: "sleap-nn", python: "python" } } : {};
+    const runners = ["demo", ...Object.keys(programs)];
+    const offer = { runners, executables: { programs }, slotCount, cpuSlotCount };
     this.#jobs = new WorkerJobs({ offer, serveMs: SERVE_MS });
   }
 

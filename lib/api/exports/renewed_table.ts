@@ -1,0 +1,116 @@
+/**
+ * Keeps the quality table of exported files up to date.
+ *
+ * A hidden index beside the table lists the measurements behind each row, so that exporting some files
+ * keeps the rows of the others. It also has the table's digest, so that an edited table is left alone.
+ */
+
+import { existsSync, statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { z } from "zod";
+import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
+import { replaceText } from "../../client/job/staging_file.ts";
+import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
+import { withSlashes } from "../../os/platform/paths.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
+import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
+import { QUALITY_TABLE, qualityCsv } from "../../sleap/quality/quality_table.ts";
+import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+
+const INDEX_NAME = ".sleap-rtc-quality-index.json";
+const indexSchema = z.object({
+  table: z.string().regex(/^quality[\w.]*\.csv$/),
+  sha256: z.string(),
+  /** Paths are relative to the index. */
+  rows: z.array(z.object({ name: z.string(), predictions: z.string(), measured: z.string() })),
+});
+
+/** One file of a table. */
+export interface TableSource {
+  readonly name: string;
+  readonly predictions: string;
+  /** The path of its measurements. */
+  readonly measured: string;
+  /** Set if they were already read, or if the file has failed. */
+  readonly input?: QualityInput;
+  /** Whether an export has just checked them against the file. */
+  readonly isCurrent?: boolean;
+}
+
+/** How a table is renewed. */
+export interface TableRenewal {
+  readonly ignored: readonly QualityFlagKind[];
+  /** Returns the files of a table that a batch has written, unless it was edited. */
+  recognize(path: string): Promise<readonly TableSource[] | undefined>;
+}
+
+/** Returns whether an export has written a table in `folder`. */
+export function hasRenewedTable(folder: string): boolean {
+  return existsSync(join(folder, INDEX_NAME));
+}
+
+/** Adds or updates the rows of `sources` in the table of `folder`. Returns its path. */
+export async function renewQualityTable(
+  folder: string,
+  sources: readonly TableSource[],
+  { ignored, recognize }: TableRenewal,
+): Promise<string> {
+  const usual = join(folder, QUALITY_TABLE);
+  const index = await readIndex(folder);
+  const adopted = index.unedited === usual ? undefined : await recognize(usual);
+  const earlier = [...adopted ?? [], ...index.rows].filter((row) => existsSync(row.predictions));
+  const merged = mergeSources([...earlier, ...sources]);
+  const text = qualityCsv(assessQuality(await mapInGroups(merged, readTableSource), ignored));
+  const replaced = adopted ? usual : existsSync(usual) ? index.unedited : undefined;
+  if (replaced !== undefined) await replaceText(replaced, text);
+  const path = replaced ?? await saveWithoutOverwriting(usual, "export", text);
+  const within = (file: string) => withSlashes(relative(folder, file));
+  const rows = merged.map(({ name, predictions, measured }) => (
+    { name, predictions: within(predictions), measured: within(measured) }
+  ));
+  const sha256 = sha256OfBytes(new TextEncoder().encode(text));
+  await replaceText(
+    join(folder, INDEX_NAME),
+    JSON.stringify({ table: basename(path), sha256, rows }),
+  );
+  return path;
+}
+
+/** Returns the input of the quality rules for a file. */
+export async function readTableSource(
+  { name, predictions, measured, input }: TableSource,
+): Promise<QualityInput> {
+  if (input !== undefined) return { ...input, video: name };
+  const files = existsSync(measured) ? [{ path: basename(measured) }] : [];
+  const record = await readQualityRecord({ folder: dirname(measured), files });
+  return { video: name, taskId: undefined, predictions, record };
+}
+
+/** A file keeps its row's name and position, and gets its newest measurements. */
+function mergeSources(sources: readonly TableSource[]): TableSource[] {
+  const savedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const rows = new Map<string, TableSource>();
+  for (const source of sources) {
+    const old = rows.get(source.predictions) ?? source;
+    const isOlder = old.measured !== source.measured && !source.isCurrent &&
+      !source.input?.hasFailed &&
+      savedMs(source.measured) < savedMs(old.measured);
+    if (!isOlder) rows.set(source.predictions, { ...source, name: old.name });
+  }
+  return [...rows.values()];
+}
+
+/** Without a readable index, the table counts as edited. */
+async function readIndex(folder: string): Promise<{ rows: TableSource[]; unedited?: string }> {
+  if (!hasRenewedTable(folder)) return { rows: [] };
+  const index = decodeJson(await Deno.readTextFile(join(folder, INDEX_NAME)), indexSchema);
+  if (!index.ok) return { rows: [] };
+  const path = join(folder, index.value.table);
+  const rows = index.value.rows.map(({ name, predictions, measured }) => (
+    { name, predictions: resolve(folder, predictions), measured: resolve(folder, measured) }
+  ));
+  const isUnedited = existsSync(path) && (await digestFile(path)).sha256 === index.value.sha256;
+  return { rows, ...isUnedited && { unedited: path } };
+}

@@ -1,0 +1,194 @@
+/** Tests how exports of existing files are named, renewed and reported, with text in place of poses. */
+
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { basename, dirname, join } from "node:path";
+import { hasCurrentExports } from "../../../lib/api/exports/current_exports.ts";
+import { withExportStatus } from "../../../lib/api/exports/export_status.ts";
+import { renewQualityTable } from "../../../lib/api/exports/renewed_table.ts";
+import { plannedView } from "../../../lib/api/follow/batch_delivery.ts";
+import { ExportFolder } from "../../../lib/api/follow/export_folder.ts";
+import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
+import { ExportPlace } from "../../../lib/api/local/export_place.ts";
+import { VideoPlace } from "../../../lib/api/local/video_place.ts";
+import { filesToExport, requireExportOptions } from "../../../lib/api/requests/export_files.ts";
+import { parseDescription } from "../../../lib/api/requests/job_description.ts";
+import { exportStems } from "../../../lib/api/requests/result_stems.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { saveProvenance } from "../../../lib/client/job/provenance.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { namesIn } from "../../../lib/os/folder_content.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
+import { isRenderedVideo, QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { withFolder } from "../../support/condition.ts";
+import { ADA } from "../../worker/core/slot/slot_scene.ts";
+
+const read = Deno.readTextFileSync;
+
+function write(path: string, text: string): string {
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  Deno.writeTextFileSync(path, text);
+  return path;
+}
+
+/** Saves the results of a job, each of which has the text of its input. */
+async function download(place: VideoPlace, endings = ["csv"], input = place.predictions) {
+  const jobId = newJobId();
+  const folder = place instanceof ExportPlace
+    ? new ExportFolder(place, jobId)
+    : new VideoFolder(place, jobId);
+  const digest = await digestFile(input);
+  const files = [...endings.map((ending) => `predictions.${ending}`), QUALITY_NAME].map((path) => ({
+    path,
+    ...digest,
+  }));
+  for (const { path } of files) write(join(folder.files, path), read(input));
+  const request_facts = {
+    submitted_at: new Date().toISOString(),
+    sleap_rtc_version: "1",
+    inputs: { files: [{ path: input, ...digest, modified: null, fingerprint: "" }] },
+    models: { files: [] },
+    videos: { files: [] },
+    worker_videos: [],
+    options: { max_tracks: 2 },
+  };
+  const saved = { jobId, worker: ADA, ...await folder.complete({ files }) };
+  await saveProvenance(saved, { request_facts }, {
+    isShared: true,
+    log: SILENT_LOG,
+    save: folder.saveRecord,
+  });
+  await folder.finish();
+}
+
+async function isCurrent(place: ExportPlace, format: "csv" | "h5" = "csv", max_tracks = 2) {
+  const { sha256 } = await digestFile(place.predictions);
+  return await hasCurrentExports(place, sha256, { exports: [format], options: { max_tracks } });
+}
+
+async function warningsOf(place: VideoPlace): Promise<string> {
+  const view = plannedView({ file: "a", bytes: 0, place, found: undefined });
+  const [video] = await withExportStatus([view], [{ place, results: await place.results() }]);
+  return video?.warnings?.join("\n") ?? "";
+}
+
+function test(name: string, body: (at: (name: string) => string) => Promise<void>): void {
+  Deno.test(`exports: ${name}`, () => withFolder((folder) => body((name) => join(folder, name))));
+}
+
+test("a file is exported again after an edit, a deletion or a change of options", async (at) => {
+  const place = new ExportPlace(write(at("a.slp"), "one"));
+  await download(place);
+  const names = (await namesIn(at("."))).toSorted();
+  deepEqual([
+    await isCurrent(place),
+    await isCurrent(place, "h5"),
+    await isCurrent(place, "csv", 3),
+  ], [true, false, false]);
+  write(at("a.slp"), "two");
+  equal(await isCurrent(place), false);
+  await download(place);
+  deepEqual([read(at("a.csv")), (await namesIn(at("."))).toSorted()], ["two", names]);
+  Deno.removeSync(at("a.csv"));
+  equal(await isCurrent(place), false);
+});
+
+test("an edited table stays, with one current table beside it", async (at) => {
+  const place = new ExportPlace(write(at("a.slp"), "one"));
+  const tables = async () =>
+    (await namesIn(at("."))).filter((name) => name.endsWith(".csv")).toSorted().map((name) =>
+      read(at(name))
+    );
+  await download(place);
+  write(at("a.csv"), "own");
+  for (const version of ["two", "three"]) {
+    write(at("a.slp"), version);
+    await download(place);
+    deepEqual(await tables(), ["own", version]);
+  }
+  match(await warningsOf(place), /^a\.csv was not replaced.* is a\.job-\w+\.csv\.$/);
+  Deno.removeSync(at("a.csv"));
+  equal(await isCurrent(place), false);
+  await download(place);
+  deepEqual([await tables(), read(at("a.csv"))], [["three"], "three"]);
+});
+
+test("a batch warns of each stale or missing export until it is renewed", async (at) => {
+  const tracked = new VideoPlace(at("a"));
+  const place = new ExportPlace(tracked.predictions);
+  await download(tracked, ["csv", "analysis.h5", "slp"], write(at("a.mp4"), "one"));
+  const later = new Date(Date.now() + 60_000);
+  Deno.utimeSync(tracked.predictions, later, later);
+  equal(await warningsOf(tracked), "");
+  Deno.utimeSync(write(tracked.predictions, "two"), later, later);
+  match(
+    await warningsOf(tracked),
+    /are older than .*a\.predictions\.slp.? --export csv --export h5 --max-tracks 2$/,
+  );
+  await download(place);
+  for (const one of [tracked, place]) {
+    match(await warningsOf(one), /^a\.predictions\.analysis\.h5 is older/);
+  }
+  await download(place, ["analysis.h5"]);
+  deepEqual([await warningsOf(tracked), read(at("a.predictions.csv"))], ["", "two"]);
+  Deno.removeSync(at("a.predictions.csv"));
+  match(await warningsOf(tracked), /^a\.predictions\.csv is missing/);
+});
+
+test("only edited predictions lose the measurements of their own job", async (at) => {
+  await download(new VideoPlace(at("a")), ["slp"], write(at("a.mp4"), "one"));
+  for (const [version, stem] of Object.entries({ one: "a", two: "a.predictions.export" })) {
+    const place = new ExportPlace(write(at("a.predictions.slp"), version));
+    await download(place);
+    equal((await place.results()).files.at(-1)?.path, `${stem}.${QUALITY_NAME}`);
+    ok(await isCurrent(place));
+  }
+});
+
+test("one file's exports never replace another's", async (at) => {
+  const placeOf = (name: string) =>
+    new ExportPlace(write(at(name), name), exportStems([at(name)], at("out"))[0]);
+  await download(placeOf("a.slp"));
+  equal(read(at("out/predictions.csv")), "a.slp");
+  await rejects(isCurrent(placeOf("b.slp")), /would replace those of .*a\.slp/);
+});
+
+test("the quality table keeps other files' rows, and an edited one stays", async (at) => {
+  const renew = (name: string) =>
+    renewQualityTable(at("."), [{ name, predictions: write(at(name), ""), measured: at("none") }], {
+      ignored: [],
+      recognize: () => Promise.resolve(undefined),
+    });
+  for (const name of ["a", "b", "a"]) equal(await renew(name), at("quality.csv"));
+  write(at("quality.csv"), "own");
+  Deno.removeSync(at("b"));
+  for (const name of ["c", "d"]) equal(await renew(name), at("quality.export.csv"));
+  deepEqual(read(at("quality.export.csv")).match(/^"\w"/gm), ['"a"', '"c"', '"d"']);
+  equal(read(at("quality.csv")), "own");
+});
+
+test("a folder, a wildcard and a list name only the .slp files", async (at) => {
+  const files = ["in/a.slp", "in/day2/a.slp"].map((name) => write(at(name), "one"));
+  const place = new ExportPlace(at("in/a.slp"));
+  await download(place, ["csv", "analysis.h5", "rendered.mp4"]);
+  ok(isRenderedVideo(basename(place.pathOf("predictions.rendered.mp4"))));
+  write(at("in/quality.csv"), "video");
+  const wildcard = (await namesIn(at("in"))).toSorted().map((name) => at(`in/${name}`));
+  for (const named of [[at("in")], wildcard, [write(at("list.txt"), files.join("\n"))]]) {
+    deepEqual(await filesToExport(named), { files, subfolders: ["", "day2"], notes: [] });
+  }
+  await rejects(filesToExport([write(at("videos/a.mp4"), "")]), /No model was given/);
+  await rejects(filesToExport([at("videos")]), /No model was given/);
+});
+
+Deno.test("exports: options that would change poses are refused", () => {
+  const check = (more: object) => {
+    const description = parseDescription({ kind: "track", files: ["a.slp"], ...more });
+    ok(description.kind === "track");
+    requireExportOptions(description);
+  };
+  check({ options: { max_tracks: 2, tracking: false } });
+  throws(
+    () => check({ frames: "0-9", videoIndex: 0, options: { filter_overlapping: true } }),
+    /--frames, --video-index, --filter-overlapping\./,
+  );
+});
