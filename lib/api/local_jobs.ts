@@ -6,6 +6,7 @@ import type { RecordedStatus } from "../client/core/job_state.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
+import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { recordedStatus } from "./local/core/local_state.ts";
 import type { SavedRun } from "./local/local_tasks.ts";
 import { LocalStore } from "./local/local_store.ts";
@@ -40,6 +41,15 @@ export class LocalJobs {
   /** Returns the description of the job that a run or task belongs to, if it was submitted here. */
   async description(id: JobId): Promise<unknown> {
     return (await this.#store.submission(parentJobId(jobOfRunId(id))))?.description;
+  }
+
+  /** Names the missing and outdated exports in the last download of a single prediction. */
+  async exportWarning(id: JobId): Promise<string | undefined> {
+    const results = await this.#store.tasks.editedResults(id);
+    const saved = results?.files.find(({ path }) => isPredictionsFile(path));
+    if (results === undefined || saved === undefined) return undefined;
+    const { dueExportsWarning } = await import("./exports/export_status.ts");
+    return await dueExportsWarning(join(results.folder, saved.path));
   }
 
   /** Returns the video that a run predicts on, if it was submitted here. */

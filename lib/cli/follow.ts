@@ -57,7 +57,7 @@ export const followCommand = defineCommand({
       const job = room.jobWithId(jobId);
       const downloaded = isFromStart ? undefined : await job.downloaded(output, true);
       if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, flags, io);
-      await requireFreeResultsFolder(job, output);
+      await requireFreeResultsFolder(job, output, io);
       if (detacher !== undefined) {
         const { detachJob } = await import("./unattended/detached_job.ts");
         const follow = { output: output && resolve(output), from_start: isFromStart };

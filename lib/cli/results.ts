@@ -58,7 +58,7 @@ export const resultsCommand = defineCommand({
       if (downloaded !== undefined) {
         return await printJobEnd(jobId, downloaded, { json, report }, io);
       }
-      await requireFreeResultsFolder(job, output);
+      await requireFreeResultsFolder(job, output, io);
       return await showJob(job, { output, isFetchOnly: true, report }, flags, io);
     });
   },

@@ -2,6 +2,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import type { Provenance } from "../../client/job/provenance.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { shellWord } from "../../os/shell_word.ts";
@@ -11,7 +12,7 @@ import { isExportedFile } from "../../sleap/runner/result_files.ts";
 import { exportedInput, exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
-import { isExportPresent, savedExports } from "../local/export_history.ts";
+import { isExportPresent, savedExports, trackingRecord } from "../local/export_history.ts";
 
 /** An input of a batch, and its results if it has succeeded. */
 interface PlacedResults {
@@ -32,7 +33,7 @@ export async function withExportStatus(
   videos: readonly BatchVideoView[],
   placed: readonly PlacedResults[],
 ): Promise<BatchVideoView[]> {
-  const due = await mapInGroups(placed, dueExports);
+  const due = await mapInGroups(placed, dueInBatch);
   const byFolder = Map.groupBy(due.filter((one) => one !== undefined), folderOf);
   const advice = new Map([...byFolder].map(([folder, all]) => [folder, renewalAdvice(all)]));
   return videos.map((video, index) => {
@@ -57,17 +58,28 @@ function keptWarning(place: ExportPlace, path: string): string[] {
   )];
 }
 
-async function dueExports(
-  { place: given, results }: PlacedResults,
-): Promise<DueExports | undefined> {
-  if (results?.record === undefined) return undefined;
-  const { folder, record, isUntouched } = results;
-  if (isUntouched || !existsSync(given.predictions)) return undefined;
-  const place = given instanceof ExportPlace ? given : new ExportPlace(given.predictions);
+/** Returns the warning about the exports of a single job's predictions, if any are due. */
+export async function dueExportsWarning(predictions: string): Promise<string | undefined> {
+  const record = await trackingRecord(predictions);
+  const due = record && await dueExports(new ExportPlace(predictions), record);
+  return due && `${dueText(due)} ${renewalAdvice([due])}`;
+}
+
+async function dueInBatch({ place, results }: PlacedResults): Promise<DueExports | undefined> {
+  if (results?.record === undefined || results.isUntouched) return undefined;
+  return await dueExports(
+    place instanceof ExportPlace ? place : new ExportPlace(place.predictions),
+    results.record,
+  );
+}
+
+/** @param record That of the job that is being reported. Only its own formats can be missing. */
+async function dueExports(place: ExportPlace, record: Provenance): Promise<DueExports | undefined> {
+  if (!existsSync(place.predictions)) return undefined;
   const saved = (await savedExports(place)).filter(({ path }) => isExportedFile(path));
   if (saved.length === 0) return undefined;
   const [input, { size, mtime }] = [exportedInput(record), statSync(place.predictions)];
-  const isSame = place === given && input?.bytes === size &&
+  const isSame = input?.path === place.predictions && input.bytes === size &&
     input.modified === mtime?.toISOString();
   const current = isSame ? input.sha256 : (await digestFile(place.predictions)).sha256;
   const missing = new Set<string>();
@@ -76,7 +88,7 @@ async function dueExports(
     const isRequested = record.results.some(({ path }) => exportFormatOf(path) === format);
     // The newest export comes first.
     for (const file of all.filter(({ input_sha256 }) => input_sha256 === all[0]?.input_sha256)) {
-      if (isExportPresent(folder, file)) {
+      if (isExportPresent(dirname(place.stem), file)) {
         if (file.input_sha256 !== current) stale.add(file.path);
       } else if (isRequested) missing.add(file.path);
     }

@@ -31,10 +31,15 @@ export async function savedExports(place: ExportPlace): Promise<SavedExport[]> {
   );
 }
 
+/** Returns the record of the job that has made the predictions, in a shared folder or in its own. */
+export async function trackingRecord(predictions: string): Promise<Provenance | undefined> {
+  return await readProvenance(provenancePathOf(predictions)) ??
+    await readProvenance(join(dirname(predictions), PROVENANCE_NAME));
+}
+
 /** Returns the exports of the job that has made the predictions. */
 async function trackedExports(predictions: string): Promise<SavedExport[]> {
-  const record = await readProvenance(provenancePathOf(predictions)) ??
-    await readProvenance(join(dirname(predictions), PROVENANCE_NAME));
+  const record = await trackingRecord(predictions);
   const source = record?.results.find(({ path }) => path === basename(predictions));
   if (record === undefined || source === undefined) return [];
   return record.results.filter(({ path }) => isExportedFile(path))

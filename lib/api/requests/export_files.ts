@@ -48,7 +48,11 @@ export async function filesToExport(named: readonly string[]): Promise<Omit<Name
   for (const argument of given) {
     const isList = LIST_FILE.test(argument) && await pathKind(argument) === "file";
     const paths = isList
-      ? await (await import("./video_list_file.ts")).readVideoList(argument, RESUMED_FILES_MAX, (note) => notes.push(note))
+      ? await (await import("./video_list_file.ts")).readVideoList(
+        argument,
+        RESUMED_FILES_MAX,
+        (note) => notes.push(note),
+      )
       : [argument];
     for (const path of paths) {
       if (!existsSync(path)) throw badInput(`${path} does not exist. Check the path.`);

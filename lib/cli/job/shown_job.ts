@@ -77,7 +77,11 @@ export async function printJobEnd(
   switch (end.type) {
     case "results":
       await printResults(
-        { ...end.result, missing: end.missing, description: await submittedDescription(id, io) },
+        {
+          ...end.result,
+          missing: end.missing,
+          description: await (await localJobsOf(io)).description(id),
+        },
         report ?? doneReporter(json, io),
         json,
         io,
@@ -114,14 +118,14 @@ export async function printJobEnd(
   }
 }
 
-async function submittedDescription(id: JobId, io: Io): Promise<unknown> {
+async function localJobsOf(io: Io) {
   const { installationFolder } = await import("../../settings/config.ts");
   const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
-  return await new LocalJobs(jobsFolderIn(installationFolder(io.env))).description(id);
+  return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
 }
 
 /**
- * Checks that an existing job's results folder is free.
+ * Checks that an existing job's results folder is free, after a warning about any stale exports.
  *
  * @throws {UsageError} If the folder is not empty, even if the room is also unreachable.
  * @throws {Failure} If the room is unreachable.
@@ -129,7 +133,10 @@ async function submittedDescription(id: JobId, io: Io): Promise<unknown> {
 export async function requireFreeResultsFolder(
   job: Job,
   output: string | undefined,
+  io: Io,
 ): Promise<void> {
+  const warning = await (await localJobsOf(io)).exportWarning(job.id);
+  if (warning !== undefined) io.err(warning);
   try {
     await job.keep();
   } finally {
