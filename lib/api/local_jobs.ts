@@ -48,7 +48,7 @@ export class LocalJobs {
     const results = await this.#store.tasks.editedResults(id);
     const saved = results?.files.find(({ path }) => isPredictionsFile(path));
     if (results === undefined || saved === undefined) return undefined;
-    const { dueExportsWarning } = await import("./exports/export_status.ts");
+    const { dueExportsWarning } = await import("./follow/export_status.ts");
     return await dueExportsWarning(join(results.folder, saved.path));
   }
 

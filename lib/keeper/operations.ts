@@ -11,6 +11,7 @@ import type { JobId, PeerId, Sha256 } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { SECOND_MS } from "../base/time.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
+import type { QueuedRun } from "../client/job/queue_place.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { keepTrainer } from "../client/job/trainer_preference.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
@@ -60,7 +61,6 @@ import type { RunResults } from "./run_results.ts";
 import {
   LastingRefusal,
   outdatedWorker,
-  type QueuedRun,
   type QueueEntry,
   requireWillingWorker,
   type RunRequest,

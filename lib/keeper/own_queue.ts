@@ -2,11 +2,12 @@
 
 import type { JobId, LinkId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import type { QueuedRun } from "../client/job/queue_place.ts";
 import { holderOf } from "../client/job/queue_status.ts";
 import { newLinkId } from "../os/random_ids.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
-import type { QueuedRun, QueueEntry } from "./run_start.ts";
+import type { QueueEntry } from "./run_start.ts";
 
 /** Between two renewals of a request, which also update its backlog. */
 const RENEW_MS = SECOND_MS;

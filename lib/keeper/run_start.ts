@@ -7,7 +7,7 @@ import { JobState } from "../client/core/job_state.ts";
 import { EligibilityCheck, refusalBy, RejectedTurns } from "../client/job/eligibility_check.ts";
 import type { SubmissionEvent } from "../client/job/event.ts";
 import { driveJob, type DrivenJob } from "../client/job/job_driver.ts";
-import type { QueuePlace } from "../client/job/queue_place.ts";
+import type { QueuedRun } from "../client/job/queue_place.ts";
 import { RefusedByWorkers } from "../client/job/refusal.ts";
 import { type Rejection, rejectionBy } from "../client/job/rejection.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
@@ -29,9 +29,6 @@ const DISCOVER_AGAIN_MS = SECOND_MS;
 const TURN_AGAIN_MS = SECOND_MS;
 /** The first pause for a CPU slot, and its growth. Higher: the slot idles between short tasks. */
 const CPU_TURN_AGAIN_MS = 100;
-
-/** A run's request in the room's queue. Disposing of it leaves the queue. */
-export type QueuedRun = Pick<QueuePlace, "turn" | "change" | "workers"> & AsyncDisposable;
 
 /** A keeper's request for the room's queue. */
 export interface QueueEntry {

@@ -16,7 +16,7 @@ import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
-import { withExportStatus } from "../exports/export_status.ts";
+import { withExportStatus } from "./export_status.ts";
 import { ExportPlace, submittedPlace } from "../local/export_place.ts";
 import { EarlierPredictions } from "../requests/earlier_predictions.ts";
 import { KnownPredictions } from "../local/known_predictions.ts";

@@ -25,8 +25,8 @@ import {
   readTableSource,
   renewQualityTable,
   type TableSource,
-} from "../exports/renewed_table.ts";
-import { trackedRows } from "../exports/tracked_rows.ts";
+} from "./renewed_table.ts";
+import { trackedRows } from "./tracked_rows.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import { type Study, trackAdvice } from "../requests/study.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";

@@ -2,7 +2,12 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import {
+  type FileGroup,
+  type Provenance,
+  provenancePathOf,
+  readProvenance,
+} from "../../client/job/provenance.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { isExportedFile, isQualityFile, isRenderedVideo } from "../../sleap/runner/result_files.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
@@ -109,6 +114,8 @@ export function submittedPlace(
 }
 
 /** Returns the file that an export has read. */
-export function exportedInput(record: Provenance | undefined) {
+export function exportedInput(
+  record: Provenance | undefined,
+): FileGroup["files"][number] | undefined {
   return record?.request.inputs.files[0];
 }

@@ -8,7 +8,7 @@ import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
-import { hasCurrentExports } from "../exports/current_exports.ts";
+import { hasCurrentExports } from "./current_exports.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";

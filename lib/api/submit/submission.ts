@@ -6,7 +6,7 @@ import type { Task } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
-import { withExportStatus } from "../exports/export_status.ts";
+import { withExportStatus } from "../follow/export_status.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
 import {
   exportsAmong,

@@ -156,3 +156,6 @@ export function workerWithoutTurn(
   if (error instanceof Failure && error.kind === "no_worker" && free !== undefined) return free;
   throw error;
 }
+
+/** A run's request in the room's queue. Disposing of it leaves the queue. */
+export type QueuedRun = Pick<QueuePlace, "turn" | "change" | "workers"> & AsyncDisposable;

@@ -146,7 +146,7 @@ function obstacleOf(
   if (!alive) return is("away", "is not responding");
   const unfit = unfitReason(worker, needs);
   if (unfit !== undefined) return is("unfit", unfit);
-  if (needs.cpu_only && (status === "busy" || status === "reserved")) {
+  if (needs.cpu_only && SERVING.includes(status) && status !== "maintenance") {
     return is("free", "will run it in its next free CPU slot");
   }
   const request = waitingJob(list, jobId);

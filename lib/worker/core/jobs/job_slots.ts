@@ -20,6 +20,7 @@ import {
 } from "../../../files/core/job_record.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { rankGpus } from "../../../protocol/worker/gpu_fit.ts";
+import { CPU_SLOTS_MAX } from "../../../protocol/worker/slots.ts";
 import type { SlotWork } from "../../../protocol/worker/worker.ts";
 import { isExportOnly } from "../../../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../../../sleap/runner/registry.ts";
@@ -47,6 +48,7 @@ type Reservation = Extract<JobInquiry, { type: "job_reserve" }>;
 interface HeldJob extends JobOwnership {
   /** Empty in a CPU slot. */
   readonly slots: readonly number[];
+  readonly isExport: boolean;
   /** The position reached in its trainer's output; absent before the first report. */
   readonly reported?: ReportedOutput | undefined;
 }
@@ -82,8 +84,10 @@ export class JobSlots {
 
   /** Whether a slot of the kind that `spec` needs has no job. */
   hasFreeFor(spec: Reservation["spec"]): boolean {
-    if (isExportOnly(spec)) return this.#cpuSlots.size < this.#cpuSlotCount;
-    return this.#leads.some(({ jobId }) => jobId === undefined);
+    if (!isExportOnly(spec)) return this.#leads.some(({ jobId }) => jobId === undefined);
+    // One export may exceed the count. The runs of a long batch would take each slot before it.
+    const hasExport = this.#held.values().some(({ isExport }) => isExport);
+    return this.#cpuSlots.size < (hasExport ? this.#cpuSlotCount : CPU_SLOTS_MAX);
   }
 
   /** When each slot is expected to be free; `undefined` if unknown. */
@@ -156,7 +160,12 @@ export class JobSlots {
       : chooseSlots(request, refusals, conditions);
     if ("code" in slots) return this.#clients.send(client, refusalMessage(request, slots));
     const owner = mandatedOwner(spec) ?? this.#clients.asOwner(client);
-    this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots });
+    this.#held.set(jobId, {
+      owner,
+      mandate: spec.run?.mandate,
+      slots,
+      isExport: isExportOnly(spec),
+    });
     if (slots.length === 0) this.#addCpuSlot(jobId);
     this.step(jobId, input, now);
   }
@@ -243,7 +252,13 @@ export class JobSlots {
   /** Gives a recovered job its slots again and resumes reporting where it stopped. */
   #adopt(survivor: Survivor, slots: readonly number[], now: Instant): void {
     const { jobId, owner, spec, sequence, startedAt, told: reported } = survivor;
-    this.#held.set(jobId, { owner, mandate: spec.run?.mandate, slots, reported });
+    this.#held.set(jobId, {
+      owner,
+      mandate: spec.run?.mandate,
+      slots,
+      reported,
+      isExport: isExportOnly(spec),
+    });
     if (slots.length === 0) this.#addCpuSlot(jobId);
     this.#emit({ type: "take_up", jobId, slots });
     const adopted = { client: owner.client_id, jobId, spec, sequence, startedAt: startedAt ?? now };

@@ -142,3 +142,10 @@ Deno.test("CPU slots: a worker under maintenance takes no export", () => {
   scene.inquire(ADA, EXPORT);
   deepEqual(scene.examined(), ["tell ada closed: Upgrading"]);
 });
+
+Deno.test("CPU slots: one export starts although other runs have them all", () => {
+  const scene = busyScene();
+  scene.step(unneeded(TWO));
+  scene.inquire(ADA, EXPORT);
+  ok(scene.examined().includes("tell ada job_lease"));
+});

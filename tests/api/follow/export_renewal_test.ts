@@ -2,9 +2,9 @@
 
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
-import { hasCurrentExports } from "../../../lib/api/exports/current_exports.ts";
-import { withExportStatus } from "../../../lib/api/exports/export_status.ts";
-import { renewQualityTable } from "../../../lib/api/exports/renewed_table.ts";
+import { hasCurrentExports } from "../../../lib/api/submit/current_exports.ts";
+import { withExportStatus } from "../../../lib/api/follow/export_status.ts";
+import { renewQualityTable } from "../../../lib/api/follow/renewed_table.ts";
 import { plannedView } from "../../../lib/api/follow/batch_delivery.ts";
 import { ExportFolder } from "../../../lib/api/follow/export_folder.ts";
 import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
