@@ -23,7 +23,8 @@ function space(name: string, report: Partial<DiskReport>): KeeperSpace {
   };
 }
 
-const SAFE = "has space for the whole batch. You can switch this computer off after the last upload.";
+const SAFE =
+  "has space for the whole batch. You can switch this computer off after the last upload.";
 const short = (taken: string) =>
   `No worker has space for the whole batch: ${taken}. Keep this computer on: it uploads the rest as videos finish.`;
 const SMALL = space("small", { keepable_bytes: 100e9 });
