@@ -13,6 +13,7 @@ import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkp
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
 import { type ForeignLabels, ReaderCrashed } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsDamaged } from "../../sleap/labels/training_package/refusal.ts";
@@ -239,7 +240,11 @@ export class JobRun {
         .map(({ executable }) => executable);
       const { inputs } = folder.visibleFiles;
       const outputs = [...folder.visibleFiles.outputs, ...shared ? [shared.folder] : []];
-      const confined = await sandbox?.confine(plan, { programs, inputs, outputs }, folder.jobId);
+      const confined = await sandbox?.confine(
+        plan,
+        { programs, inputs, outputs },
+        parentJobId(folder.jobId),
+      );
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
       if (cause instanceof WorkerUnfit) throw cause;

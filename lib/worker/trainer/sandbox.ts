@@ -7,12 +7,10 @@ import { readdirSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
 import { systemClock } from "../../os/clock.ts";
 import { findExecutable } from "../../os/executable.ts";
-import { parentJobId } from "../../protocol/job/task.ts";
 import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
 import {
@@ -95,13 +93,13 @@ export class Sandbox {
   /**
    * Returns the plan with the sandbox added.
    *
-   * @param taskId The tasks of one job share the search for its programs. Data and secrets are always looked up.
+   * @param job Names a job whose tasks share the search for its programs. Data and secrets are always looked up.
    * @throws {Error} If one of the job's programs is missing.
    */
   async confine(
     plan: RunPlan,
     { programs, inputs, outputs, view }: JobFiles,
-    taskId?: JobId,
+    job?: string,
   ): Promise<RunPlan> {
     const { environment, executable, folder } = plan;
     const started = [...new Set([executable, ...programs])];
@@ -109,7 +107,7 @@ export class Sandbox {
     const given = Object.values(commands)
       .flatMap(({ program, args }) => started.includes(program) ? args : [])
       .map((arg) => arg.replace(/^-[^=]*=/, ""));
-    const look = this.#lookups.of(taskId && parentJobId(taskId));
+    const look = this.#lookups.of(job);
     const places = await Promise.all(
       started.map((path) =>
         look([path, pathVariables(environment)], () => programPaths(path, environment))

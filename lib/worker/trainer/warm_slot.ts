@@ -11,7 +11,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
-import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import {
   type Clock,
@@ -76,7 +75,7 @@ export interface WarmTask {
 }
 
 /** The files of a task. */
-type TaskFiles = Pick<JobFolder, "path" | "output" | "visibleFiles" | "jobId">;
+type TaskFiles = Pick<JobFolder, "path" | "output" | "visibleFiles"> & { readonly jobId: string };
 
 /** Everything that decides what a process runs and sees. */
 interface Setup {
@@ -248,7 +247,7 @@ export class WarmSlot {
     if (server === undefined) return undefined;
     const fits = async (inputs: readonly string[]) =>
       this.#running !== undefined && !this.#running.isRetired &&
-      isDeepStrictEqual(await this.#setupOf(server, inputs, task.jobId), this.#running?.setup);
+      isDeepStrictEqual(await this.#setupOf(server, inputs), this.#running?.setup);
     if (!await fits(inputs)) {
       if (this.#runs.size > 1) return undefined;
       if (this.#running?.isStandby) {
@@ -261,7 +260,7 @@ export class WarmSlot {
         if (!await fits([])) await this.#end();
         return undefined;
       }
-      await this.#start(server, inputs, task.jobId);
+      await this.#start(server, inputs);
     }
     const running = this.#running;
     if (running === undefined) throw new Error(this.#fault ?? "Python ended during its start");
@@ -281,7 +280,7 @@ export class WarmSlot {
   }
 
   /** @param inputs A task's files. Their links to mounted folders become part of the sandbox. */
-  async #setupOf(server: RunnerCommand, inputs: readonly string[], taskId?: JobId): Promise<Setup> {
+  async #setupOf(server: RunnerCommand, inputs: readonly string[]): Promise<Setup> {
     const { pythonPackage, sandbox, jobs } = this.#options;
     const { shared, view } = this.#folder;
     const open = await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
@@ -290,16 +289,16 @@ export class WarmSlot {
       inputs: [],
       outputs: [shared],
       view: { source: view, path: jobs, inputs },
-    }, taskId) ?? open;
+    }, this.isBusy && this.#job?.hasSiblings ? this.#job.id : undefined) ?? open;
     return { plan, files: await mountedFiles(plan, jobs) };
   }
 
   /** Replaces the process. The new one counts as a standby unless a run has the slot. */
-  async #start(server: RunnerCommand, inputs: readonly string[], taskId?: JobId): Promise<void> {
+  async #start(server: RunnerCommand, inputs: readonly string[]): Promise<void> {
     const isStandby = !this.isBusy;
     await this.#end();
     await this.#folder.create();
-    const setup = await this.#setupOf(server, inputs, taskId);
+    const setup = await this.#setupOf(server, inputs);
     const process = await WarmProcess.start(setup.plan, this.#folder, () => {
       if (!this.#running?.isStandby) return;
       this.#options.log.write("info", "A standby Python is ready", { event: "standby_ready" });
