@@ -10,7 +10,11 @@ import { removeStagingFiles, replaceText } from "../../client/job/staging_file.t
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
-import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
+import {
+  assessQuality,
+  type QualityInput,
+  withEarlierExpectations,
+} from "../../sleap/quality/quality_rules.ts";
 import {
   columnsOf,
   isAnyMeasured,
@@ -227,7 +231,8 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
     if (first !== undefined) byVideo.set(csvCell(first.video), earlier);
   }
   const named = lines.flatMap((line) => byVideo.get(videoOf(line)) ?? []);
-  return tableOf(named);
+  const table = tableOf(named);
+  return table === old ? table : tableOf(withEarlierExpectations(named));
 }
 
 /** Without `--output`, videos have their own `predictions` folders, whose parent is not ours. */

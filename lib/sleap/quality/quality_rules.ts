@@ -57,9 +57,7 @@ export function assessQuality(
   inputs: readonly QualityInput[],
   ignored: readonly QualityFlagKind[] = [],
 ): VideoQuality[] {
-  const batch = describeBatch(
-    inputs.flatMap(({ record }) => "videos" in record ? record.videos : []),
-  );
+  const batch = describeBatch(inputs);
   return inputs.flatMap(({ record, hasFailed, video, ...input }): VideoQuality[] => {
     if ("unmeasured" in record) {
       const isFlagged = hasFailed && !ignored.includes("no_predictions");
@@ -139,9 +137,37 @@ function statedAnimals(video: VideoMeasures): number | undefined {
  * a video must not make the others look like extra ones.
  */
 function expectedAnimals(video: VideoMeasures, batch: Batch): number {
-  const likeBatch = video.animal_counts
-    .find((one) => one.animals === batch.animals && isLasting(one, video));
-  return statedAnimals(video) ?? likeBatch?.animals ?? video.animals_per_frame;
+  return statedAnimals(video) ?? commonAnimals(video, [batch.animals]);
+}
+
+/** Returns the first of `numbers` that many frames have, or else the video's median. */
+function commonAnimals(video: VideoMeasures, numbers: readonly (number | undefined)[]): number {
+  const common = video.animal_counts.filter((one) => isLasting(one, video));
+  return numbers.find((number) => common.some(({ animals }) => animals === number)) ??
+    video.animals_per_frame;
+}
+
+/**
+ * Returns inputs that get the rows of an earlier release, so that its table can be recognized. It
+ * believed `--max-tracks` only if many frames had that number, and preferred the batch's.
+ */
+export function withEarlierExpectations(inputs: readonly QualityInput[]): QualityInput[] {
+  const batch = describeBatch(inputs);
+  const restate = (video: VideoMeasures): VideoMeasures => {
+    const { max_tracks: limit, animals_per_frame: median, dropped } = video;
+    const usual = commonAnimals(video, [batch.animals, Math.max(limit ?? 0, median)]);
+    const most = dropped?.detections ? Math.min(usual, limit || usual) : usual;
+    const isImplied = usual === commonAnimals(video, [batch.animals]);
+    return {
+      ...video,
+      target_animals: isImplied && most === usual ? null : usual,
+      max_tracks: most === usual ? null : most,
+    };
+  };
+  return inputs.map(({ record, ...input }) => ({
+    ...input,
+    record: "videos" in record ? { videos: record.videos.map(restate) } : record,
+  }));
 }
 
 function isLasting({ frames, peak = 0 }: Stretches, { frames_read: read }: VideoMeasures): boolean {
@@ -339,7 +365,8 @@ interface Batch {
   readonly norms: readonly (Comparison & { median: number; deviation: number })[];
 }
 
-function describeBatch(videos: readonly VideoMeasures[]): Batch {
+function describeBatch(inputs: readonly QualityInput[]): Batch {
+  const videos = inputs.flatMap(({ record }) => "videos" in record ? record.videos : []);
   const medianOf = (values: readonly number[]) => weightedMedian(values.map((one) => [one, 1]));
   return {
     animals: agreedValue(videos.flatMap(({ animals_per_frame }) => animals_per_frame || [])),

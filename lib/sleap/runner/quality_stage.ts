@@ -30,6 +30,7 @@ export function qualityStages(
     range: isListed ? null : [range?.from ?? 0, range?.to ?? null],
     keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
       spec.options?.["no_empty_frames"] !== true,
+    target_animals: spec.options?.["tracking_target_instance_count"],
     tracks_labels: spec.models.length === 0,
     may_omit_frames: spec.models.length === 0 && (spec.frames ?? spec.frame_filter) === undefined,
     max_tracks: spec.options?.["max_tracks"],

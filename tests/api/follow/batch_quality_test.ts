@@ -96,6 +96,20 @@ Deno.test("a table that ends with the flag names is appended to, and resumed", (
     match(await Deno.readTextFile(path), /,flag_names,complete_frames,/);
   }));
 
+Deno.test("a released table that took a rare animal for absent is corrected", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "quality.csv");
+    const head = `${
+      RELEASED.split("\r\n")[0]
+    },flag_names,complete_frames,dropped_detections,possible_swaps`;
+    await Deno.writeTextFile(
+      path,
+      `${head}\r\n"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,,1,,\r\n`,
+    );
+    equal(await save(folder, measured("a.mp4", { max_tracks: 3 }), B), "quality.csv");
+    match(await Deno.readTextFile(path), /,swap_frames\r\n"a\.mp4".*,"lost_animal",0,,,\r\n/);
+  }));
+
 Deno.test("an unedited table is replaced when a rule is turned off or on", () =>
   withFolder(async (folder) => {
     const path = join(folder, "quality.csv");

@@ -205,7 +205,10 @@ Deno.test(
       });
 
       await test.step("a large group counts in the few frames that have all of it", async () => {
-        const rows = await measure(folder, { ...job, options: { max_tracks: 20 } }, []);
+        const rows = await measure(folder, {
+          ...job,
+          options: { max_tracks: 25, tracking_target_instance_count: 20 },
+        }, []);
         equal(rows.at(-1)?.figures?.completeFrames, 0.05);
       });
     }),
