@@ -43,7 +43,7 @@ const TRACKED = { ...TRACK, options: { tracking: true } };
 const ONE = { gpuUuids: ["GPU-a"] };
 const NO_DRIVER = /\nRuntimeError: PyTorch cannot use the job's GPU: Found no NVIDIA driver on/;
 const COMPUTED =
-  /^(Scoring pose by pose: .*\n\[patch_skipped\] Dropped detections .*\n)?computed\n$/;
+  /^(Scoring pose by pose: .*\n\[patch_skipped\] Dropped detections .*\n\[patch_skipped\] .* drop labels .*\n)?computed\n$/;
 
 const runs: [string, JobSpec, Partial<Executables>, machine: string, RegExp][] = [
   ["a training without a driver", SLEAP_NN, ONE, "0", NO_DRIVER],

@@ -10,6 +10,7 @@ Deno.test("the programs mark each skipped patch, and no other line", () => {
   deepEqual(notices.map((notice) => notice.split(/[:.]/)[0]), [
     "Leaving the frames to sleap-nn",
     "Not caching the frames, because their size is unknown",
+    "This sleap-nn may drop labels that get no track",
     "The job keeps its GPU while it tracks",
     "Dropped detections are not counted with this sleap-nn",
     "The job keeps its GPU while it tracks",
