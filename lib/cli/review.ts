@@ -120,7 +120,7 @@ function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
     ...kept.length > 0 ? [`Kept ${count(kept.length, "existing file")} unchanged`] : [],
     ...listed(kept.map(({ file }) => file)),
     ...suggested === 0 ? [] : [
-      "Open each file in SLEAP, and check that Tracks > Propagate Track Labels is on.",
+      "Open each file in SLEAP. Turn on View > Color Predicted Instances and Tracks > Propagate Track Labels.",
       "Space goes to the next place. In the first frame with swapped animals, press Ctrl+T. Then save.",
     ],
     `To export the proofread tracks: sleap-rtc track ${shellWord(output)} --export csv`,

@@ -1,6 +1,6 @@
 /** Names the exports of an existing `.slp` file after it: `fixed.csv` for `fixed.slp`. */
 
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import {
   type FileGroup,
@@ -82,10 +82,12 @@ export class ExportPlace extends VideoPlace {
     return { ...own, files: own.files.map((file) => isQualityFile(file.path) ? measured : file) };
   }
 
-  /** The source may lie elsewhere, and is not a result of the job. */
+  /** The source may lie elsewhere, and is not a result of the job. A link could lead to any file. */
   override async predictionsAndExports(): Promise<ResultFiles> {
     const { folder, files } = await this.results();
-    return { folder, files: files.filter(({ path }) => this.mayOwn(path) && isExportedFile(path)) };
+    const isOwnFile = (path: string) =>
+      this.mayOwn(path) && lstatSync(join(folder, path), { throwIfNoEntry: false })?.isFile();
+    return { folder, files: files.filter(({ path }) => isExportedFile(path) && isOwnFile(path)) };
   }
 
   /** Returns whether the last export was submitted after `atMs`, in ms since 1970. */

@@ -96,13 +96,19 @@ export function printBatchSummary(
 
 /** Names the flagged videos, or prints the `quality` event if any video was measured. */
 export function printBatchQuality(
-  quality: BatchQuality & { readonly jobId?: JobId | undefined },
+  quality: BatchQuality & {
+    readonly jobId?: JobId | undefined;
+    readonly videos?: readonly BatchVideoView[];
+  },
   isJson: boolean,
   io: Pick<Io, "out" | "err">,
 ): void {
-  const { rows, file, studyFile, advice, jobId } = quality;
+  const { rows, file, studyFile, advice, jobId, videos = [] } = quality;
   if (!isJson) {
-    [...qualityLines(rows, { file: studyFile ?? file, jobId }), ...advice ? [advice] : []]
+    [
+      ...qualityLines(rows, { file: studyFile ?? file, jobId, isExport: isExport(videos) }),
+      ...advice ? [advice] : [],
+    ]
       .forEach((line) => io.err(line));
   } else if (isAnyMeasured(rows)) {
     const files = { file: file ?? null, study_file: studyFile };

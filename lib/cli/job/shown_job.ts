@@ -93,7 +93,7 @@ export async function printJobEnd(
       if (reason !== undefined) throw reason;
       if (!json) printBatchSummary(videos, io, quality?.rows);
       if (quality !== undefined) {
-        printBatchQuality({ ...quality, jobId: jobId ?? end.earlierJobId }, json, io);
+        printBatchQuality({ ...quality, videos, jobId: jobId ?? end.earlierJobId }, json, io);
       }
       if (videos.some(({ state }) => state !== "succeeded")) throw batchFailure(videos, jobId);
       requireBatchExports(videos);

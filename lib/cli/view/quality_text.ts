@@ -24,7 +24,8 @@ export function flaggedLines(rows: readonly VideoQuality[]): string[] {
 /** Returns the lines that end a summary. `file` is the saved table. */
 export function qualityLines(
   rows: readonly VideoQuality[],
-  { file, jobId = "JOB" }: {
+  { file, jobId = "JOB", isExport }: {
+    readonly isExport?: boolean | undefined;
     readonly file?: string | undefined;
     readonly jobId?: string | undefined;
   } = {},
@@ -38,7 +39,7 @@ export function qualityLines(
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
   return [
     ...flaggedLines(rows),
-    ...figureLines(rows, jobId),
+    ...figureLines(rows, isExport ? "Corrected places still count." : swapAdvice(jobId)),
     ...[...unmeasured].map(([reason, { length }]) =>
       `Quality was not measured for ${count(length, "video")}: ${reason}.`
     ),
@@ -51,8 +52,13 @@ export function qualityLines(
   ];
 }
 
+function swapAdvice(jobId: string): string {
+  return "See them with `sleap-rtc top --web`, " +
+    `or fix them in SLEAP with \`sleap-rtc review ${jobId} --swaps --output FOLDER\`.`;
+}
+
 /** Returns the figures that deserve a look, although they raise no flag. */
-function figureLines(rows: readonly VideoQuality[], jobId: string): string[] {
+function figureLines(rows: readonly VideoQuality[], advice: string): string[] {
   const total = (some: readonly VideoQuality[], key: CountedFigure, noun: string) => {
     const found = some.flatMap(({ figures }) => figures?.[key] || []);
     const where = rows.length > 1 ? ` in ${count(found.length, "video")}` : "";
@@ -68,8 +74,7 @@ function figureLines(rows: readonly VideoQuality[], jobId: string): string[] {
     ...completeLines(rows),
     dropped && `The tracker dropped ${dropped}.`,
     swaps &&
-    `Identities may have swapped at ${swaps}${extent}. See them with \`sleap-rtc top --web\`, ` +
-      `or fix them in SLEAP with \`sleap-rtc review ${jobId} --swaps --output FOLDER\`.`,
+    `Identities may have swapped at ${swaps}${extent}. ${advice}`,
   ].filter((line) => line !== false);
 }
 
