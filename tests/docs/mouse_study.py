@@ -3,9 +3,13 @@
 The labels in mice.slp show only mice that are darker than the floor, so no model that is trained on
 them finds the white mice of cage 3. With `--correct FILE`, this script stands in for a person who
 corrects the suggested frames of FILE in SLEAP.
+
+`--crossing` draws the recordings of docs/proofreading.md instead, and `--transpose FILE` stands in for
+a person who transposes the animals at each suggestion.
 """
 
 import argparse
+from collections.abc import Callable
 from pathlib import Path
 
 import cv2
@@ -23,6 +27,7 @@ PARTS = {
 }
 EDGES = [("body", part) for part in PARTS if part != "body"]
 BLACK_MOUSE, WHITE_MOUSE = {"fur": 25, "skin": 70}, {"fur": 255, "skin": 200}
+Walk = Callable[[int, float], tuple[np.ndarray, float]]
 # A pair of models that trains in a few minutes on a CPU.
 CONFIG = """data_config:
   preprocessing: {{ ensure_grayscale: true, scale: {scale} }}
@@ -52,16 +57,22 @@ def placement(mouse: int, moment: float) -> tuple[np.ndarray, float]:
     return centre, heading
 
 
-def locate(mouse: int, moment: float, offsets: list[tuple[float, float]]) -> np.ndarray:
+def crossing(mouse: int, moment: float) -> tuple[np.ndarray, float]:
+    """Both mice walk to the right, and one climbs over the other."""
+    across = 60 * np.tanh(3 * (moment - 1.99)) * (2 * mouse - 1)
+    return np.array([70 + 60 * moment, HEIGHT / 2 + across]), 0.0
+
+
+def locate(mouse: int, moment: float, offsets: list[tuple[float, float]], walk: Walk = placement) -> np.ndarray:
     """Converts distances ahead of a mouse and to its right into pixels. Its tail swings."""
-    centre, heading = placement(mouse, moment)
+    centre, heading = walk(mouse, moment)
     ahead, right = np.array(offsets, dtype=float).T
     right += 0.01 * np.sin(7.1 * moment + mouse) * np.minimum(ahead + 22, 0) ** 2
     turn = np.array([[np.cos(heading), np.sin(heading)], [-np.sin(heading), np.cos(heading)]])
     return centre + np.stack([ahead, right], axis=1) @ turn
 
 
-def draw(moment: float, is_white: bool) -> np.ndarray:
+def draw(moment: float, is_white: bool, walk: Walk = placement) -> np.ndarray:
     y, x = np.mgrid[:HEIGHT, :WIDTH]
     picture = (135 - ((x - WIDTH / 2) ** 2 + (y - HEIGHT / 2) ** 2) / 2500).astype(np.uint8)
     # A scale bar gives all cages the same contrast, so that only the model's faults are flagged.
@@ -75,12 +86,12 @@ def draw(moment: float, is_white: bool) -> np.ndarray:
     ]
     shades = WHITE_MOUSE if is_white else BLACK_MOUSE
     for mouse in (0, 1):
-        tail = locate(mouse, moment, [(ahead, 0) for ahead in range(-20, -56, -3)])
+        tail = locate(mouse, moment, [(ahead, 0) for ahead in range(-20, -56, -3)], walk)
         line = [tail.round().astype(np.int32)]
         cv2.polylines(picture, line, False, shades["skin"], 2, cv2.LINE_AA)
-        degrees = np.degrees(placement(mouse, moment)[1])
+        degrees = np.degrees(walk(mouse, moment)[1])
         for offset, size, surface in ovals:
-            box = (tuple(locate(mouse, moment, [offset])[0]), size, degrees)
+            box = (tuple(locate(mouse, moment, [offset], walk)[0]), size, degrees)
             cv2.ellipse(picture, box, shades[surface], -1, cv2.LINE_AA)
     return cv2.GaussianBlur(picture, (0, 0), 0.7)
 
@@ -137,11 +148,43 @@ def correct(path: str) -> None:
     labels.save(path)
 
 
+def write_crossing() -> None:
+    skeleton = sio.Skeleton([*PARTS], [*EDGES])
+    moments = [cage_moment(0, frame) for frame in range(FRAMES)]
+    Path("poses").mkdir()
+    for name, walk in [("apart", placement), ("crossing", crossing)]:
+        path = Path("videos", f"{name}.mp4").resolve()
+        film(path, [draw(moment, False, walk) for moment in moments])
+        video, frames = sio.load_video(str(path)), []
+        for index, moment in enumerate(moments):
+            points = [locate(mouse, moment, [*PARTS.values()], walk) for mouse in (0, 1)]
+            scores = np.ones(len(PARTS))
+            found = [sio.PredictedInstance.from_numpy(one, skeleton, scores, 1) for one in points]
+            frames.append(sio.LabeledFrame(video, index, [*found]))
+        sio.Labels(frames).save(f"poses/{name}.slp")
+
+
+def transpose(path: str) -> None:
+    labels = sio.load_slp(path)
+    for suggestion in labels.suggestions:
+        for frame in labels.labeled_frames:
+            if frame.frame_idx >= suggestion.frame_idx:
+                one, other = frame.instances
+                one.track, other.track = other.track, one.track
+    labels.save(path)
+
+
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--correct", metavar="FILE")
-    corrected = parser.parse_args().correct
-    if corrected is None:
-        write_study()
+    parser.add_argument("--crossing", action="store_true")
+    parser.add_argument("--transpose", metavar="FILE")
+    args = parser.parse_args()
+    if args.correct:
+        correct(args.correct)
+    elif args.crossing:
+        write_crossing()
+    elif args.transpose:
+        transpose(args.transpose)
     else:
-        correct(corrected)
+        write_study()

@@ -33,6 +33,7 @@ const SAMPLE = "animal.pkg.slp";
 const ANN = "--for ann --role user --output ann.invite";
 /** These pages continue each other's project, in this order. */
 const STUDY_PAGES = ["docs/first_model.md", "docs/tracking.md", "docs/training.md"];
+const PROOFREADING_PAGE = "docs/proofreading.md";
 
 // The tutorial's models are so small that a second thread only competes with the other tests.
 Deno.env.set("OMP_NUM_THREADS", "1");
@@ -117,12 +118,17 @@ async function sampleScene(lab: Terminals, laptop: Terminals): Promise<Reader> {
   return (command) => laptop.type(command);
 }
 
-/** A lab with the real sleap-nn, and a laptop that has the drawn study and the tutorial's scripts. */
-async function studyScene(lab: Terminals, laptop: Terminals): Promise<Reader> {
+/** Starts a lab with the real sleap-nn. Returns the command that draws the mice. */
+async function startRealLab(lab: Terminals, laptop: Terminals): Promise<string> {
   const trainer = `--sleap-nn "${programPath("SLEAP_NN")}" --untried`;
   await startLab(lab, laptop, `${trainer} --name gpu-1 --gpu-memory 0 --no-direct`);
+  return `"${programPath("SLEAP_PYTHON")}" "${join(ROOT, "tests/docs/mouse_study.py")}"`;
+}
+
+/** A laptop that has the drawn study and the tutorial's scripts. */
+async function studyScene(lab: Terminals, laptop: Terminals): Promise<Reader> {
+  const drawing = await startRealLab(lab, laptop);
   await Deno.copyFile(join(lab.cwd, "ann.invite"), join(laptop.cwd, "ann.invite"));
-  const drawing = `"${programPath("SLEAP_PYTHON")}" "${join(ROOT, "tests/docs/mouse_study.py")}"`;
   await endsWith(laptop.type(drawing), 0);
   for (const { language, text } of pageAt("docs/first_model.md").blocks) {
     if (language !== "python") continue;
@@ -181,7 +187,7 @@ async function checkExample(
 
 for (const [path, page] of PAGES) {
   const examples = consoleExamples(page);
-  if (examples.length === 0 || STUDY_PAGES.includes(path)) continue;
+  if (examples.length === 0 || [...STUDY_PAGES, PROOFREADING_PAGE].includes(path)) continue;
   Deno.test(`e2e: ${path} shows what its commands print`, { ignore: lacks("jq") }, async (test) => {
     const scene = SCENES[path] ?? assert.fail(`Add a scene for ${path} to this file.`);
     await using lab = new Terminals();
@@ -216,6 +222,36 @@ Deno.test("e2e: the tutorial and its guides show what the real sleap-nn gives", 
         assert.fail(`The model ${name} has no error.`);
     assert.ok(errorOf("second") < errorOf("first"), JSON.stringify(models));
   });
+});
+
+Deno.test("e2e: the guide to proofreading finds a swap, and exports its correction", {
+  ignore: lacks("sleap-nn", "sleap-io"),
+}, async (test) => {
+  await using lab = new Terminals();
+  await using laptop = new Terminals();
+  const drawing = await startRealLab(lab, laptop);
+  await endsWith(laptop.type(`${drawing} --crossing`), 0);
+  const copy = "proofread/crossing.predictions";
+  const type = async (command: string) => {
+    if (command.includes("--export")) {
+      await endsWith(laptop.type(`${drawing} --transpose ${copy}.slp`), 0);
+    }
+    return laptop.type(command);
+  };
+  for (const example of consoleExamples(pageAt(PROOFREADING_PAGE))) {
+    await test.step(
+      example.command,
+      () => checkExample(example, { type, folders: [laptop.cwd], limitMs: LONG_HANG_MS }),
+    );
+  }
+  const [head = [], ...rows] = (await Deno.readTextFile(join(laptop.cwd, `${copy}.csv`))).split(
+    "\n",
+  ).map((line) => line.split(","));
+  const path = rows.filter(([track]) => track === "track_0").map((row) =>
+    Number(row[head.indexOf("body.y")])
+  );
+  assert.equal(path.length, 180);
+  assert.deepEqual(path, path.toSorted((one, other) => other - one), "That mouse never turns back");
 });
 
 Deno.test("e2e: the README shows what the demo prints", async () => {
