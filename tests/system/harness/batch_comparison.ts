@@ -76,6 +76,8 @@ export async function compareBatch(
   const tasks = () => new Set(jobFolders(lab.path("home", "workers")));
   const earlier = tasks();
   const jobMs = await lab.remote("track", ...videos, ...modelArgs("--model"), "--output", job);
+  // A worker keeps the logs of only its last 200 or so tasks.
+  const reuses = [...tasks().difference(earlier)].map(hasReusedModel);
   const read = (where: string) => lab.predictions(...videos.map((video) => resultOf(video, where)));
   const expected = await read(loop);
   deepEqual(await read(job), expected, "The job's predictions differ from those of the loop");
@@ -88,7 +90,8 @@ export async function compareBatch(
     speedup: rounded(loopMs / jobMs),
     ...onceMs &&
       { loaded_once_ms: rounded(onceMs), speedup_over_loaded_once: rounded(onceMs / jobMs) },
-    model_loads: videos.length - [...tasks().difference(earlier)].filter(hasReusedModel).length,
+    model_loads: reuses.filter((isReused) => !isReused).length,
+    logged_tasks: reuses.length,
   };
 }
 

@@ -33,6 +33,7 @@ for (const [pipeline, heads] of Object.entries(TESTED)) {
     const measured = await compareBatch(lab, { videos, models, folder, loop: "shell" });
     report(measured);
     equal(measured["model_loads"], 1);
+    equal(measured["logged_tasks"], videos.length);
     doesNotMatch(worker.program.text.stderr, /standby_missed|standby_failed/);
     match(await Deno.readTextFile(lab.path("batch/job/quality.csv")), /clip1\.mp4",40,40,1,/);
     const printed = jobFolders(lab.path("home", "workers"))
