@@ -57,7 +57,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} lists workers slowly"
-          description: The server, its store or some rooms' admins are overloaded.
+          description: The server, its store or some rooms' admin workers are overloaded.
       - alert: SleapRtcMemory
         expr: process_resident_memory_bytes{job="sleap-rtc"} > 4e8 + 5e4 * sleap_rtc_sockets
         for: 10m

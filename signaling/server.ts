@@ -41,7 +41,7 @@ export interface SignalingOptions {
   readonly cluster?: ClusterOptions | undefined;
   /** The identity provider for creating rooms. Default: the server's own keys. */
   readonly identity?: Extract<IdentityChoice, { kind: "cognito" }> | undefined;
-  /** Selects the rooms that have a registry. Default: all. */
+  /** Selects the rooms that have a mesh. Default: all. */
   readonly rollout?: RegistryRollout;
   readonly tls?: Tls | undefined;
   /** The server's external URL, if it differs from the listening address. */

@@ -30,5 +30,5 @@ export const METADATA_BYTES_MAX = 8 * 1024;
 export const SLOTS_MAX = 16;
 /** The longest period for which a worker can be told to keep results. */
 export const KEEP_DAYS_MAX = 36_500;
-/** Timeline entries that members can request. Higher: more memory. Lower: a shorter history. */
+/** The most timeline entries that members can request from a worker. */
 export const SHARED_ENTRIES_MAX = 3_000;

@@ -47,7 +47,7 @@ const parser = merge(
   }),
   object({
     from: optional(option("--from", nameValue("WORKER"), {
-      description: message`Ask this worker directly (default: the one that coordinates the room)`,
+      description: message`Ask this worker directly (default: the admin, which the workers elect)`,
     })),
     watch: withDefault(
       flag("-w", "--watch", { description: message`Show changes until Ctrl-C` }),

@@ -17,8 +17,8 @@ import type { Input } from "./step/input.ts";
 import { type MeshView, viewOf } from "./view/view.ts";
 
 /** The reason for refusing to let a client watch a room without a mesh. */
-const REGISTRY_OFF =
-  "Cannot watch the room because its registry is turned off; ask the server for the workers instead";
+const MESH_OFF =
+  "Cannot watch the room because its mesh is turned off; ask the server for the workers instead";
 
 export type { NodeOptions } from "./parts.ts";
 
@@ -122,7 +122,7 @@ export class MeshNode {
       case "unknown_said":
         return this.#parts.tally.countUnknown();
       case "watched":
-        if (!server.keepsRegistry) return subscribers.refuse(input.linkId, REGISTRY_OFF);
+        if (!server.keepsRegistry) return subscribers.refuse(input.linkId, MESH_OFF);
         return subscribers.watch(input.linkId, input.peerId, input.heads, now);
       case "unwatched":
         return subscribers.unwatch(input.linkId);
@@ -225,7 +225,7 @@ export class MeshNode {
    */
   #reconcile(now: Instant): void {
     const { dialler, election, heartbeats, own, queue, server, state, subscribers } = this.#parts;
-    if (!server.keepsRegistry) applyRegistryOff(this.#parts);
+    if (!server.keepsRegistry) applyMeshOff(this.#parts);
     this.#parts.roster.detectFailures(now);
     this.#parts.silentLinks.reconcile(now);
     // Check before publishing our entry, which would overwrite that of the newer incarnation.
@@ -313,8 +313,8 @@ export class MeshNode {
 }
 
 /** Drops all links and members, and resigns, so that clients find the worker only through the server. */
-function applyRegistryOff({ links, membership, election, roster }: Parts): void {
-  for (const { linkId } of links.links) roster.drop(linkId, "The room's registry is turned off");
+function applyMeshOff({ links, membership, election, roster }: Parts): void {
+  for (const { linkId } of links.links) roster.drop(linkId, "The room's mesh is turned off");
   for (const { peerId } of [...membership.members]) roster.forget(peerId);
   election.reset();
 }

@@ -76,7 +76,7 @@ class Elections {
     const sinceMs = followed?.silentSinceMs;
     const tookMs = sinceMs === undefined ? Number(election_time_ms) : atMs - sinceMs;
     const took = tookMs >= 1 ? `in ${formatDuration(tookMs)}` : "immediately";
-    return ["election", `${this.#nameOf(worker)} was elected coordinator ${took}`];
+    return ["election", `${this.#nameOf(worker)} was elected admin worker ${took}`];
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Measures whether a room's state grows with age, over a simulated year that replaces a worker
+ * Measures whether the room state grows with age, over a simulated year that replaces a worker
  * every hour.
  */
 

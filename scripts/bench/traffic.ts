@@ -1,4 +1,4 @@
-/** Compares the signaling server's traffic with the room registry on and off, for the same workload. */
+/** Compares the signaling server's traffic with the mesh on and off, for the same workload. */
 
 import { join, resolve } from "node:path";
 import { z } from "zod";
@@ -36,7 +36,7 @@ interface Workload {
 
 /** Real workers and commands, with one line for each part of the workload and one for the sum. */
 export const bench: Bench = {
-  summary: "Server traffic with the room registry on and off",
+  summary: "Server traffic with the mesh on and off",
   rounds: 5,
   options: {
     workers: { value: "N", summary: "Workers in the room (default: 5)" },
@@ -65,11 +65,11 @@ function compare(off: Traffic, on: Traffic): Measurement {
   ]));
 }
 
-async function runWorkload({ workers, commands, bin }: Workload, hasRegistry: boolean) {
+async function runWorkload({ workers, commands, bin }: Workload, hasMesh: boolean) {
   await using cleanup = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
   cleanup.defer(() => Deno.remove(folder, { recursive: true }));
-  const serverEnvironment = { ENABLE_ROOM_REGISTRY: String(hasRegistry) };
+  const serverEnvironment = { ENABLE_ROOM_REGISTRY: String(hasMesh) };
   const lab = await Lab.open(folder, "auto", bin, { serverEnvironment });
   cleanup.defer(() => lab.close());
   const meter = cleanup.use(await TrafficMeter.open(lab.room.server));
@@ -94,7 +94,7 @@ async function runWorkload({ workers, commands, bin }: Workload, hasRegistry: bo
       for (let count = 1; count <= workers; count++) {
         const gpu = `--name gpu-${count} --gpu-memory 24GB`;
         const worker = start(`worker --json --runner demo --drain-timeout 0 ${gpu}`);
-        const done = hasRegistry ? "mesh_complete" : "ready";
+        const done = hasMesh ? "mesh_complete" : "ready";
         await worker.line(({ event }) => event === done, done, WAIT_MS);
       }
     }),
@@ -106,7 +106,7 @@ async function runWorkload({ workers, commands, bin }: Workload, hasRegistry: bo
     }),
     train: await repeat((round) => run(`train labels.pkg.slp --runner demo --output run-${round}`)),
     monitor: await meter.measure(() =>
-      monitor(lab, { server: meter.url, home: laptop, workers, hasRegistry })
+      monitor(lab, { server: meter.url, home: laptop, workers, hasMesh })
     ),
   };
   const sum = (unit: keyof Traffic) =>
@@ -122,14 +122,14 @@ function expireMemberCheck({ room }: Lab, home: string): void {
   file.update(key, (known) => ({ ...known, checked_minute: undefined }));
 }
 
-/** With a registry, a client reads a replica, as `top` does. Without one, it has to poll the server. */
+/** With a mesh, a client reads a replica, as `top` does. Without one, it has to poll the server. */
 async function monitor(
   lab: Lab,
-  { server, home, workers, hasRegistry }: {
+  { server, home, workers, hasMesh }: {
     server: string;
     home: string;
     workers: number;
-    hasRegistry: boolean;
+    hasMesh: boolean;
   },
 ) {
   const options = {
@@ -143,7 +143,7 @@ async function monitor(
   await using cleanup = new AsyncDisposableStack();
   const { session, backend } = cleanup.use(await LinkedSession.open(options));
   let refresh = async (): Promise<WorkerList> => (await session.discover({})).list;
-  if (hasRegistry) {
+  if (hasMesh) {
     const synced = Promise.withResolvers<void>();
     const watch: RoomWatch = new RoomWatch(session, backend, {
       ...options,

@@ -10,7 +10,7 @@ import type { Meter, MetricEvent } from "./metric_event.ts";
 /** The current values of the gauges. */
 export interface LiveCounts {
   readonly rooms: number;
-  /** The rooms that have a registry. */
+  /** The rooms that have a mesh. */
   readonly registryRooms: number;
   readonly workers: number;
   readonly clients: number;
@@ -125,7 +125,7 @@ export class Metrics implements Meter {
   );
   readonly #conflicts = this.#counter(
     "registry_conflicts_total",
-    "Concurrent changes to one field of a room's registry, as workers report them",
+    "Concurrent changes to one field of the room state, as workers report them",
   );
   readonly #conflictSeconds = this.#counter(
     "registry_conflict_seconds_total",
@@ -143,12 +143,12 @@ export class Metrics implements Meter {
     this.#gauge("rooms", "Rooms with connected peers", ({ rooms }) => rooms);
     this.#gauge(
       "registry_rooms",
-      "Rooms with connected peers and their own registry",
+      "Rooms with connected peers and a mesh",
       ({ registryRooms }) => registryRooms,
     );
     this.#gauge(
       "registry_rooms_ratio",
-      "Share of rooms with their own registry",
+      "Share of rooms with a mesh",
       ({ rooms, registryRooms }) => rooms === 0 ? 0 : registryRooms / rooms,
     );
     this.#gauge("servers", "Servers that share the rooms", ({ servers }) => servers);

@@ -1,5 +1,5 @@
 /**
- * Records a room's admin (its elected leader) and term.
+ * Records a room's admin (its elected worker) and term.
  *
  * The workers hold the election among themselves. The winner then claims the role here, and the
  * server orders competing claims by compare-and-set on the term.

@@ -127,7 +127,7 @@ function forwardQuery(
   if (admin === undefined) {
     const text = room.keepsRegistry
       ? "The room has no admin worker right now; try again, or query the server"
-      : "The room's registry is turned off, so only the server can be queried";
+      : "The room's mesh is turned off, so only the server can be queried";
     return [{ kind: "send", socket, message: refusal("NO_ADMIN", text, echoRequestId(requestId)) }];
   }
   const request_id = room.openQueries.ask(from_peer_id, {

@@ -1,5 +1,5 @@
 /**
- * Selects the rooms that get a registry (an admin and replicated state) during a gradual rollout.
+ * Selects the rooms that get a mesh, with its admin and room state, during a gradual rollout.
  */
 
 import { createHash } from "node:crypto";
@@ -16,8 +16,8 @@ export interface RegistryRollout {
 export const EVERY_ROOM: RegistryRollout = { isEnabled: true, percent: 100 };
 
 /**
- * Whether the room has a registry. The answer is the same on every server and after a restart, and
- * raising `percent` never turns a room's registry off.
+ * Whether the room has a mesh. The answer is the same on every server and after a restart, and
+ * raising `percent` never turns a room's mesh off.
  *
  * @throws {Error} If `percent` is not between 0 and 100.
  */

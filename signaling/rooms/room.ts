@@ -32,7 +32,7 @@ export interface Member {
   /** The key that the peer ID is bound to. `memberKey` is the key of its invite. */
   readonly machineKey: PublicKey;
   readonly memberKey: PublicKey;
-  /** False if the peer opted out of the registry. Such a worker is standalone: it is in no mesh. */
+  /** False if the peer opted out of the mesh. Such a worker is standalone. */
   readonly usesRegistry: boolean;
   metadata: Metadata;
   /** Unix time in seconds. */
@@ -51,7 +51,7 @@ export interface Member {
  */
 export class ServerRoom {
   readonly id: RoomId;
-  /** Whether the room's workers elect an admin and keep a registry. */
+  /** Whether the room's workers elect an admin and share the room state. */
   readonly keepsRegistry: boolean;
   readonly expiry: Expiry = new Expiry();
   readonly openQueries: OpenQueries = new OpenQueries();
@@ -288,12 +288,11 @@ export class ServerRoom {
       return refusal("NOT_A_WORKER", message);
     }
     if (!this.keepsRegistry) {
-      const message =
-        "The room has no admin worker because its registry is turned off on this server";
+      const message = "The room has no admin worker because its mesh is turned off on this server";
       return refusal("REGISTRY_OFF", message);
     }
     if (isStandalone(member)) {
-      return refusal("REGISTRY_OFF", "A worker that opted out of the registry cannot be the admin");
+      return refusal("REGISTRY_OFF", "A worker that opted out of the mesh cannot be the admin");
     }
     return this.#adminRole.checkClaim(member, term);
   }

@@ -37,7 +37,7 @@ const REVOKED_REASON = "The room's owner has revoked this invite";
 export interface RoomsCounts {
   /** Rooms with at least one peer. */
   readonly rooms: number;
-  /** The rooms that have a registry. */
+  /** The rooms that have a mesh. */
   readonly registryRooms: number;
   readonly workers: number;
   readonly clients: number;
@@ -56,7 +56,7 @@ export class Rooms {
   readonly #seats = new Map<SocketId, Seat>();
 
   /**
-   * @param keepsRegistry Selects the rooms that elect an admin and have a registry. Default: all.
+   * @param keepsRegistry Selects the rooms that elect an admin and have room state. Default: all.
    */
   constructor(limits: RoomsLimits, keepsRegistry: (roomId: RoomId) => boolean = () => true) {
     this.#limits = limits;

@@ -63,7 +63,7 @@ function matchingViews(
     peer_id: worker.peer_id,
     incarnation: worker.incarnation,
     status: reportedStatus(worker),
-    // Only the workers' replicated state knows the current job.
+    // Only the room state, which the server lacks, has the current job.
     current_job: null,
     metadata: worker.metadata,
     is_admin: room.admin === worker,

@@ -47,7 +47,7 @@ export interface RoomDriverPorts {
   readonly limits: SignalingLimits;
   /** Relays links that have no direct path. */
   readonly relay: Pick<LinkRelay, "open" | "size">;
-  /** Whether a room elects an admin and has a registry. */
+  /** Whether a room elects an admin and has room state. */
   readonly keepsRegistry: (roomId: RoomId) => boolean;
   /** Restarts a room's lifetime, because its first worker joined or its last one left. */
   readonly keepRoom: (roomId: RoomId) => void;

@@ -1,4 +1,4 @@
-/** Tests a node whose room has its registry turned off, and switching the registry on and off. */
+/** Tests a node whose room has its mesh turned off, and switching it on and off. */
 
 import assert from "node:assert/strict";
 import type { Effect } from "../../lib/mesh/step/effect.ts";
@@ -21,7 +21,7 @@ function meshWork(effects: readonly Effect[]): string[] {
   );
 }
 
-Deno.test("in a room without a registry a node dials nobody, leads nobody and follows nobody", () => {
+Deno.test("in a room without a mesh a node dials nobody, leads nobody and follows nobody", () => {
   using subject = new LoneNode();
   const effects = [...subject.enters(false, ["w2", "w3"]), ...subject.pass(60)];
   assert.deepEqual(meshWork(effects), []);
@@ -36,7 +36,7 @@ Deno.test("in a room without a registry a node dials nobody, leads nobody and fo
   assert.deepEqual(meshWork(busy), ["update_metadata"]);
 });
 
-Deno.test("in a room without a registry, links from workers are dropped and clients are answered", () => {
+Deno.test("in a room without a mesh, links from workers are dropped and clients are answered", () => {
   using subject = new LoneNode();
   subject.enters(false, ["w2"]);
   const opened = { linkId: link("w2"), peerId: peer("w2"), incarnation: 1 } as const;
@@ -64,11 +64,11 @@ Deno.test("in a room without a registry, links from workers are dropped and clie
   });
   assert.match(
     JSON.stringify(watched),
-    /"type":"watch_refused","reason":"Cannot watch the room because its registry is turned off/,
+    /"type":"watch_refused","reason":"Cannot watch the room because its mesh is turned off/,
   );
 });
 
-Deno.test("turning the registry off ends the mesh, and turning it on forms it again", () => {
+Deno.test("turning the mesh off drops its links, and turning it on forms it again", () => {
   using subject = new LoneNode();
   for (const effect of subject.enters(true, ["w2", "w3"])) {
     if (effect.type !== "dial") continue;

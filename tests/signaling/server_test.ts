@@ -40,7 +40,7 @@ Deno.test("server, defect n: rooms and tokens outlive a restart, and peers come 
     await back.socket.ended();
   }));
 
-Deno.test("server: only the rooms that the rollout selects have a registry", () =>
+Deno.test("server: only the rooms that the rollout selects have a mesh", () =>
   withFolder(async (dataFolder) => {
     const rollout = { isEnabled: true, percent: 50 };
     const server = await startSignaling({ ...LOOPBACK, dataFolder, rollout }, SILENT_LOG);

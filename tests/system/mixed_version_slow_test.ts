@@ -60,7 +60,7 @@ Deno.test("e2e: workers and clients of three versions share a room and its jobs"
   onStage("auto", async (stage) => {
     const later = await makeVersion(join(stage.folder, "later"), "99.0.0", LATER);
     const earlier = await makeVersion(join(stage.folder, "earlier"), "0.0.1", EARLIER);
-    // The later version is the admin, so the others get the room's state from it.
+    // The later version is the admin, so the others get the room state from it.
     await stage.workers([
       { name: "later", bin: later },
       { name: "today" },

@@ -1,5 +1,5 @@
 /**
- * Tests a server with the room registry disabled: discovery uses only the server, and jobs still
+ * Tests a server with the mesh disabled: discovery uses only the server, and jobs still
  * run.
  */
 
@@ -14,7 +14,7 @@ const TOLD_MS = 20_000;
 /** Events that only workers in a mesh log. */
 const MESH_WORDS = ["mesh_complete", "admin_elected", "partitioned", "peer_dead", "server_refused"];
 
-Deno.test("e2e: without a registry workers are found through the server alone, and a job runs", () =>
+Deno.test("e2e: without a mesh workers are found through the server alone, and a job runs", () =>
   onStage("auto", async (stage) => {
     const trainer = await slowTrainer(stage);
     const workers = await stage.lab.addWorkers([

@@ -76,7 +76,7 @@ Deno.test({
         await browser.sees("Workers", HOSTILE);
         await browser.sees("Queue", "gpu-b is running mice");
         await browser.sees("Jobs", /queued.*Number 1 in the queue/);
-        await browser.sees("Workers", "gpu-a coordinator");
+        await browser.sees("Workers", "gpu-a admin worker");
       });
 
       const inspect = async (name: string) => {
@@ -114,7 +114,7 @@ Deno.test({
       await test.step("with the server dead, the admin is killed and replaced on screen", async () => {
         await stage.lab.killServer();
         admin?.program.signal("SIGKILL");
-        await browser.sees("Timeline", /gpu-b was elected coordinator in [\d.]+s.*gpu-c joined/);
+        await browser.sees("Timeline", /gpu-b was elected admin worker in [\d.]+s.*gpu-c joined/);
         await browser.sees("Timeline", "gpu-a stopped responding");
         await browser.shoot("admin_replaced");
       });

@@ -130,7 +130,7 @@ Deno.test("a worker's death is shown once, and the election is timed from its la
     return timelineEntrySchema.parse({ at_ms, worker, event, fields, ...rest });
   });
   deepEqual(pageWith({ timeline, runs: [] }).events.map(({ text }) => text), [
-    "b was elected coordinator in 2.6s",
+    "b was elected admin worker in 2.6s",
     "a stopped responding",
   ]);
 });

@@ -44,7 +44,7 @@ const WORKERS = [
   { name: "gpu-16gb", gpuMemoryMb: 16_000 },
   { name: "gpu-8gb", gpuMemoryMb: 8_000 },
 ] as const;
-/** The pause before the coordinator is asked again. */
+/** The pause before the admin is asked again. */
 const ASK_AGAIN_MS = 100;
 const STEPS = 7;
 
@@ -175,15 +175,15 @@ class Demonstration {
           `${living.length}`,
       );
     }
-    const coordinator = expected.find(({ peerId }) => peerId === discovery.list.admin_peer_id);
+    const admin = expected.find(({ peerId }) => peerId === discovery.list.admin_peer_id);
     const tookMs = rounded(discovery.tookMs);
     this.#narrator.passed(
-      `${coordinator?.name}, which the workers elected as their coordinator, answered in ${tookMs} ms`,
+      `${admin?.name}, which the workers elected as their admin, answered in ${tookMs} ms`,
     );
     return tookMs;
   }
 
-  /** Returns the coordinator's answer. On a busy computer, it can be so late that the server answers. */
+  /** Returns the admin's answer. On a busy computer, it can be so late that the server answers. */
   async #discover({ room, identity }: Lab): Promise<Discovery> {
     const options = { identity, log: SILENT_LOG, signal: this.#signal };
     const deadline = addMs(systemClock.now(), STEP_MS_MAX);
@@ -192,7 +192,7 @@ class Demonstration {
       if (discovery.via === "admin") return discovery;
       await delay(ASK_AGAIN_MS, this.#signal);
     }
-    throw new Error("The server answered instead of the room's coordinator");
+    throw new Error("The server answered instead of the room's admin worker");
   }
 
   /** Rereads the results from disk and verifies their checksums. */
@@ -213,11 +213,11 @@ class Demonstration {
     const admin = workers.find(({ peerId }) => peerId === admin_peer_id);
     if (admin === undefined) {
       throw new Error(
-        `The coordinator (${admin_peer_id ?? "none"}) is not one of the demo's workers`,
+        `The admin worker (${admin_peer_id ?? "none"}) is not one of the demo's workers`,
       );
     }
-    this.#narrator.step("Kill the coordinator");
-    this.#narrator.command(`kill -9 ${admin.program.pid}  # ${admin.name}, the coordinator`);
+    this.#narrator.step("Kill the admin worker");
+    this.#narrator.command(`kill -9 ${admin.program.pid}  # ${admin.name}, the admin`);
     const others = workers.filter((worker) => worker !== admin);
     const killedAt = systemClock.now();
     const elections = others.map(({ program }) => newAdmin(program, admin));
@@ -226,7 +226,7 @@ class Demonstration {
     const reelection_ms = rounded(msBetween(killedAt, systemClock.now()));
     const [first, ...rest] = elected;
     if (first === undefined || rest.some((other) => other !== first)) {
-      throw new Error(`The workers elected more than one coordinator: ${elected.join(" and ")}`);
+      throw new Error(`The workers elected more than one admin: ${elected.join(" and ")}`);
     }
     const after = `${reelection_ms} ms after the kill`;
     const next = others.find(({ peerId }) => peerId === first)?.name ?? first;
@@ -256,7 +256,7 @@ class Demonstration {
 async function newAdmin(program: LabWorker["program"], former: LabWorker): Promise<string> {
   const line = await program.line(
     ({ event, admin_peer_id }) => event === "admin_elected" && admin_peer_id !== former.peerId,
-    "a new coordinator",
+    "a new admin",
     STEP_MS_MAX,
     program.lines.length,
   );

@@ -45,7 +45,8 @@ export type ResultsReport = (
 /**
  * Prints the line from `report`, then any warnings and, without `--json`, metrics and advice.
  *
- * @throws {Failure} If an export has failed. Programs take the line for a success, so it is left out.
+ * @throws {Failure} If an export has failed. The line from `report` is then not printed, because
+ *   scripts treat it as proof that the job succeeded.
  */
 export async function printResults<Result extends LocalResults>(
   result: Result,

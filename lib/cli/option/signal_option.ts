@@ -77,7 +77,7 @@ export const connectionLimitOptions = object("Connection limits", {
   ),
 });
 
-/** The room limit and the registry rollout. */
+/** The room limit and the rollout of the mesh. */
 export const roomLimitOptions = object("Rooms", {
   roomsMax: withDefault(
     option("--max-rooms", integer({ min: 1, max: 10_000_000, metavar: "N" }), {
@@ -88,7 +88,7 @@ export const roomLimitOptions = object("Rooms", {
   registryPercent: withDefault(
     option("--registry-rollout", float({ min: 0, max: 100, metavar: "PERCENT" }), {
       description:
-        message`Percentage of rooms that keep their own worker registry; all servers choose the same rooms (none if ENABLE_ROOM_REGISTRY is false)`,
+        message`Percentage of rooms whose workers form a mesh and share the room state; all servers choose the same rooms (none if ENABLE_ROOM_REGISTRY is false)`,
     }),
     100,
   ),
@@ -216,7 +216,7 @@ function readAs<T>(what: string, from: string, path: string, read: () => T): T {
 }
 
 /**
- * Returns the rollout settings for per-room registries.
+ * Returns the rollout settings that select the rooms with a mesh.
  *
  * @throws {UsageError} If `ENABLE_ROOM_REGISTRY` is not a boolean.
  */

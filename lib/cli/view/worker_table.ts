@@ -29,7 +29,7 @@ export type Answered =
   }
   & (
     | { readonly via: "admin" | "server" }
-    /** A single worker, or a local replica of its registry. */
+    /** A single worker, or a local replica of its room state. */
     | { readonly via: "worker" | "replica"; readonly worker: PeerId }
   );
 

@@ -1,5 +1,5 @@
 /**
- * Lays out a room's state, workers, queue and links to fit one screen. `top_screen.ts` draws them.
+ * Lays out a room's summary, workers, queue and links to fit one screen. `top_screen.ts` draws them.
  */
 
 import type { PeerId } from "../../base/id.ts";

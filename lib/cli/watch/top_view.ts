@@ -16,7 +16,7 @@ export interface TopView {
   /** The room's name, if it has one. */
   readonly roomName?: string | undefined;
   readonly list: WorkerList;
-  /** The worker whose registry is shown, once one is found. */
+  /** The worker whose copy of the room state is shown, once one is found. */
   readonly watched: PeerId | undefined;
   /** Why no worker is being watched at the moment, if so. */
   readonly trouble: string | undefined;

@@ -12,7 +12,7 @@ import type { CurrentJob, WorkerView } from "../../protocol/worker/worker.ts";
 /** A change in the room, or in the connection that watches it. */
 export type WatchUpdate = RoomChange | Exclude<WatchEvent, { readonly type: "changed" }>;
 
-/** The time of an update, and how stale the registry was then. */
+/** The time of an update, and how stale the room state was then. */
 export interface WatchUpdateTime {
   /** Unix time in milliseconds. */
   readonly wallMs: number;

@@ -76,10 +76,12 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
 
   const close = () => link?.close("The job was interrupted");
   options.signal.addEventListener("abort", close, { once: true });
-  const dialing = new AbortController();
-  reading.until(() => false).then(() => pause(graceMs, dialing.signal)).then(() => dialing.abort());
+  const dialling = new AbortController();
+  reading.until(() => false).then(() => pause(graceMs, dialling.signal)).then(() =>
+    dialling.abort()
+  );
   try {
-    const signal = AbortSignal.any([options.signal, dialing.signal]);
+    const signal = AbortSignal.any([options.signal, dialling.signal]);
     const quick = { ...options, signal, callsPort: true, relayAfterMs: RELAY_AFTER_MS };
     link = await WorkerClient.open(worker, { session, backend, options: quick }, {
       outlivesSignal: true,
@@ -94,7 +96,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
     link?.close("The early upload has failed");
   } finally {
     options.signal.removeEventListener("abort", close);
-    dialing.abort();
+    dialling.abort();
   }
   await sender?.closed;
   link?.park(PARKED_MS);

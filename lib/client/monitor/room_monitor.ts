@@ -25,7 +25,7 @@ import { MONITOR_POLL_MS, WorkerProbe } from "./worker_probe.ts";
 
 /** Without a list for this long, the server is asked. Lower: an empty room polls it more often. */
 const ASK_SERVER_AFTER_MS = 3 * SECOND_MS;
-/** Higher: handshakes start to fail (docs/design/connections.md#dialing). */
+/** Higher: handshakes start to fail (docs/design/connections.md#dialling). */
 const DIALS_MAX = 3;
 /** Timeline entries kept per worker. Higher: merging them takes longer. */
 const ENTRIES_MAX = 500;

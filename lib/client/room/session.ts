@@ -379,7 +379,7 @@ export class Session {
     using _warning = warnIfSlow(this.#options);
     const answer = this.#keepsRegistry
       ? await this.#queries.ask(filters, signal)
-      : new Failure("protocol", "The room has no admin worker because its registry is turned off");
+      : new Failure("protocol", "The room has no admin worker because its mesh is turned off");
     signal.throwIfAborted();
     if (!(answer instanceof Failure)) return { list: answer, via: "admin" };
     log.write("info", `${answer.message}; asking the server instead`);

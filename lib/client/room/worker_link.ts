@@ -22,7 +22,7 @@ import type { PeerIdentity } from "../../settings/credentials.ts";
 import { Keepalive } from "./keepalive.ts";
 import type { Session } from "./session.ts";
 
-/** Timeouts of successive attempts, each with a new link (docs/design/connections.md#dialing). */
+/** Timeouts of successive attempts, each with a new link (docs/design/connections.md#dialling). */
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
 /** Timeout for each step of connecting to a known port, before falling back to WebRTC. */
 const REDIAL_MS = 1_000;

@@ -124,7 +124,7 @@ export class WorkerWatch {
   async #begin(signal: AbortSignal): Promise<void> {
     const late = new Failure(
       "worker_lost",
-      `Timed out waiting for the room's state from ${this.worker}`,
+      `Timed out waiting for the room state from ${this.worker}`,
     );
     const deadline = setTimeout(() => this.#caughtUp.resolve(late), SYNC_MS);
     const abort = () => this.#caughtUp.resolve(undefined);

@@ -31,7 +31,10 @@ export interface LaptopContext extends DecisionContext {
 /** The time for a new run to appear in a laptop's view, which is polled. */
 const LISTING_MS = 5 * SECOND_MS;
 
-/** Workers cannot ask a laptop, so it also looks after a closed task until every holder has heard of that. */
+/**
+ * Whether the laptop still has to contact workers about a task. This includes a closed task until
+ * every holder knows that it is closed, because workers cannot connect to a laptop to ask.
+ */
 export function isOpenOnLaptop(task: Task, isAwaited: boolean): boolean {
   return isOpenTask(task, isAwaited) || task.record.holders.some(awaitsEnding);
 }

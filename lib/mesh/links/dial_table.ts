@@ -174,7 +174,7 @@ export class DialTable {
   }
 
   /**
-   * Records a failed attempt or a closed link. If we are the dialing side, schedules a retry with
+   * Records a failed attempt or a closed link. If we are the dialling side, schedules a retry with
    * backoff.
    */
   closed(linkId: LinkId, peerId: PeerId, now: Instant): void {
@@ -186,7 +186,7 @@ export class DialTable {
     this.#retries.set(peerId, { attempts, nextAt });
   }
 
-  /** Defers dialing a peer that is about to be introduced. */
+  /** Defers dialling a peer that is about to be introduced. */
   defer(peerId: PeerId, until: Instant): void {
     if (this.offersTo(peerId)) this.#retries.set(peerId, { attempts: 0, nextAt: until });
   }

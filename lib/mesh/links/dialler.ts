@@ -30,7 +30,7 @@ export interface DiallerParts {
 export class Dialler {
   readonly #parts: DiallerParts;
   /**
-   * Until when a newcomer waits for the admin's introduction before dialing others through the
+   * Until when a newcomer waits for the admin's introduction before dialling others through the
    * server.
    */
   #introductionDeadline: Instant = FAR_PAST;

@@ -42,7 +42,7 @@ export class ServerView {
     return this.#reachable;
   }
 
-  /** Whether the room has a registry: a mesh and an admin. True until the server says otherwise. */
+  /** Whether the room has a mesh, an admin and room state. True until the server says otherwise. */
   get keepsRegistry(): boolean {
     return this.#keepsRegistry;
   }

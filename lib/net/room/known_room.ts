@@ -82,7 +82,10 @@ export class KnownRoomFile {
       writeWholeSync(this.#path, `${text}\n`);
     } catch (error) {
       this.#isShared = false;
-      this.#log.write("info", `Cannot save the room's state to ${this.#path}: ${reasonOf(error)}`);
+      this.#log.write(
+        "info",
+        `Cannot save the room's details to ${this.#path}: ${reasonOf(error)}`,
+      );
     }
   }
 }

@@ -82,7 +82,7 @@ export class MeshPeer {
     () => this.#runner.push({ type: "unknown_said" }),
   );
   #hasStarted = false;
-  /** A room without a registry has no links between workers. */
+  /** False if the mesh is turned off, so that workers have no links to each other. */
   #isMeshed = true;
   #isWaitingForRoom = false;
   #failedAttempts = 0;

@@ -23,7 +23,7 @@ export interface Registrant {
   readonly role: Role;
   readonly incarnation: number;
   readonly identity: PeerIdentity;
-  /** False opts this peer out of the room's registry. */
+  /** False opts this peer out of the mesh and the room state. */
   readonly registry?: boolean | undefined;
   /** Returns our current metadata. Called at each registration. */
   readonly metadata: () => Metadata;

@@ -1,4 +1,4 @@
-/** Feeds the room's state to a `Pool` every second, and performs its effects. */
+/** Feeds the room state to a `Pool` every second, and performs its effects. */
 
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";

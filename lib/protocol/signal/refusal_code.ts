@@ -23,7 +23,7 @@ export const refusalCodeSchema = z.enum([
   "STALE_TERM",
   /** The term is so far ahead that no honest election can have reached it. */
   "TERM_TOO_FAR",
-  /** The room has no mesh registry, and so no admin. */
+  /** The room has no mesh, and so no admin. */
   "REGISTRY_OFF",
   "NOT_A_WORKER",
   "NOT_THE_ADMIN",

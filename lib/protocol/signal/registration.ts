@@ -42,7 +42,7 @@ export const registrationSchema = z.object({
    */
   id_token: z.string().min(1).max(8_192).optional(),
   metadata: metadataSchema,
-  /** False opts this peer out of the room's registry. */
+  /** False opts this peer out of the mesh and the room state. */
   registry: z.boolean().optional(),
   /** Whether the peer understands `move`. */
   can_move: z.boolean().optional(),

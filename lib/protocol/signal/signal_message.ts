@@ -170,7 +170,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
      * workers.
      */
     registry: z.boolean().optional(),
-    /** Whether a worker has opted out of the registry, so that only the server lists it. Older servers omit it. */
+    /** Whether a worker has opted out of the mesh, so that only the server lists it. Older servers omit it. */
     has_standalone: z.boolean().optional(),
     /** The room's display name, if it has one. */
     room_name: z.string().max(200).optional(),

@@ -153,7 +153,7 @@ export class ForeignLabels implements AsyncDisposable {
     this.#thread = undefined;
   }
 
-  /** Answers carry no query ID, so overlapping calls are serialised. */
+  /** Answers carry no query ID, so overlapping calls are serialized. */
   #ask<T>(query: LabelQuery, schema: z.ZodType<T>): Promise<T> {
     const answer = this.#lastAnswer.then(() => this.#askNow(query, schema));
     this.#lastAnswer = Promise.allSettled([answer]);

@@ -1,6 +1,6 @@
 /**
  * Turns a command's input (labels, a folder or an archive) into plain files to upload. Archives are
- * recognised by content, not by name, and are extracted locally.
+ * recognized by content, not by name, and are extracted locally.
  */
 
 import { Buffer } from "node:buffer";

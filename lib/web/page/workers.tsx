@@ -18,7 +18,7 @@ export function WorkersPanel({ workers }: { readonly workers: readonly PageWorke
       <ul class="rows">
         {shown.map(({ id, name, isAdmin, note, gpus }) => (
           <li key={id} class="worker">
-            <h3>{name} {isAdmin && <span class="badge">coordinator</span>}</h3>
+            <h3>{name} {isAdmin && <span class="badge">admin worker</span>}</h3>
             <div>
               {gpus.map((gpu, index) => <Gpu key={index} gpu={gpu} />)}
               {note !== "" && <p class="muted">{note}</p>}

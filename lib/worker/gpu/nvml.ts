@@ -58,7 +58,7 @@ export type NvmlOpening =
  * Loads and initialises NVML.
  *
  * @param options.libraries Names or paths to try, in order. Defaults to the system's.
- * @throws {Error} If NVML is installed, but initialisation fails or times out.
+ * @throws {Error} If NVML is installed, but initialization fails or times out.
  */
 export async function openNvml(
   options: DriverDeadlines & { readonly libraries?: readonly string[] } = {},
@@ -216,7 +216,7 @@ class Nvml implements GpuSource {
 
   #utilization(gpu: bigint): Promise<number | undefined> {
     return this.#optionalNumber(
-      "read the utilisation",
+      "read the utilization",
       (rates) => this.#library.symbols.nvmlDeviceGetUtilizationRates(gpu, rates),
     );
   }

@@ -1,4 +1,4 @@
-/** Decides when a run that needs its GPUs no longer may ask for a CPU slot. */
+/** Decides when a run that has finished its GPU work may ask for a CPU slot. */
 
 import { SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";

@@ -16,7 +16,7 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 import { openTrainerFile } from "../trainer/trainer_file.ts";
 
 /**
- * Answers an authorised request.
+ * Answers an authorized request.
  *
  * @param results Set if the job has succeeded. No other file of its output is served.
  * @throws {Error} If a file is a link, cannot be read, or is invalid.

@@ -62,7 +62,7 @@ Deno.test("Cognito needs a pool and its client", () => {
   throws(() => identityProviderOf(cognito, env(pool)), /Set COGNITO_APP_CLIENT_ID/);
 });
 
-Deno.test("the registry is on unless ENABLE_ROOM_REGISTRY is a recognized false value", () => {
+Deno.test("the mesh is on unless ENABLE_ROOM_REGISTRY is a recognized false value", () => {
   for (const [word, isEnabled] of [["true", true], ["1", true], ["False", false], ["off", false]]) {
     const { isEnabled: found } = rolloutOf(50, env({ ENABLE_ROOM_REGISTRY: String(word) }));
     equal(found, isEnabled, String(word));

@@ -139,7 +139,7 @@ Deno.test("workers first: a session registers when it needs a new worker without
     equal((await scene.load()).sockets, before.sockets + 1);
   }));
 
-Deno.test("workers first: the server answers while a worker is outside the registry", () =>
+Deno.test("workers first: the server answers while a worker is outside the mesh", () =>
   Scene.with(async (scene) => {
     const standalone = await scene.worker("alone", { ...scene.options.room, registry: false });
     await scene.untilListed(2);

@@ -139,7 +139,7 @@ Deno.test("session: the admin answers by the server's relay", () =>
     await admin.stop();
   }));
 
-Deno.test("session: in a room without a registry, only the server is asked", () =>
+Deno.test("session: in a room without a mesh, only the server is asked", () =>
   SignalingLab.with(async ({ room }) => {
     const { list, via } = await discover(room);
     deepEqual([list.admin_peer_id, via], [null, "server"]);

@@ -54,7 +54,7 @@ Deno.test("metrics: counters and gauges are exported under names with units", as
     ['sleap_rtc_relays_total{type="mesh_connect"}', 1],
     ['sleap_rtc_refusals_total{by="socket",code="ROOM_REFUSED"}', 1],
     ['sleap_rtc_registrations_total{role="worker"}', 1],
-    // Registry use, elections, conflicts, failed links and latency.
+    // Rooms with a mesh, elections, conflicts, failed links and latency.
     ["sleap_rtc_registry_rooms_ratio", 0.25],
     ["sleap_rtc_admin_elections_total", 1],
     ["sleap_rtc_admin_election_seconds_sum", 0.2],

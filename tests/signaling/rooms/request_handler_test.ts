@@ -193,7 +193,7 @@ Deno.test("rooms: every refusal of a request repeats its id", () => {
   }
 });
 
-Deno.test("rooms: with the registry off, admin claims are refused and relaying still works", () => {
+Deno.test("rooms: with the mesh off, admin claims are refused and relaying still works", () => {
   const world = new RoomsWorld();
   world.keepsRegistry = false;
   const worker = world.join("w1");

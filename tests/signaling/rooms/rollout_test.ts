@@ -1,4 +1,4 @@
-/** Tests the percentage rollout of the room registry. */
+/** Tests the percentage rollout of the mesh. */
 
 import assert from "node:assert/strict";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
@@ -17,7 +17,7 @@ Deno.test("rollout: the share of rooms matches the percentage, and raising it re
     );
     const share = chosen.size / ROOMS.length * 100;
     assert(Math.abs(share - percent) < 3, `${percent} percent, got ${share}`);
-    assert(chosen.isSupersetOf(before), "more percent take no registry away");
+    assert(chosen.isSupersetOf(before), "a higher percentage turns no room's mesh off");
     before = chosen;
   }
 });

@@ -1,5 +1,5 @@
 /**
- * Tests that a worker that opts out of the registry is hidden from the mesh, but not from clients.
+ * Tests that a worker that opts out of the mesh is hidden from other workers, but not from clients.
  */
 
 import assert from "node:assert/strict";

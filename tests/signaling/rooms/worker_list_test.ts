@@ -39,5 +39,5 @@ Deno.test("rooms: the server's list is stale while the room has no admin, and re
   plain.keepsRegistry = false;
   plain.join("w1");
   const { stale } = plain.rooms.workerList(ROOM, {}, instant(9_000));
-  assert.equal(stale, false, "a room without a registry has no admin that could know better");
+  assert.equal(stale, false, "a room without a mesh has no admin that could know better");
 });

@@ -73,7 +73,7 @@ class Connection {
   readonly #way: SimPath;
   readonly #ends: SimLink[] = [];
   isCut = false;
-  /** Whether the dialing end has selected this connection for the link. */
+  /** Whether the dialling end has selected this connection for the link. */
   isChosen = false;
   /** The ends whose `last` frame has arrived. */
   readonly #quitted = new Set<SimLink>();

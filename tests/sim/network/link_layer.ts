@@ -80,7 +80,7 @@ export class LinkLayer {
     this.#sweep();
   }
 
-  /** Returns a process's open and dialing link ends. */
+  /** Returns a process's open and dialling link ends. */
   endsOf(user: LinkUser): LinkEnd[] {
     return [...this.#ends.get(user)?.values() ?? []];
   }

@@ -1,4 +1,4 @@
-/** Lists faults in dialing and failure detection that the room simulation must find. */
+/** Lists faults in dialling and failure detection that the room simulation must find. */
 
 import type { PlantedFault } from "./planted_fault.ts";
 

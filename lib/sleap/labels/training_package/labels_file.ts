@@ -32,7 +32,7 @@ export async function withLabelsFile<T>(
   work: (file: File) => T,
 ): Promise<T> {
   await ready;
-  // Otherwise the library only prints errors, and returns uninitialised memory.
+  // Otherwise the library only prints errors, and returns uninitialized memory.
   Module.activate_throwing_error_handler();
   try {
     const file = new File(path, mode);

@@ -45,7 +45,7 @@ export type JobEffect =
     /** Whether this marks them as fetched. A keeper's copy does not. */
     readonly isDelivery: boolean;
   }
-  /** Answer an authorised request from the job's folder. */
+  /** Answer an authorized request from the job's folder. */
   | {
     readonly type: "peek";
     readonly linkId: LinkId;
@@ -53,7 +53,7 @@ export type JobEffect =
     /** Set if the job has succeeded. */
     readonly results: Manifest | undefined;
   }
-  /** Pass an authorised request to the running job, and answer it. */
+  /** Pass an authorized request to the running job, and answer it. */
   | { readonly type: "stop_model"; readonly linkId: LinkId; readonly request: JobStopModel }
   /** Create the folder for a job and its inputs. */
   | {

@@ -5,9 +5,9 @@
  * A multi-GPU job runs in its first slot, the lead. Its other slots stay idle and report the lead's
  * status.
  *
- * A run that needs its GPUs no longer moves to a _CPU slot_, which exists only while it has that run.
- * If there are too many, the run keeps its GPUs until one ends, so CPU work cannot pile up. A job that
- * needs no GPU at all leases a CPU slot from the start.
+ * When a run has finished its GPU work, it moves to a _CPU slot_, which exists only while it has that
+ * run. If the worker is at its limit of CPU slots, the run keeps its GPUs until a CPU slot is free, so
+ * CPU work cannot pile up. A job that needs no GPU at all leases a CPU slot from the start.
  */
 
 import type { JobId, PeerId } from "../../../base/id.ts";

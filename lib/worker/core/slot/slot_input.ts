@@ -46,7 +46,7 @@ export type SlotInput =
   | ({ readonly type: "reserve"; readonly spec: JobSpec; readonly inputs: Manifest } & Request)
   | ({ readonly type: "start" } & Request)
   | { readonly type: "release"; readonly client: PeerId; readonly jobId: JobId }
-  /** An authorised client asks to end the running job. `notice` goes into the job's log. */
+  /** An authorized client asks to end the running job. `notice` goes into the job's log. */
   | (
     & { readonly type: "end"; readonly how: EndRequest; readonly notice?: string | undefined }
     & Request
