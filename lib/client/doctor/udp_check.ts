@@ -1,4 +1,4 @@
-/** Checks UDP connectivity, and classifies the NAT's mapping behavior (RFC 5780). */
+/** Checks UDP connectivity, and classifies the NAT's mapping behaviour (RFC 5780). */
 
 import type { IceServer } from "../../net/link/lifecycle/link.ts";
 import { isLocalAddress } from "../../net/link/webrtc/host_address.ts";

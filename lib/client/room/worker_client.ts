@@ -102,7 +102,7 @@ export class WorkerClient implements AsyncDisposable {
   readonly #lost = Promise.withResolvers<Failure>();
   readonly #subscribers = new Set<Subscriber>();
   #failure: Failure | undefined;
-  #dialed: WorkerLink | undefined;
+  #dialled: WorkerLink | undefined;
   #receiver: FileReceiver | undefined;
   #sender: FileSender | undefined;
 
@@ -129,7 +129,7 @@ export class WorkerClient implements AsyncDisposable {
     const close = () => client.close("The operation has ended");
     client.subscribe(subscriber);
     client.subscribe({ lost: () => options.signal.removeEventListener("abort", close) });
-    client.#dialed ??= await WorkerLink.open(worker, backend, session, {
+    client.#dialled ??= await WorkerLink.open(worker, backend, session, {
       message: (message) => client.#onMessage(message),
       data: (index, offset, bytes) => client.#receiver?.data(index, offset, bytes),
       moved: () => client.#subscribers.forEach((one) => one.moved?.()),
@@ -150,8 +150,8 @@ export class WorkerClient implements AsyncDisposable {
 
   /** The link underneath, for its handshake, paths and statistics. */
   get link(): PeerLink {
-    if (this.#dialed === undefined) throw new Error(`Not yet connected to ${this.worker}`);
-    return this.#dialed.link;
+    if (this.#dialled === undefined) throw new Error(`Not yet connected to ${this.worker}`);
+    return this.#dialled.link;
   }
 
   get backend(): BackendName {
@@ -288,7 +288,7 @@ export class WorkerClient implements AsyncDisposable {
 
   /** Reports the bytes that a transfer has left, so that the link can look for a faster path. */
   expect(remainingBytes: number): void {
-    this.#dialed?.expect(remainingBytes);
+    this.#dialled?.expect(remainingBytes);
   }
 
   /**

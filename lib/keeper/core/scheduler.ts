@@ -835,7 +835,7 @@ export class TaskScheduler {
 
   #isOpen(task: Task): boolean {
     const { id } = task.info;
-    // Workers keep a publication's name taken for ever. A laptop mirrors its record while a task needs it.
+    // Workers keep a publication's name taken forever. A laptop mirrors its record while a task needs it.
     if (isPublicationId(id)) return this.#self !== undefined || this.isAwaited(id);
     return (this.#self === undefined ? isOpenOnLaptop : isOpenTask)(task, this.isAwaited(id));
   }

@@ -96,7 +96,7 @@ export class DialTable {
 
   /**
    * Registers and returns the dials to start now. `routes` lists the routes to a peer, best first.
-   * A peer without a route is not dialed.
+   * A peer without a route is not dialled.
    */
   begin(
     wanted: readonly PeerId[],

@@ -61,7 +61,7 @@ export class Roster {
   /**
    * Records a worker. `witnessed` means that the server or our own link confirms it, not just
    * gossip; only then may it evict an unheard member from a full table. A new worker or incarnation
-   * is dialed immediately.
+   * is dialled immediately.
    */
   meet(peer: PeerInfo, now: Instant, witnessed: boolean): void {
     const { self, membership, dials, links } = this.#parts;

@@ -21,7 +21,7 @@ import { RoomMembership } from "./room_membership.ts";
 
 /** Combinations of server address and invite that one computer uses for a room. */
 const ADMISSIONS_MAX = 8;
-/** Until an absent worker is forgotten. Higher: more addresses are dialed in vain. */
+/** Until an absent worker is forgotten. Higher: more addresses are dialled in vain. */
 const WORKER_DAYS = 30;
 /**
  * How long a port is skipped after one and two missed calls; after more, for an hour. Lower: a

@@ -94,7 +94,7 @@ const measuresSchema = z.object({
   picture: z.object({
     width: amount,
     height: amount,
-    /** The mean gray level while the lights are on, from 0 to 255. */
+    /** The mean grey level while the lights are on, from 0 to 255. */
     brightness: z.number(),
     /** The strength of the sharpest edges, relative to the contrast. */
     sharpness: z.number(),

@@ -70,7 +70,7 @@ export class HeldJobs {
       try {
         await folder.create(spec, submitter, inputs);
       } catch (error) {
-        // A folder without its owner would count as a running job for ever.
+        // A folder without its owner would count as a running job forever.
         if (isFullDisk(error)) await removeTree(folder.path);
         throw error;
       }

@@ -145,7 +145,7 @@ test(
 );
 
 test("only a lost GPU makes an optional query a fault", { COUNT: "1" }, async (library) => {
-  const lost = "NVML cannot read the utilisation: GPU is lost (code 15)";
+  const lost = "NVML cannot read the utilization: GPU is lost (code 15)";
   for (const code of ["3", "4", "7", "999", "15"]) {
     await withVariables({ OPTIONAL: code }, async () => {
       const [gpu] = await list(library);
