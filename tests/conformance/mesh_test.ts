@@ -1,6 +1,6 @@
 /**
  * Checks the specification's mesh, election and room state examples on real nodes in simulated
- * time. Differences are listed in docs/architecture.md#deviations-from-the-specification.
+ * time. Differences are listed in docs/deviations.md.
  */
 
 import assert from "node:assert/strict";

@@ -1,6 +1,6 @@
 /**
  * The specification's HTTP and WebSocket examples, against a real server. Differences are listed in
- * docs/architecture.md#deviations-from-the-specification.
+ * docs/deviations.md.
  */
 
 import assert from "node:assert/strict";

@@ -77,7 +77,7 @@ export interface TrainingOptions {
   readonly maps: readonly PathMap[];
 }
 
-/** The user's API key is never sent to a worker (docs/design/jobs.md#running-sleap-nn). */
+/** The user's API key is never sent to a worker (docs/design/runs.md#running-sleap-nn). */
 const REPORTED_LATER =
   "Weights & Biases: the run is logged offline and downloaded with the results. " +
   "Upload it afterwards with `wandb sync`.";
