@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 makes a release. It is published when all tests have passed for its commit,
+# A tag such as v0.3.0 makes a release. It is published when all tests have passed for its commit,
 # and its binaries have run on each system.
 name: Release
 

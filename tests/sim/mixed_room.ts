@@ -44,7 +44,7 @@ export function simulateMixedRoom(release: Release, options: SimulationOptions):
   });
 }
 
-/** Releases up to 0.2.0 have no `quorum` in their view, and treat a won tie as a majority. */
+/** Some builds up to 0.2.0 have no `quorum` in their view, and treat a won tie as a majority. */
 function withQuorum(node: MeshNode): SimulatedNode {
   const view = node.view.bind(node);
   node.view = (now) => {

@@ -124,7 +124,7 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     type: z.literal("transfer_failed"),
     ...transfer,
     reason: z.string().max(1_000),
-    /** Whether the receiver's disk is the cause. Releases up to 0.2.0 omit it. */
+    /** Whether the receiver's disk is the cause. Some builds up to 0.2.0 omit it. */
     is_disk_fault: z.boolean().exactOptional(),
   }),
 ]);

@@ -119,7 +119,7 @@ export const toServerSchema = z.discriminatedUnion("type", [
     timestamp: z.int().min(0).optional(),
   }),
   z.object({ type: z.literal("claim_admin"), ...asked, term: z.int().min(1) }),
-  /** The admin steps down for this term. Releases up to 0.2.0 do so without a majority. */
+  /** The admin steps down for this term. Some builds up to 0.2.0 do so without a majority. */
   z.object({ type: z.literal("resign_admin"), term: z.int().min(1) }),
   z.object({ type: z.literal("offer"), ...asked, ...legacyDescriptionShape }),
   z.object({ type: z.literal("answer"), ...asked, ...legacyDescriptionShape }),

@@ -63,7 +63,7 @@ export class SimHost {
   /** On a personal computer: the tasks that have a staging folder, and those whose results are saved. */
   readonly staged = new Set<JobId>();
   readonly saved = new Set<JobId>();
-  /** Whether it forgets a closed task as releases up to 0.2.0 do, whatever its laptop has heard. */
+  /** Whether it forgets a closed task as some builds up to 0.2.0 do, whatever its laptop has heard. */
   forgetsEarly = false;
   state: "off" | "on" | "paused" | "lost" = "off";
   /**

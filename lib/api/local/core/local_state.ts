@@ -117,7 +117,7 @@ function rankedState({ task, record, predictions }: TaskFiles): LocalState["stat
   return standing === "running" || standing === "lost" ? state : RECORDED_STATES[standing];
 }
 
-/** A staging folder wins, because releases up to 0.2.0 recorded a download before they saved it. */
+/** A staging folder wins, because some builds up to 0.2.0 recorded a download before they saved it. */
 function downloadOf(files: TaskFiles, state: LocalState["state"]): Download {
   const { task, record, isStaged, predictions } = files;
   if (isStaged) return "partial";
