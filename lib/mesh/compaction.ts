@@ -28,6 +28,8 @@ export const DEPARTED_KEPT_MAX = 16;
  * retire it later.
  */
 export const RETIRED_MS = 5 * MINUTE_MS;
+/** Maximum retired documents. Without it, a member could fill the memory with invented authors. */
+export const RETIRED_MAX = 128;
 /** Interval between scans for departed workers. */
 const SWEEP_EVERY_MS = 5 * SECOND_MS;
 
@@ -53,7 +55,8 @@ export class Compaction {
   /** Compacts and sweeps if due. It needs no timer, because every heartbeat runs a step. */
   reconcile(now: Instant): void {
     const { own, state, sync } = this.#parts;
-    if (state.isCompactable && this.#allReadSnapshots()) sync.compact(own.entry, now);
+    const isDue = state.isOvergrown || (state.isCompactable && this.#allReadSnapshots());
+    if (isDue) sync.compact(own.entry, now);
     const hasGrown = state.authors.size > this.#authors;
     if (hasGrown || now >= addMs(this.#sweptAt, SWEEP_EVERY_MS)) this.#sweep(now);
   }
@@ -81,8 +84,9 @@ export class Compaction {
     const retiredSince = new Map<PeerId, Instant>();
     for (const author of this.#surplus()) {
       const since = this.#retiredSince.get(author) ?? now;
-      if (msBetween(since, now) >= RETIRED_MS) state.drop(author);
-      else retiredSince.set(author, since);
+      if (msBetween(since, now) >= RETIRED_MS || retiredSince.size >= RETIRED_MAX) {
+        state.drop(author);
+      } else retiredSince.set(author, since);
     }
     this.#sweptAt = now;
     this.#authors = state.authors.size;

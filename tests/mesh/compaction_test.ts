@@ -5,9 +5,15 @@
 import assert from "node:assert/strict";
 import { instant } from "../../lib/base/time.ts";
 import { Replica } from "../../lib/client/room/replica.ts";
-import { Compaction, DEPARTED_KEPT_MAX, RETIRED_MS } from "../../lib/mesh/compaction.ts";
+import {
+  Compaction,
+  DEPARTED_KEPT_MAX,
+  RETIRED_MAX,
+  RETIRED_MS,
+} from "../../lib/mesh/compaction.ts";
 import { Membership } from "../../lib/mesh/membership/membership.ts";
 import { HISTORY_MAX } from "../../lib/mesh/replica/room_state.ts";
+import { HISTORY_LIMITS } from "../../lib/mesh/replica/state_limits.ts";
 import { MESH_TIMING } from "../../lib/mesh/step/timing.ts";
 import type { QueueRow } from "../../lib/protocol/worker/queue_message.ts";
 import { automergeReady } from "../sim/base/automerge.ts";
@@ -104,4 +110,26 @@ Deno.test("history is not compacted while a worker of an earlier version is in t
   room.membership.leave(peer("earlier"), 99, instant(0));
   room.compaction.reconcile(instant(0));
   assert.ok(!room.state.isCompactable);
+});
+
+Deno.test("no member can delay compaction until the others would refuse this worker's changes", () => {
+  using room = scene();
+  room.meet("earlier");
+  for (let index = 0; index <= HISTORY_LIMITS.changes / 2; index++) {
+    room.write(index % 2 === 0 ? "busy" : "available");
+  }
+  room.compaction.reconcile(instant(0));
+  assert.ok(!room.state.isCompactable);
+});
+
+Deno.test("invented authors beyond the limit are dropped at once, and members are not", () => {
+  using room = scene();
+  room.meet("d0");
+  for (let index = 0; index < RETIRED_MAX + 10; index++) {
+    using invented = replica(`invented${index}`, 1_000);
+    room.state.merge([invented.write("busy")]);
+  }
+  room.compaction.reconcile(instant(0));
+  assert.equal(room.state.authors.size, 1 + DEPARTED_KEPT_MAX + RETIRED_MAX);
+  assert.ok(room.state.entries.has(peer("d0")));
 });

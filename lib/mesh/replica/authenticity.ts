@@ -6,12 +6,6 @@ import { decodeChange } from "./automerge.ts";
 import type { ChangeInfo } from "./change_info.ts";
 
 /**
- * Maximum size of a change. Higher: a member can cost the others more memory; lower: large entries
- * fail.
- */
-export const CHANGE_BYTES_MAX = 32 * 1024;
-
-/**
  * Verifies and decodes `change` for the room of `reader`, or returns the requirement that it fails.
  * The signature is checked first, so unsigned bytes never reach the decoder.
  */
@@ -19,9 +13,6 @@ export function verifyChange(
   change: SignedChange,
   { roomId, signer, decode = decodeChange }: Author,
 ): ChangeInfo | string {
-  if (change.change.length > (CHANGE_BYTES_MAX * 4) / 3 + 4) {
-    return `a change of at most ${CHANGE_BYTES_MAX} bytes`;
-  }
   const chunk = Uint8Array.fromBase64(change.change);
   const bytes = changeBytes(roomId, chunk);
   if (!signer.verify(change.author, change.public_key, bytes, change.signature)) {

@@ -1,37 +1,24 @@
-/**
- * Folds the operations of one author's changes into the document's current value.
- *
- * It follows Automerge's rule for maps: a key holds every operation that no other names as its
- * predecessor, and the highest ID wins. Lists are always written whole, so their items are in ID
- * order.
- */
+/** Holds one generation of one author's Automerge document, and reads the author's data from it. */
 
-import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeInfo, type Operation, versionName } from "./change_info.ts";
+import { ADMIN_KEY, AutomergeDocument, type RoomDraft, WORKERS_OBJECT } from "./automerge.ts";
+import { type ChangeInfo, versionName } from "./change_info.ts";
 import { queueKey } from "./row_key.ts";
+import { type HistorySize, withChange } from "./state_limits.ts";
 
-/** One generation of one author's document. */
+/** It must be freed. */
 export class AuthorDocument {
   /** How many times the author's history has been compacted. */
   readonly generation: number;
+  readonly #document: AutomergeDocument;
   /** The incarnation that started this generation. */
-  readonly #incarnation: number;
-  /** The operations that have not been overwritten, by object and ID. */
-  readonly #objects = new Map<string, Map<string, Operation>>();
-  /**
-   * Operations overwritten before they arrived, as `<object> <id>`. A hostile author may still send
-   * them.
-   */
-  readonly #replaced = new Set<string>();
-  /** Cache of folded maps and lists, with each one's parent for invalidation. */
-  readonly #folded = new Map<string, { readonly value: unknown; readonly parent: string }>();
+  #incarnation = NaN;
   #heads: readonly string[] = [];
-  #changes = 0;
+  #size: HistorySize = { changes: 0, operations: 0, bytes: 0 };
 
-  /** Creates an empty document for the generation that `first` starts. */
-  constructor(first: Pick<ChangeInfo, "generation" | "operations">) {
-    this.generation = first.generation ?? 0;
-    this.#incarnation = Number(first.operations.find(({ key }) => key === "incarnation")?.value);
+  /** Creates an empty document. Only the author needs an `actor`, to write to it. */
+  constructor(generation: number, actor?: string) {
+    this.generation = generation;
+    this.#document = new AutomergeDocument(actor);
   }
 
   /** The changes that no other depends on, sorted. Equal heads mean equal documents. */
@@ -39,41 +26,40 @@ export class AuthorDocument {
     return this.#heads;
   }
 
-  /** The number of changes applied. */
-  get changes(): number {
-    return this.#changes;
+  get size(): HistorySize {
+    return this.#size;
   }
 
   /** The last term in which the author claims to have been admin, or 0. */
   get adminTerm(): number {
-    const term = this.#valuesAt(ROOT_OBJECT, ADMIN_KEY).at(-1);
+    const term = this.#document.rootValues().get(ADMIN_KEY);
     return typeof term === "number" ? term : 0;
   }
 
+  /** Whether Automerge has failed to read it since its last change. It then counts as empty. */
+  get isUnreadable(): boolean {
+    return this.#document.isUnreadable;
+  }
+
   /** Whether a change by that incarnation belongs to history that has been compacted away. */
-  supersedes({ generation }: ChangeInfo, incarnation: number): boolean {
+  supersedes({ layout: { generation } }: ChangeInfo, incarnation: number): boolean {
     // A downgraded worker knows nothing of generations, and continues the one that it finds.
     if (generation === undefined && incarnation > this.#incarnation) return false;
     return (generation ?? 0) < this.generation;
   }
 
-  /** Applies a change. Its dependencies must have been applied already. */
-  apply({ deps, hash, operations }: ChangeInfo): void {
-    for (const operation of operations) {
-      const { action, id, object, pred } = operation;
-      this.#changed(object);
-      const held = this.#objects.get(object) ?? new Map<string, Operation>();
-      this.#objects.set(object, held);
-      for (const replaced of pred) {
-        if (!held.delete(replaced)) this.#replaced.add(`${object} ${replaced}`);
-      }
-      const isReplaced = this.#replaced.size > 0 && this.#replaced.has(`${object} ${id}`);
-      if (action !== "del" && !isReplaced) held.set(id, operation);
-    }
-    const built = deps.map(versionName);
-    this.#heads = [...this.#heads.filter((head) => !built.includes(head)), versionName(hash)]
-      .sort();
-    this.#changes++;
+  /** Merges a change whose dependencies have been merged. Returns false if Automerge fails. */
+  merge(info: ChangeInfo): boolean {
+    const isMerged = this.#document.merge(info);
+    if (isMerged) this.#record(info);
+    return isMerged;
+  }
+
+  /** Runs `write` and returns the resulting change, or `undefined` if nothing changed. */
+  change(write: (draft: RoomDraft) => void): ChangeInfo | undefined {
+    const info = this.#document.change(String(this.generation), write);
+    if (info !== undefined) this.#record(info);
+    return info;
   }
 
   /**
@@ -81,55 +67,25 @@ export class AuthorDocument {
    * concurrently.
    */
   entriesOf(author: string): unknown[] {
-    return this.#valuesAt(WORKERS_OBJECT, author);
+    return this.#document.concurrentMaps(WORKERS_OBJECT, author);
   }
 
   /** Returns the author's unvalidated queue rows, by job. */
   rowsOf(author: string): ReadonlyMap<string, unknown> {
     const prefix = queueKey(author, "");
-    const rows = this.#winners(ROOT_OBJECT).filter(({ key }) => key.startsWith(prefix));
-    return new Map(rows.map(({ key, value }) => [key.slice(prefix.length), value]));
+    const rows = [...this.#document.rootValues()].filter(([key]) => key.startsWith(prefix));
+    return new Map(rows.map(([key, value]) => [key.slice(prefix.length), value]));
   }
 
-  #valuesAt(object: string, key: string): unknown[] {
-    const held = [...this.#objects.get(object)?.values() ?? []].filter((one) => one.key === key);
-    return held.sort(compareIds).map((operation) => this.#valueOf(operation));
+  free(): void {
+    this.#document.free();
   }
 
-  #changed(object: string): void {
-    const parent = this.#folded.get(object)?.parent;
-    this.#folded.delete(object);
-    if (parent !== undefined) this.#changed(parent);
-  }
-
-  /** Returns an operation's value. A map or list keeps its identity until its content changes. */
-  #valueOf(operation: Operation): unknown {
-    const { action, id, object: parent, value } = operation;
-    if (action === "set") return value;
-    const folded = this.#folded.get(id) ?? { value: this.#fold(operation), parent };
-    this.#folded.set(id, folded);
-    return folded.value;
-  }
-
-  #fold({ action, id }: Operation): unknown {
-    const fields = this.#winners(id);
-    if (action === "makeList") return fields.sort(compareIds).map((item) => this.#valueOf(item));
-    return Object.fromEntries(fields.map((field) => [field.key, this.#valueOf(field)]));
-  }
-
-  #winners(object: string): Operation[] {
-    const winners = new Map<string, Operation>();
-    for (const operation of this.#objects.get(object)?.values() ?? []) {
-      const rival = winners.get(operation.key);
-      if (rival === undefined || compareIds(rival, operation) < 0) {
-        winners.set(operation.key, operation);
-      }
+  #record({ layout, operations }: ChangeInfo): void {
+    if (this.#size.changes === 0) {
+      this.#incarnation = Number(operations.find(({ key }) => key === "incarnation")?.value);
     }
-    return [...winners.values()];
+    this.#size = withChange(this.#size, layout);
+    this.#heads = this.#document.heads.map(versionName).sort();
   }
-}
-
-/** Lamport order: by counter, then by actor. */
-function compareIds({ id: one }: Operation, { id: other }: Operation): number {
-  return parseInt(one) - parseInt(other) || (one < other ? -1 : 1);
 }

@@ -1,13 +1,12 @@
-/**
- * The only module that imports Automerge. It writes this worker's own document and decodes all
- * changes.
- */
+/** The only module that imports Automerge, which writes, decodes and merges all changes. */
 
 import * as automerge from "@automerge/automerge/slim";
 import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/worker.ts";
 import type { ChangeInfo } from "./change_info.ts";
+import { type ChangeLayout, measureChange } from "./change_layout.ts";
 import { queueKey } from "./row_key.ts";
 import { changedSlotFields } from "./slot_fields.ts";
+import { boundedLayout } from "./state_limits.ts";
 
 /** The actor of {@linkcode GENESIS}, which belongs to no worker. */
 const GENESIS_ACTOR = "00";
@@ -23,6 +22,10 @@ export const WORKERS_OBJECT = `1@${GENESIS_ACTOR}`;
 /** The document's root map. `ADMIN_KEY` in it holds the last term in which the author was admin. */
 export const ROOT_OBJECT = "_root";
 export const ADMIN_KEY = "admin_term";
+/** The position before the first item of a list. */
+export const LIST_HEAD = "_head";
+/** The actor of documents that are only merged into. */
+const READER_ACTOR = "01";
 /**
  * Automerge's low-level backend. The high-level API also materializes every entry as JavaScript
  * objects on each copy and change, which takes ten times as long as the change itself.
@@ -38,32 +41,32 @@ export function initializeAutomerge(wasm: Uint8Array): Promise<void> {
   return automerge.initializeWasm(wasm);
 }
 
-/** Decodes a change. Returns `undefined` unless `chunk` is a valid, uncompressed change. */
+/** Decodes a change. Returns `undefined` if it is malformed, or too large to decode. */
 export function readChange(chunk: Uint8Array): ChangeInfo | undefined {
-  // A compressed chunk (type 2 at byte 8) can inflate a thousandfold, so accept only type 1.
-  if (chunk.length < 16 || chunk[8] !== 1) return undefined;
+  const layout = boundedLayout(chunk);
+  if (typeof layout === "string") return undefined;
   try {
-    const decoded = automerge.decodeChange(chunk);
-    return {
-      actor: decoded.actor,
-      seq: decoded.seq,
-      hash: decoded.hash ?? "",
-      deps: decoded.deps,
-      generation: /^\d{1,12}$/.test(decoded.message ?? "") ? Number(decoded.message) : undefined,
-      startOp: decoded.startOp,
-      operations: decoded.ops.map((operation, index) => ({
-        id: `${decoded.startOp + index}@${decoded.actor}`,
-        action: operation.action,
-        object: operation.obj,
-        key: operation.key ?? `${decoded.startOp + index}@${decoded.actor}`,
-        value: operation.value,
-        pred: operation.pred,
-      })),
-    };
+    return describeChange(chunk, layout);
   } catch {
     // Automerge throws on any malformed chunk.
     return undefined;
   }
+}
+
+function describeChange(chunk: Uint8Array, layout: ChangeLayout): ChangeInfo {
+  const { actor, deps, hash, ops, seq, startOp } = automerge.decodeChange(chunk);
+  const operations = ops.map((operation, index) => ({
+    id: `${startOp + index}@${actor}`,
+    action: operation.action,
+    object: operation.obj,
+    // Automerge's types describe only operations on maps.
+    key: operation.key ?? "",
+    listPosition: "elemId" in operation ? String(operation.elemId) : undefined,
+    isInsertion: "insert" in operation && operation.insert === true,
+    value: operation.value,
+    pred: operation.pred,
+  }));
+  return { chunk, layout, actor, seq, hash, deps, startOp, operations };
 }
 
 /** Like {@linkcode readChange}, for the base64 form that peers send. */
@@ -71,44 +74,135 @@ export function decodeChange(text: string): ChangeInfo | undefined {
   return readChange(Uint8Array.fromBase64(text));
 }
 
-/** One generation of the document that this worker writes. */
-export class OwnDocument {
-  readonly generation: number;
+/**
+ * An Automerge document that survives a panic. A panic can leave the store half updated, so the
+ * store is discarded, and rebuilt from the changes that it had merged before.
+ */
+export class AutomergeDocument {
   readonly #actor: string;
-  #store: Store;
+  readonly #chunks: Uint8Array[] = [];
+  #store: Store | undefined;
+  #heads: readonly string[] = [];
+  #isUnreadable = false;
+  /** The nested maps and lists that have been read, by ID. Most changes touch none of them. */
+  readonly #nested = new Map<string, unknown>();
+  #root: ReadonlyMap<string, unknown> | undefined = new Map();
 
-  /** Creates an empty document for `actor` (hexadecimal). Automerge must be initialized. */
-  constructor(actor: string, generation: number) {
-    this.generation = generation;
+  /** Creates an empty document, to be written by `actor` (hexadecimal). */
+  constructor(actor: string = READER_ACTOR) {
     this.#actor = actor;
-    this.#store = blankStore().fork(actor);
   }
 
-  /**
-   * Applies a change by another incarnation of this worker, and returns whether it succeeded. It
-   * works on a fork, because a well-formed but inconsistent change can panic Automerge and corrupt
-   * the document.
-   */
-  apply(chunk: Uint8Array, hash: string): boolean {
-    const copy = this.#store.fork(this.#actor);
-    // Automerge also ignores some bad input silently, so check the heads.
-    const isApplied = tryApply(copy, chunk) && copy.getHeads().includes(hash);
-    (isApplied ? this.#store : copy).free();
-    if (isApplied) this.#store = copy;
-    return isApplied;
+  /** The hashes of the changes that no other depends on. */
+  get heads(): readonly string[] {
+    return this.#heads;
+  }
+
+  /** Whether a read has failed since the last change. Reads then return nothing. */
+  get isUnreadable(): boolean {
+    return this.#isUnreadable;
+  }
+
+  /** Merges a change. If Automerge fails, returns false and leaves the document as it was. */
+  merge(info: ChangeInfo): boolean {
+    const heads = this.#attempt((store) => {
+      store.applyChanges([info.chunk]);
+      return store.getHeads();
+    });
+    // Automerge skips some bad changes without an error.
+    if (heads?.includes(info.hash) !== true) return false;
+    this.#record(info, heads);
+    return true;
   }
 
   /** Runs `write` and returns the resulting change, or `undefined` if nothing changed. */
-  change(write: (draft: RoomDraft) => void): Uint8Array | undefined {
-    write(new RoomDraft(this.#store));
+  change(message: string, write: (draft: RoomDraft) => void): ChangeInfo | undefined {
+    const store = this.#open();
+    write(new RoomDraft(store));
     // A time of 0 makes the hash depend only on the content, on every machine.
-    if (this.#store.commit(String(this.generation), 0) === null) return undefined;
-    return this.#store.getLastLocalChange() ?? undefined;
+    if (store.commit(message, 0) === null) return undefined;
+    const chunk = store.getLastLocalChange();
+    const layout = chunk && measureChange(chunk);
+    if (!chunk || !layout) throw new Error("Automerge has written a change in an unknown format");
+    const info = describeChange(chunk, layout);
+    this.#record(info, store.getHeads());
+    return info;
+  }
+
+  /** Returns the values of the root map, without `workers`. */
+  rootValues(): ReadonlyMap<string, unknown> {
+    return this.#root ??= new Map(
+      this.#read((store) =>
+        store.keys(ROOT_OBJECT).filter((key) => key !== "workers")
+          .map((key) => [key, store.get(ROOT_OBJECT, key)] as const)
+      ),
+    );
+  }
+
+  /** Returns every map that has been written to a key and not overwritten. */
+  concurrentMaps(object: string, key: string): unknown[] {
+    return this.#read((store) =>
+      store.getAll(object, key).map(([, id]) => this.#readMap(store, String(id)))
+    );
   }
 
   /** Frees the WebAssembly memory now. Garbage collection would wait for the event loop to turn. */
   free(): void {
-    this.#store.free();
+    this.#store?.free();
+    this.#store = undefined;
+  }
+
+  #record({ chunk, operations }: ChangeInfo, heads: readonly string[]): void {
+    this.#chunks.push(chunk);
+    this.#heads = heads;
+    for (const { object } of operations) {
+      if (object === ROOT_OBJECT || this.#isUnreadable) this.#root = undefined;
+      if (this.#nested.has(object)) this.#nested.clear();
+    }
+    this.#isUnreadable = false;
+  }
+
+  #open(): Store {
+    if (this.#store === undefined) {
+      this.#store = blankStore().fork(this.#actor);
+      for (const chunk of this.#chunks) this.#store.applyChanges([chunk]);
+    }
+    return this.#store;
+  }
+
+  #attempt<Result>(use: (store: Store) => Result): Result | undefined {
+    try {
+      return use(this.#open());
+    } catch {
+      // The callers report the failure.
+      this.free();
+      return undefined;
+    }
+  }
+
+  #read<Item>(read: (store: Store) => Item[]): Item[] {
+    if (this.#chunks.length === 0 || this.#isUnreadable) return [];
+    const items = this.#attempt(read);
+    this.#isUnreadable = items === undefined;
+    return items ?? [];
+  }
+
+  #readMap(store: Store, id: string): unknown {
+    return Object.fromEntries(store.keys(id).map((key) => [key, this.#readValue(store, id, key)]));
+  }
+
+  #readList(store: Store, id: string): unknown {
+    return Array.from({ length: store.length(id) }, (_, index) => store.get(id, index));
+  }
+
+  #readValue(store: Store, object: string, key: string): unknown {
+    const found = store.getWithType(object, key);
+    if (found?.[0] !== "map" && found?.[0] !== "list") return found?.[1];
+    const [type, id] = found;
+    const value = this.#nested.get(id) ??
+      (type === "map" ? this.#readMap(store, id) : this.#readList(store, id));
+    this.#nested.set(id, value);
+    return value;
   }
 }
 
@@ -124,16 +218,6 @@ function blankStore(): Store {
     blank.applyChanges([Uint8Array.fromBase64(GENESIS)]);
   }
   return blank;
-}
-
-function tryApply(copy: Store, chunk: Uint8Array): boolean {
-  try {
-    copy.applyChanges([chunk]);
-    return true;
-  } catch {
-    // Automerge panicked on an inconsistent change. The caller discards the fork.
-    return false;
-  }
 }
 
 /** The write operations on this worker's document. */

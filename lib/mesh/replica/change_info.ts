@@ -1,5 +1,7 @@
 /** A decoded change as plain values, independent of Automerge. */
 
+import type { ChangeLayout } from "./change_layout.ts";
+
 /** One operation of a change. */
 export interface Operation {
   /** `<counter>@<actor>`. If the operation creates an object, this is also the object's ID. */
@@ -7,8 +9,11 @@ export interface Operation {
   readonly action: string;
   /** The object written to: `_root`, or `<counter>@<actor>`. */
   readonly object: string;
-  /** A map key, or the ID of a list item. */
+  /** The key in a map. It is empty in a list. */
   readonly key: string;
+  /** In a list, the ID of the item that it changes, or after which it inserts one. */
+  readonly listPosition: string | undefined;
+  readonly isInsertion: boolean;
   readonly value: unknown;
   /** The IDs of the operations that it overwrites. */
   readonly pred: readonly string[];
@@ -24,12 +29,12 @@ export function versionName(hash: string): string {
 
 /** A decoded change. */
 export interface ChangeInfo {
+  readonly chunk: Uint8Array;
+  readonly layout: ChangeLayout;
   readonly actor: string;
   readonly seq: number;
   readonly hash: string;
   readonly deps: readonly string[];
-  /** How many compactions preceded it. Releases without compaction omit it. */
-  readonly generation: number | undefined;
   /** The counter of its first operation. */
   readonly startOp: number;
   readonly operations: readonly Operation[];

@@ -6,21 +6,22 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
-import { ROOT_OBJECT } from "./automerge.ts";
+import { type RoomDraft, ROOT_OBJECT } from "./automerge.ts";
 import type { ChangeInfo } from "./change_info.ts";
 import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
 import { structureError } from "./change_structure.ts";
-import type { ChangeWriter } from "./change_writer.ts";
+import { signChange } from "./change_writer.ts";
 import { equivocationProofError, Equivocators } from "./equivocation.ts";
 import type { RoomDocuments } from "./room_documents.ts";
+import { MergeBudget } from "./state_limits.ts";
 import type { Touched } from "./worker_records.ts";
 
 /** The result of merging changes from a peer. */
 export interface Acceptance {
   /** The newly applied changes, in causal order. */
   readonly applied: readonly SignedChange[];
-  /** The reason for each rejection. */
+  /** The distinct reasons for rejections. */
   readonly refused: readonly string[];
   /** New equivocation proofs. Their authors' documents have been dropped. */
   readonly equivocations: readonly Equivocation[];
@@ -30,7 +31,6 @@ export class ChangeIntake {
   readonly #reader: Author;
   readonly #log: ChangeLog;
   readonly #documents: RoomDocuments;
-  readonly #writer: ChangeWriter;
   readonly #equivocators = new Equivocators();
   #refused: string[] = [];
   #equivocations: Equivocation[] = [];
@@ -38,8 +38,7 @@ export class ChangeIntake {
   #written = new Map<PeerId, Touched>();
 
   /** @param reader The replica's owner, whose signer verifies other authors' changes. */
-  constructor(reader: Author, log: ChangeLog, documents: RoomDocuments, writer: ChangeWriter) {
-    this.#writer = writer;
+  constructor(reader: Author, log: ChangeLog, documents: RoomDocuments) {
     this.#reader = reader;
     this.#log = log;
     this.#documents = documents;
@@ -55,34 +54,37 @@ export class ChangeIntake {
     return this.#equivocators.has(peerId);
   }
 
-  /** Merges changes. They may arrive in any order and more than once. */
+  /** Merges the changes of one message. They may arrive in any order and more than once. */
   merge(changes: readonly SignedChange[]): Acceptance {
     const applied: SignedChange[] = [];
+    const budget = new MergeBudget();
     for (let open = changes; open.length > 0; open = this.#log.takeReady()) {
-      for (const change of open) if (this.#tryApply(change)) applied.push(change);
+      for (const change of open) {
+        if (!budget.isSpent && this.#tryApply(change, budget)) applied.push(change);
+      }
     }
     return this.#accept(applied.filter(({ author }) => !this.hasEquivocated(author)));
   }
 
   /**
-   * Applies an already validated change. The first change of a generation replaces its author's
-   * history.
+   * Writes to the document of the replica's owner, and returns the change, if any. A higher
+   * `generation` starts from an empty document.
    */
-  add(change: SignedChange, info: ChangeInfo): void {
-    const { author } = change;
-    if (this.#beginsGeneration(author, info)) this.drop(author, info.generation);
-    this.#log.add(change, info);
-    this.#documents.apply(author, info);
-    const touched = this.#written.get(author) ?? { entry: false, rows: false };
-    for (const { object } of info.operations) {
-      touched[object === ROOT_OBJECT ? "rows" : "entry"] = true;
-    }
-    this.#written.set(author, touched);
+  write(generation: number, write: (draft: RoomDraft) => void): SignedChange | undefined {
+    const { peerId } = this.#reader;
+    // A banned worker's document is gone, and a new one would reuse its sequence numbers.
+    if (this.hasEquivocated(peerId)) return undefined;
+    const isSnapshot = generation > this.#documents.of(peerId).generation;
+    const info = this.#documents.edit(peerId, generation, (document) => document.change(write));
+    if (info === undefined) return undefined;
+    const change = signChange(this.#reader, generation, info.chunk);
+    this.#record(change, info, isSnapshot);
+    return change;
   }
 
-  /** Drops everything that `author` wrote, except buffered changes from `generation` on. */
-  drop(author: PeerId, generation = Infinity): void {
-    this.#log.drop(author, generation);
+  /** Drops everything that `author` wrote. */
+  drop(author: PeerId): void {
+    this.#log.drop(author, Infinity);
     this.#documents.drop(author);
     this.#written.set(author, { entry: true, rows: true });
   }
@@ -103,44 +105,68 @@ export class ChangeIntake {
   }
 
   #accept(applied: readonly SignedChange[]): Acceptance {
-    const acceptance = { applied, refused: this.#refused, equivocations: this.#equivocations };
+    const acceptance = {
+      applied,
+      refused: [...new Set(this.#refused)],
+      equivocations: this.#equivocations,
+    };
     [this.#refused, this.#equivocations] = [[], []];
     return acceptance;
   }
 
   /** Applies, buffers or rejects a change. Returns whether it was applied. */
-  #tryApply(change: SignedChange): boolean {
+  #tryApply(change: SignedChange, budget: MergeBudget): boolean {
     const { author } = change;
     if (this.hasEquivocated(author)) return false;
-    const judgement = validateChange(change, this.#reader, this.#log, this.#documents.of(author));
+    const document = this.#documents.of(author);
+    const judgement = validateChange(change, {
+      reader: this.#reader,
+      log: this.#log,
+      document,
+      budget,
+    });
     if (judgement.verdict === "lie") this.#ban([judgement.twin, change]);
-    if (judgement.verdict === "refused") this.#refused.push(judgement.reason);
+    if (judgement.verdict === "refused") this.#refuse(author, judgement.requirement);
     if (judgement.verdict !== "fitting") return false;
     const { info } = judgement;
     if (!this.#log.hasAll(info.deps)) {
       this.#log.buffer(change, info);
       return false;
     }
-    const history = this.#beginsGeneration(author, info) ? new ChangeLog() : this.#log;
-    const violation = structureError(info, author, history) ?? this.#adopt(change, info);
-    if (violation === undefined) this.add(change, info);
-    else this.#refused.push(`Rejected a change from ${author}: the registry requires ${violation}`);
-    return violation === undefined;
-  }
-
-  /**
-   * Lets the writer build on a change by another incarnation of ours. Returns the failed
-   * requirement if it cannot.
-   */
-  #adopt(change: SignedChange, info: ChangeInfo): string | undefined {
-    if (change.author !== this.#reader.peerId || this.#writer.adopt(change, info)) {
-      return undefined;
+    const { generation = 0 } = info.layout;
+    const isSnapshot = generation > document.generation;
+    const violation = structureError(info, author, isSnapshot ? new ChangeLog() : this.#log);
+    if (violation !== undefined) return this.#refuse(author, violation);
+    // Read all of it again, including the parts that this change does not touch.
+    if (document.isUnreadable) this.#written.set(author, { entry: true, rows: true });
+    budget.chargeReading(author, document.size);
+    if (!this.#documents.edit(author, generation, (edited) => edited.merge(info))) {
+      // The document has to be rebuilt.
+      budget.charge(document.size);
+      return this.#refuse(author, "a change that Automerge can apply");
     }
-    return "a change that Automerge can apply";
+    this.#record(change, info, isSnapshot);
+    return true;
   }
 
-  #beginsGeneration(author: PeerId, { generation = 0 }: ChangeInfo): boolean {
-    return generation > this.#documents.of(author).generation;
+  #refuse(author: PeerId, requirement: string): false {
+    this.#refused.push(`Rejected a change from ${author}: the room state requires ${requirement}`);
+    return false;
+  }
+
+  /** Logs a change that is in its document. A snapshot replaces its author's history. */
+  #record(change: SignedChange, info: ChangeInfo, isSnapshot: boolean): void {
+    const { author } = change;
+    const touched = this.#written.get(author) ?? { entry: false, rows: false };
+    if (isSnapshot) {
+      this.#log.drop(author, this.#documents.of(author).generation);
+      touched.entry = touched.rows = true;
+    }
+    this.#log.add(change, info);
+    for (const { object } of info.operations) {
+      touched[object === ROOT_OBJECT ? "rows" : "entry"] = true;
+    }
+    this.#written.set(author, touched);
   }
 
   /** Bans the author of `proof`, unless it is banned already or the proof limit is reached. */

@@ -5,20 +5,24 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { HELD_ACTORS_MAX, type SignedChange } from "../../protocol/link/mesh_message.ts";
-import { GENESIS_HASH, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
-import { type ChangeInfo, versionName } from "./change_info.ts";
+import { GENESIS_HASH } from "./automerge.ts";
+import { type ChangeInfo, type Operation, versionName } from "./change_info.ts";
 
 /** Maximum buffered changes. Higher: a member can cost us more memory. */
 const WAITING_MAX = 256;
 /** The genesis has one operation. */
 const GENESIS_REACH = 1;
 
-interface Held {
+/** A buffered change. It is kept encoded, because its operations can take far more memory. */
+interface Buffered {
   readonly change: SignedChange;
-  readonly info: ChangeInfo;
+  readonly deps: readonly string[];
+  readonly generation: number;
 }
 
-interface Placed extends Held {
+interface Placed {
+  readonly change: SignedChange;
+  readonly info: ChangeInfo;
   /** The highest operation counter in this change and its ancestors. */
   readonly reach: number;
 }
@@ -31,10 +35,9 @@ export class ChangeLog {
   readonly #named = new Map<string, string>();
   /** The chunk that each stored signature covers. */
   readonly #signed = new Map<string, string>();
-  /** The nesting depth of each object. */
-  readonly #depths = new Map<string, number>([[ROOT_OBJECT, 0], [WORKERS_OBJECT, 0]]);
-  readonly #waiting = new Map<string, Held>();
-  readonly #authors = new Map<string, PeerId>();
+  /** The change that holds each operation, by the operation's ID. */
+  readonly #origins = new Map<string, ChangeInfo>();
+  readonly #waiting = new Map<string, Buffered>();
   /** For each actor, its change hashes by sequence number. */
   readonly #sequences = new Map<string, Map<number, string>>();
 
@@ -77,12 +80,19 @@ export class ChangeLog {
     return hash === undefined ? undefined : this.#changes.get(hash)?.change;
   }
 
-  /**
-   * Whether the actor's previous change is stored, and this one's operation counters come after it.
-   */
-  isNext({ actor, seq, startOp }: ChangeInfo): boolean {
+  /** Returns `hashes` and the hashes of all their stored ancestors. */
+  withAncestors(hashes: readonly string[]): ReadonlySet<string> {
+    const found = new Set(hashes);
+    for (const hash of found) {
+      for (const dependency of this.#changes.get(hash)?.info.deps ?? []) found.add(dependency);
+    }
+    return found;
+  }
+
+  /** Whether the actor's previous change is among the `ancestors` of this one. */
+  isNext({ actor, seq }: ChangeInfo, ancestors: ReadonlySet<string>): boolean {
     const before = seq === 1 ? GENESIS_HASH : this.#sequences.get(actor)?.get(seq - 1);
-    return before !== undefined && startOp > this.reachOf(before);
+    return before !== undefined && ancestors.has(before);
   }
 
   /** Whether a stored change is by `author`. The genesis counts as everyone's. */
@@ -90,19 +100,16 @@ export class ChangeLog {
     return hash === GENESIS_HASH || this.#changes.get(hash)?.change.author === author;
   }
 
-  /** Returns an actor's worker, if one of its changes is stored. */
-  authorOf(actor: string): PeerId | undefined {
-    return this.#authors.get(actor);
-  }
-
   /** Returns the highest operation counter in that change and its ancestors. */
   reachOf(hash: string): number {
     return this.#changes.get(hash)?.reach ?? GENESIS_REACH;
   }
 
-  /** Returns an object's depth below the `workers` map, or `undefined` if it does not exist. */
-  depthOf(object: string): number | undefined {
-    return this.#depths.get(object);
+  /** Returns the operation with that ID, if it belongs to one of the changes in `hashes`. */
+  operationIn(hashes: ReadonlySet<string>, id: string): Operation | undefined {
+    const origin = this.#origins.get(id);
+    if (origin === undefined || !hashes.has(origin.hash)) return undefined;
+    return origin.operations[parseInt(id) - origin.startOp];
   }
 
   /** Stores a validated change. All its ancestors must be stored. */
@@ -114,10 +121,7 @@ export class ChangeLog {
     this.#named.set(versionName(info.hash), info.hash);
     this.#signed.set(change.signature, change.change);
     this.#reach = Math.max(this.#reach, reach);
-    for (const { action, id, object } of operations) {
-      if (action.startsWith("make")) this.#depths.set(id, (this.#depths.get(object) ?? 0) + 1);
-    }
-    this.#authors.set(info.actor, change.author);
+    for (const { id } of operations) this.#origins.set(id, info);
     const sequences = this.#sequences.get(info.actor) ?? new Map<number, string>();
     sequences.set(info.seq, info.hash);
     this.#sequences.set(info.actor, sequences);
@@ -137,32 +141,28 @@ export class ChangeLog {
       this.#changes.delete(hash);
       this.#signed.delete(change.signature);
       this.#named.delete(versionName(hash));
-      for (const { id } of info.operations) this.#depths.delete(id);
+      this.#sequences.delete(info.actor);
+      for (const { id } of info.operations) this.#origins.delete(id);
     }
-    for (const [hash, { change, info }] of this.#waiting) {
-      if (change.author === author && (info.generation ?? 0) < generation) {
+    for (const [hash, buffered] of this.#waiting) {
+      if (buffered.change.author === author && buffered.generation < generation) {
         this.#waiting.delete(hash);
       }
-    }
-    for (const [actor, owner] of this.#authors) {
-      if (owner !== author) continue;
-      this.#authors.delete(actor);
-      this.#sequences.delete(actor);
     }
   }
 
   /** Buffers a change until its dependencies arrive. A full buffer evicts the oldest. */
-  buffer(change: SignedChange, info: ChangeInfo): void {
+  buffer(change: SignedChange, { deps, hash, layout: { generation = 0 } }: ChangeInfo): void {
     if (this.#waiting.size >= WAITING_MAX) {
       const [oldest] = this.#waiting.keys();
       if (oldest !== undefined) this.#waiting.delete(oldest);
     }
-    this.#waiting.set(info.hash, { change, info });
+    this.#waiting.set(hash, { change, deps, generation });
   }
 
   /** Removes and returns the buffered changes whose dependencies have arrived. */
   takeReady(): SignedChange[] {
-    const ready = [...this.#waiting].filter(([, { info }]) => this.hasAll(info.deps));
+    const ready = [...this.#waiting].filter(([, { deps }]) => this.hasAll(deps));
     for (const [hash] of ready) this.#waiting.delete(hash);
     return ready.map(([, { change }]) => change);
   }
@@ -178,29 +178,26 @@ export class ChangeLog {
   /**
    * Returns up to `limit` changes that a peer lacks, oldest first. The peer has the ancestors of
    * `heads` and the first `held` changes of each actor, except those named in `wants`. Unknown
-   * heads and `retired` authors are ignored.
+   * heads and `retired` authors are ignored. The changes of `overgrown` authors come last, since the
+   * peer may refuse them every time, and would never get to those behind them.
    */
   lackedBy(
     heads: readonly string[],
     limit: number,
     held: Readonly<Record<string, number>>,
     wants: readonly string[],
-    retired: ReadonlySet<PeerId>,
+    { overgrown, retired }: Readonly<Record<"overgrown" | "retired", ReadonlySet<PeerId>>>,
   ): SignedChange[] {
-    const had = new Set<string>();
-    const open = heads.flatMap((head) => this.#named.get(head) ?? []);
-    for (let hash = open.pop(); hash !== undefined; hash = open.pop()) {
-      if (had.has(hash)) continue;
-      had.add(hash);
-      open.push(...(this.#changes.get(hash)?.info.deps ?? []));
-    }
+    const had = this.withAncestors(heads.flatMap((head) => this.#named.get(head) ?? []));
+    const last: SignedChange[] = [];
     const lacked: SignedChange[] = [];
     for (const [hash, { change, info }] of this.#changes) {
       if (lacked.length >= limit) break;
       if (retired.has(change.author)) continue;
       const isLacked = !had.has(hash) && info.seq > (held[info.actor] ?? 0);
-      if (isLacked || wants.includes(versionName(hash))) lacked.push(change);
+      if (!isLacked && !wants.includes(versionName(hash))) continue;
+      (overgrown.has(change.author) ? last : lacked).push(change);
     }
-    return lacked;
+    return [...lacked, ...last].slice(0, limit);
   }
 }

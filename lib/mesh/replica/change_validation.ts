@@ -1,7 +1,7 @@
 /**
- * The first stage of validating a change: its signature, duplicates, equivocation, and whether it
- * touches only its author's data. `change_structure.ts` runs the second stage once its dependencies
- * have arrived.
+ * The first stage of validating a change: its size, its signature, duplicates, equivocation, and
+ * whether it writes only under its author's keys. `change_structure.ts` runs the second stage once
+ * its dependencies have arrived.
  */
 
 import type { SignedChange } from "../../protocol/link/mesh_message.ts";
@@ -13,6 +13,7 @@ import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
 import type { ChangeInfo, Operation } from "./change_info.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
+import { boundedLayout, historyError, type MergeBudget, withChange } from "./state_limits.ts";
 
 /** The outcome of the first stage. */
 export type ChangeValidation =
@@ -21,50 +22,55 @@ export type ChangeValidation =
   | { readonly verdict: "known" }
   /** Equivocation: the author also signed `twin`, with the same actor and sequence number. */
   | { readonly verdict: "lie"; readonly twin: SignedChange }
-  | { readonly verdict: "refused"; readonly reason: string };
+  | { readonly verdict: "refused"; readonly requirement: string };
 
-/**
- * Validates `change` against the history in `log` and its author's `document`. `author` is the
- * replica's owner.
- */
+/** The state that a change is validated against. */
+export interface ValidationContext {
+  /** The replica's owner. */
+  readonly reader: Author;
+  readonly log: ChangeLog;
+  /** The document of the change's author. */
+  readonly document: AuthorDocument;
+  readonly budget: MergeBudget;
+}
+
+/** Validates `change`, and charges the budget if that takes decoding it. */
 export function validateChange(
   change: SignedChange,
-  author: Author,
-  log: ChangeLog,
-  document: AuthorDocument,
+  { reader, log, document, budget }: ValidationContext,
 ): ChangeValidation {
-  const refuse = (requirement: string): ChangeValidation => ({
-    verdict: "refused",
-    reason: `Rejected a change from ${change.author}: the registry requires ${requirement}`,
-  });
+  const refuse = (requirement: string): ChangeValidation => ({ verdict: "refused", requirement });
   if (log.holds(change)) return { verdict: "known" };
-  const info = verifyChange(change, author);
+  const layout = boundedLayout(Uint8Array.fromBase64(change.change));
+  if (typeof layout === "string") return refuse(layout);
+  // A snapshot replaces the history, so an author can always recover from reaching the limit.
+  const isContinued = (layout.generation ?? 0) <= document.generation;
+  const excess = isContinued ? historyError(withChange(document.size, layout)) : undefined;
+  if (excess !== undefined) return refuse(excess);
+  budget.charge(layout);
+  const info = verifyChange(change, reader);
   if (typeof info === "string") return refuse(info);
   if (log.has(info.hash) || document.supersedes(info, change.incarnation)) {
     return { verdict: "known" };
   }
   const twin = log.at(info.actor, info.seq);
   if (twin !== undefined) return { verdict: "lie", twin };
-  const foreign = info.operations.find((operation) => !isOwn(operation, change.author, log, info));
+  const foreign = info.operations.find((operation) => !isOwn(operation, change.author));
   if (foreign !== undefined) {
     return refuse(`operations on the author's own entry, not on ${foreign.key}`);
   }
   return { verdict: "fitting", info };
 }
 
-/**
- * Invariant 2 of `RoomState`. An object belongs to the author if one of the author's actors created
- * it.
- */
-function isOwn(operation: Operation, author: string, log: ChangeLog, info: ChangeInfo): boolean {
+/** Invariant 2 of `RoomState`, for the shared maps. The second stage checks who created any other. */
+function isOwn(operation: Operation, author: string): boolean {
   if (operation.object === ROOT_OBJECT) {
     return isOwnRow(operation, author) || isTerm(operation);
   }
   if (operation.object === WORKERS_OBJECT) {
     return operation.key === author && operation.action === "makeMap";
   }
-  const actor = operation.object.split("@")[1] ?? "";
-  return actor === info.actor || log.authorOf(actor) === author;
+  return true;
 }
 
 /** Whether the operation sets `admin_term`. */

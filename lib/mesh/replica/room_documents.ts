@@ -5,8 +5,10 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { HEADS_MAX } from "../../protocol/link/heartbeat.ts";
+import type { Author } from "./author.ts";
 import { AuthorDocument } from "./author_document.ts";
-import type { ChangeInfo } from "./change_info.ts";
+import { writingActor } from "./change_writer.ts";
+import { isOvergrown } from "./state_limits.ts";
 
 /**
  * Maximum heads advertised per author. An honest author has one, or one per concurrent incarnation.
@@ -15,15 +17,21 @@ import type { ChangeInfo } from "./change_info.ts";
 const HEADS_PER_AUTHOR_MAX = 4;
 
 /** The document of an author that has written nothing. */
-const BLANK = new AuthorDocument({ generation: 0, operations: [] });
+const BLANK = new AuthorDocument(0);
 
 export class RoomDocuments {
+  readonly #owner: Author;
   /** Ordered by last write, oldest first. */
   readonly #written = new Map<PeerId, AuthorDocument>();
   #retired: ReadonlySet<PeerId> = new Set();
   #revision = 0;
   #heads: string[] | undefined;
   #advertisedHeads: string[] | undefined;
+
+  /** @param owner The replica's owner, which writes to its own document. */
+  constructor(owner: Author) {
+    this.#owner = owner;
+  }
 
   /** Increases whenever the state to forward changes. */
   get revision(): number {
@@ -51,6 +59,11 @@ export class RoomDocuments {
     return this.#retired;
   }
 
+  /** Authors whose history is near its limit. */
+  get overgrown(): ReadonlySet<PeerId> {
+    return new Set(this.#written.keys().filter((author) => isOvergrown(this.of(author).size)));
+  }
+
   /** Replaces the set of retired authors. */
   retire(authors: ReadonlySet<PeerId>): void {
     if (authors.symmetricDifference(this.#retired).size === 0) return;
@@ -63,19 +76,45 @@ export class RoomDocuments {
     return this.#written.get(author) ?? BLANK;
   }
 
-  /** Applies a change. Its dependencies must have been applied already. */
-  apply(author: PeerId, info: ChangeInfo): void {
-    const document = this.#written.get(author) ?? new AuthorDocument(info);
-    document.apply(info);
+  /**
+   * Runs `edit` on the author's document. A higher `generation` starts from an empty document, which
+   * replaces the stored one only if `edit` adds a change.
+   */
+  edit<Result>(
+    author: PeerId,
+    generation: number,
+    edit: (document: AuthorDocument) => Result,
+  ): Result {
+    const stored = this.#written.get(author);
+    const isContinued = stored !== undefined && generation <= stored.generation;
+    const document = isContinued ? stored : this.#create(author, generation);
+    const { changes } = document.size;
+    const result = edit(document);
+    const isChanged = document.size.changes > changes;
+    if (!isContinued) (isChanged ? stored : document)?.free();
+    if (isChanged) {
+      this.#written.delete(author);
+      this.#written.set(author, document);
+      this.#changed();
+    }
+    return result;
+  }
+
+  /** Drops and frees the author's document. */
+  drop(author: PeerId): void {
+    this.#written.get(author)?.free();
     this.#written.delete(author);
-    this.#written.set(author, document);
     this.#changed();
   }
 
-  /** Drops the author's document. */
-  drop(author: PeerId): void {
-    this.#written.delete(author);
-    this.#changed();
+  /** Frees the WebAssembly memory of all documents. */
+  free(): void {
+    for (const document of this.#written.values()) document.free();
+  }
+
+  #create(author: PeerId, generation: number): AuthorDocument {
+    const actor = author === this.#owner.peerId ? writingActor(this.#owner, generation) : undefined;
+    return new AuthorDocument(generation, actor);
   }
 
   #changed(): void {

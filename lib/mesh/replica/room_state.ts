@@ -11,7 +11,8 @@
  *    banned, and everything that it wrote is dropped.
  * 4. A rejected change leaves the documents unchanged.
  * 5. The log holds exactly the changes that are in the documents.
- * 6. Only each author's highest generation is stored (docs/design/mesh.md#compaction).
+ * 6. Only each author's highest generation is stored (docs/design/mesh.md#compaction), up to
+ *    the limits in `state_limits.ts`.
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
@@ -19,11 +20,11 @@ import type { Equivocation, SignedChange } from "../../protocol/link/mesh_messag
 import type { QueueRow } from "../../protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import type { Author } from "./author.ts";
-import { decodeChange, type RoomDraft } from "./automerge.ts";
+import type { RoomDraft } from "./automerge.ts";
 import { type Acceptance, ChangeIntake } from "./change_intake.ts";
 import { ChangeLog } from "./change_log.ts";
-import { ChangeWriter } from "./change_writer.ts";
 import { RoomDocuments } from "./room_documents.ts";
+import { isOvergrown } from "./state_limits.ts";
 import { WorkerRecords } from "./worker_records.ts";
 
 /** Changes after which a worker compacts its history. Higher: joining takes longer; lower: more snapshots. */
@@ -33,8 +34,7 @@ const ROWS_PER_CHANGE = 8;
 
 export class RoomState {
   readonly #author: Author;
-  readonly #documents = new RoomDocuments();
-  readonly #writer: ChangeWriter;
+  readonly #documents: RoomDocuments;
   readonly #log = new ChangeLog();
   readonly #intake: ChangeIntake;
   readonly #records: WorkerRecords;
@@ -44,8 +44,8 @@ export class RoomState {
 
   private constructor(author: Author) {
     this.#author = author;
-    this.#writer = new ChangeWriter(author);
-    this.#intake = new ChangeIntake(author, this.#log, this.#documents, this.#writer);
+    this.#documents = new RoomDocuments(author);
+    this.#intake = new ChangeIntake(author, this.#log, this.#documents);
     this.#records = new WorkerRecords(this.#documents);
   }
 
@@ -61,9 +61,10 @@ export class RoomState {
    */
   static deserialise(author: Author, changes: readonly SignedChange[]): RoomState {
     const state = RoomState.create(author);
-    const [reason] = state.merge(changes).refused;
-    if (reason !== undefined) throw new Error(`Cannot load the room state: ${reason}`);
-    return state;
+    const [reason] = changes.flatMap((change) => state.merge([change]).refused);
+    if (reason === undefined) return state;
+    state.dispose();
+    throw new Error(`Cannot load the room state: ${reason}`);
   }
 
   /** Returns all changes in causal order. */
@@ -167,7 +168,12 @@ export class RoomState {
   /** Whether this worker's history exceeds the size of its snapshot by `HISTORY_MAX` changes. */
   get isCompactable(): boolean {
     const rows = this.rows.get(this.#author.peerId)?.size ?? 0;
-    return this.#own.changes > HISTORY_MAX + rows / ROWS_PER_CHANGE;
+    return this.#own.size.changes > HISTORY_MAX + rows / ROWS_PER_CHANGE;
+  }
+
+  /** Whether compaction cannot wait, because peers would soon refuse this worker's changes. */
+  get isOvergrown(): boolean {
+    return isOvergrown(this.#own.size);
   }
 
   /**
@@ -214,7 +220,10 @@ export class RoomState {
     // that the incarnation is still running.
     if (this.#own.generation > generation) this.#settled = undefined;
     this.#read();
-    return acceptance;
+    const unreadable = [...new Set(acceptance.applied.map(({ author }) => author))]
+      .filter((author) => this.#documents.of(author).isUnreadable)
+      .map((author) => `Ignoring the room state of ${author}, because Automerge cannot read it`);
+    return { ...acceptance, refused: [...acceptance.refused, ...unreadable] };
   }
 
   /** Verifies an equivocation proof, and drops everything that its author wrote. */
@@ -239,7 +248,7 @@ export class RoomState {
     held: Readonly<Record<string, number>> = {},
     wants: readonly string[] = [],
   ): SignedChange[] {
-    return this.#log.lackedBy(heads, limit, held, wants, this.#documents.retired);
+    return this.#log.lackedBy(heads, limit, held, wants, this.#documents);
   }
 
   /** Returns the `heads` that this replica lacks. */
@@ -254,7 +263,7 @@ export class RoomState {
 
   /** Frees the documents. The state must not be used again. */
   dispose(): void {
-    this.#writer.free();
+    this.#documents.free();
   }
 
   get #own() {
@@ -265,12 +274,7 @@ export class RoomState {
     write: (draft: RoomDraft) => void,
     generation = this.#own.generation,
   ): SignedChange | undefined {
-    const change = this.#writer.write(generation, write);
-    if (change === undefined) return undefined;
-    const { decode = decodeChange } = this.#author;
-    const info = decode(change.change);
-    if (info === undefined) throw new Error("Automerge cannot read its own change");
-    this.#intake.add(change, info);
+    const change = this.#intake.write(generation, write);
     this.#read();
     return change;
   }

@@ -70,11 +70,12 @@ export class StateSync {
   }
 
   /**
-   * Replaces our history with a snapshot and broadcasts it. Skipped during a fetch, when the
-   * snapshot could lack some of our rows.
+   * Replaces our history with a snapshot and broadcasts it. If possible it waits for the end of a
+   * fetch, during which the snapshot could lack some of our rows.
    */
   compact(entry: WorkerEntry, now: Instant): void {
-    if (this.#fetch !== undefined && now < this.#fetch.until) return;
+    const isFetching = this.#fetch !== undefined && now < this.#fetch.until;
+    if (isFetching && !this.#state.isOvergrown) return;
     this.#broadcast(this.#state.compact(entry), []);
   }
 

@@ -1,7 +1,6 @@
 /** Tests that malformed changes never throw or corrupt a document. */
 
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { readChange } from "../../../lib/mesh/replica/automerge.ts";
 import { changeBytes } from "../../../lib/mesh/replica/author.ts";
@@ -10,12 +9,11 @@ import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
 import { metadataOf, peer, room } from "../peers.ts";
+import { withChecksum } from "./replicas.ts";
 
 await automergeReady();
 
 const RUNS = { numRuns: 200 };
-/** The byte range of a chunk's checksum, which is a prefix of the digest of the remaining bytes. */
-const CHECKSUM = { from: 4, to: 8 };
 
 function stateOf(name: string): RoomState {
   const peerId = peer(name);
@@ -45,9 +43,7 @@ function handwritten(change: SignedChange, chunk: Uint8Array): SignedChange {
 function spoilt(chunk: Uint8Array, edits: readonly (readonly [at: number, byte: number])[]) {
   const copy = chunk.slice();
   for (const [at, byte] of edits) copy[at % copy.length] = byte;
-  const digest = createHash("sha256").update(copy.subarray(CHECKSUM.to)).digest();
-  copy.set(digest.subarray(0, CHECKSUM.to - CHECKSUM.from), CHECKSUM.from);
-  return copy;
+  return withChecksum(copy);
 }
 
 Deno.test("random bytes are not parsed as a change", () => {

@@ -12,14 +12,17 @@ import { peer } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import {
   actorOf,
+  after,
   EMPTY,
   forge,
   type ForgedChange,
+  infoOf,
   ownEntry,
   replica,
   senselessDraft,
   signed,
   sizeOf,
+  withChecksum,
 } from "./replicas.ts";
 
 await automergeReady();
@@ -70,7 +73,7 @@ Deno.test("a change that cannot be applied is refused without affecting the othe
   assert.deepEqual(applied, [first, second, third]);
   assert.match(
     refused.join(),
-    /^Rejected a change from evil: the registry requires a change that can be applied$/,
+    /^Rejected a change from evil: the room state requires a change that can be applied$/,
   );
   assert.deepEqual(sizeOf(reader.state), { changes: 3, waiting: 0 });
   assert.deepEqual(reader.state.lackedBy([]), [first, second, third]);
@@ -225,6 +228,64 @@ Deno.test("a signed change cannot overwrite another worker's values or use up op
   assert.deepEqual(victim.state.merge([honest]).refused, [], "anybody may name itself admin");
   assert.equal(victim.state.adminHint, "evil");
   assert.ok(victim.write("available"));
+});
+
+Deno.test("operations that contradict their ancestors are refused before Automerge sees them", () => {
+  using evil = replica("evil");
+  using reader = replica("w1");
+  const first = evil.write("busy", { tags: ["a"], properties: {} });
+  reader.state.merge([first]);
+  const idOf = (name: string) =>
+    infoOf(first).operations.find(({ key }) => key === name)?.id ?? assert.fail(name);
+  const own = `${after(first).startOp}@${actorOf("evil")}`;
+  const status = { action: "set", obj: idOf("evil"), key: "status", value: "x", pred: [] };
+  const deletion = { action: "del", obj: status.obj, key: "status", pred: [idOf("status")] };
+  const list = { action: "makeList", obj: status.obj, key: "list", pred: [] };
+  const item = { action: "set", obj: own, elemId: "_head", insert: true, value: "x", pred: [] };
+  const cases: Record<string, [ForgedChange["ops"], RegExp]> = {
+    "none": [[], /at least one operation/],
+    "an item in an older list": [[{ ...item, obj: idOf("tags") }], /a new list/],
+    "an item before another": [[list, item, item], /only appended/],
+    "an item that is not inserted": [[list, { ...item, insert: false }], /only appended/],
+    "a key in a list": [[list, { ...status, obj: own }], /only appended/],
+    "an item in a map": [[{ ...item, obj: status.obj }], /a key for each value/],
+    "a key in a string": [[{ ...status, obj: idOf("status") }], /own maps/],
+    "replaces another key": [[{ ...status, pred: [idOf("peer_id")] }], /the same key/],
+    "replaces itself": [[{ ...status, pred: [own] }], /the same key/],
+    "replaces a deletion": [[deletion, { ...status, pred: [own] }], /the same key/],
+    "replaces twice": [[{ ...status, pred: [idOf("status"), idOf("status")] }], /once/],
+    "deletes nothing": [[{ ...deletion, pred: [] }], /each deletion/],
+  };
+  for (const [name, [ops, reason]] of Object.entries(cases)) {
+    const { refused } = reader.state.merge([forge("evil", { ...EMPTY, ...after(first), ops })]);
+    assert.match(refused.join(), reason, name);
+  }
+});
+
+Deno.test("a change that uses a concurrent change is refused, whether or not that has arrived", () => {
+  const start = { ...EMPTY, ...atBirth(), ops: [{ ...ownEntry, pred: [] }] };
+  const [concurrent, parent] = [forge("evil", start), forge("evil", start, 3)];
+  const id = `2@${actorOf("evil")}`;
+  const term = { action: "set", obj: "_root", key: "admin_term", value: 1, datatype: "int" };
+  const plain = [...infoOf(forge("evil", { ...start, ops: [{ ...term, pred: [] }] }, 2)).chunk];
+  // Byte 9 is the chunk's length. The list of other actors starts five bytes after the author's.
+  const listed = Uint8Array.fromHex(actorOf("evil"));
+  const listing = plain.with(9, plain.length - 9 + listed.length)
+    .toSpliced(48 + listed.length, 1, 1, listed.length, ...listed);
+  const cases: [SignedChange, RegExp][] = [
+    [forge("evil", { ...start, ops: [{ ...ownEntry, pred: [id] }] }, 2), /their own values/],
+    [forge("evil", { ...start, ops: [{ ...ownEntry, obj: id, pred: [] }] }, 2), /own maps/],
+    [forge("evil", { ...start, ...after(parent) }), /can be applied/],
+    [signed("evil", withChecksum(Uint8Array.from(listing)), 2), /unused actors/],
+  ];
+  for (const [change, reason] of cases) {
+    for (const earlier of [[parent], [parent, concurrent]]) {
+      using reader = replica("w1");
+      const { applied, refused } = reader.state.merge([...earlier, change]);
+      assert.deepEqual(applied, earlier);
+      assert.match(refused.join(), reason);
+    }
+  }
 });
 
 Deno.test("only a few of one worker's heads are advertised, to leave room for the others", () => {

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { AuthorDocument } from "../../../../lib/mesh/replica/author_document.ts";
-import { OwnDocument, readChange } from "../../../../lib/mesh/replica/automerge.ts";
+import { readChange } from "../../../../lib/mesh/replica/automerge.ts";
 import {
   encodeBye,
   encodeData,
@@ -64,13 +64,13 @@ export async function byteDecoders(): Promise<readonly Decoder[]> {
   const archive = makeZip({
     entries: [{ name: "a/" }, { name: "a/b.txt", data: bytesOf("b".repeat(50)) }, { name: "c" }],
   });
-  const writer = new OwnDocument("bb".repeat(16), 0);
+  const writer = new AuthorDocument(0, "bb".repeat(16));
   const changes = [1, 2, 3].map((term) =>
     writer.change((draft) => {
       draft.nameAdmin(term);
       draft.replaceEntry(entryOf(self, term));
       draft.writeRow(self.peerId, "job-12345678", `{"term":${term}}`);
-    }) ?? new Uint8Array()
+    })?.chunk ?? new Uint8Array()
   );
   const grey = { width: 8, height: 8, grey: new Float32Array(64) };
   return [
@@ -108,10 +108,11 @@ export async function byteDecoders(): Promise<readonly Decoder[]> {
         sign(chunk);
         const info = readChange(chunk);
         if (info === undefined) return;
-        new AuthorDocument(info).apply(info);
-        const own = new OwnDocument("aa".repeat(16), 0);
-        own.apply(chunk, info.hash);
-        own.free();
+        const document = new AuthorDocument(0);
+        document.merge(info);
+        document.entriesOf(self.peerId);
+        document.rowsOf(self.peerId);
+        document.free();
       },
       cost: 10,
     }),
