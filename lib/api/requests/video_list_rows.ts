@@ -8,6 +8,8 @@ import { unquote } from "../../base/text.ts";
 const MEDIA_PATH = /\.(avi|h5|hdf5|m4v|mj2|mkv|mov|mp4|seq|slp|tiff?|zip)$/i;
 /** A mistyped extension, a video's name followed by a remark, or a folder. */
 const PATH_LIKE = /\S\.[a-z]\w{0,3}$|\S\.(avi|mkv|mov|mp4|slp)\b|^(?![\d/]+(\s|$))\S*[\\/]|[\\/]$/i;
+/** A video's extension, even if it is mistyped or followed by a remark. */
+const VIDEO_LIKE = /\S\.(av|m[4jkopt]|sl|we?b?m)\w{0,2}(\s|$)/i;
 const HEADER =
   /^((vid[eé]o|file|path|name|recording|movie|clip|input|folder|full|text|string|unit)s?[ _./-]?)+$/i;
 const TOTAL =
@@ -58,8 +60,14 @@ export function sortListRows(
   const resemblesVideo = (cell: string) =>
     !HEADER.test(cell) && PATH_LIKE.test(cell) || shapes.has(shapeOf(cell)) && /\d/.test(cell) ||
     extensions.some((extension) => exists(cell + extension));
+  // The first row is usually a header, which may look like a path: `video.file`, `Date/Video`.
+  const isVideoOnTop = (cell: string) =>
+    VIDEO_LIKE.test(cell) || /[\\/]$/.test(cell) ||
+    /\d/.test(cell) && shapes.has(shapeOf(cell.replace(/\.\w*$/, ""))) ||
+    !HEADER.test(cell) && extensions.some((extension) => exists(cell + extension));
   const isSkipped = (row: Row, cell: string, at: number): boolean => {
-    if (cell === "" || at === 0) return true;
+    if (cell === "") return true;
+    if (at === 0) return header >= 0 && header < first || !isVideoOnTop(cell);
     if (first < 0 || first < at && at < last || resemblesVideo(cell)) return false;
     if (at < first && at <= header) return true;
     if (at > last && (TOTAL.test(cell) || NUMBER.test(cell) && isCount(row, cell, paths.length))) {

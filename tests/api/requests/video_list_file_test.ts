@@ -35,7 +35,9 @@ Deno.test("titles, notes, second headers and totals are skipped and named", asyn
       [`Mice, dark\nvideo;day\n${ROWS.replaceAll(",", ";")}`, '"Mice, dark"'],
       [`Mice; dark\nvideo,day\n${ROWS}`, '"Mice; dark"'],
       ["Study\nday,video\n1,trial1.mp4\n2,trial2.mp4\nTotal,2", '"Study", "Total"'],
-      [`trial0\n${PATHS}`, '"trial0"'],
+      [`Datum/Datei\n${PATHS}`, '"Datum/Datei"'],
+      [`raw.file\n${PATHS}`, '"raw.file"'],
+      [`Trial9\nvideo\n${PATHS}`, '"Trial9"'],
     ] as const
   ) deepEqual(await read(text), [["trial1.mp4", "trial2.mp4"], skipped], text);
 });
@@ -63,5 +65,13 @@ Deno.test("a row that could name a missing video is refused, wherever it is", as
         `trial1.mp4\n${name}\ntrial2.mp4`,
       ]
     ) await rejects(read(text), (error) => String(error).includes(`"${name}"`), text);
+  }
+});
+
+Deno.test("a missing video in the first row is not taken for a header", async () => {
+  for (const name of ["trial0", "trial0.np4", "resident.mp", "b.wmv", "day2/", "a.mp4 (redo)"]) {
+    for (const text of [`${name}\n${PATHS}`, `${name},0\n${ROWS}`]) {
+      await rejects(read(text), (error) => String(error).includes(`"${name}"`), text);
+    }
   }
 });
