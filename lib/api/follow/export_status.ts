@@ -2,7 +2,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import type { Provenance } from "../../client/job/provenance.ts";
+import { type Provenance, trackingRecord } from "../../client/job/provenance.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { shellWord } from "../../os/shell_word.ts";
@@ -12,7 +12,7 @@ import { isExportedFile } from "../../sleap/runner/result_files.ts";
 import { exportedInput, exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
-import { isExportPresent, savedExports, trackingRecord } from "../local/export_history.ts";
+import { isExportPresent, savedExports } from "../local/export_history.ts";
 
 /** An input of a batch, and its results if it has succeeded. */
 interface PlacedResults {

@@ -1,13 +1,8 @@
 /** Finds the exports that jobs have saved for a file, and the version of the file that each shows. */
 
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import {
-  type Provenance,
-  PROVENANCE_NAME,
-  provenancePathOf,
-  readProvenance,
-} from "../../client/job/provenance.ts";
+import { basename, join } from "node:path";
+import { type Provenance, readProvenance, trackingRecord } from "../../client/job/provenance.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { isExportedFile, isQualityFile, isWarningsFile } from "../../sleap/runner/result_files.ts";
@@ -29,12 +24,6 @@ export async function savedExports(place: ExportPlace): Promise<SavedExport[]> {
     place.mayOwn(path) &&
     [isExportedFile, isQualityFile, isWarningsFile].some((is) => is(path))
   );
-}
-
-/** Returns the record of the job that has made the predictions, in a shared folder or in its own. */
-export async function trackingRecord(predictions: string): Promise<Provenance | undefined> {
-  return await readProvenance(provenancePathOf(predictions)) ??
-    await readProvenance(join(dirname(predictions), PROVENANCE_NAME));
 }
 
 /** Returns the exports of the job that has made the predictions. */

@@ -16,7 +16,7 @@ import {
 } from "../../client/core/job_state.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
-import { PROVENANCE_NAME, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
+import { trackingRecord } from "../../client/job/provenance.ts";
 import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
 import type { ResultLayout } from "../../client/job/result_layout.ts";
 import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
@@ -189,8 +189,7 @@ export class LocalTasks {
     const found = new ResultFolder(saved.folder, jobId, saved.layout).locate(saved);
     const predictions = found.files.find(({ path }) => isPredictionsFile(path));
     if (predictions === undefined) return undefined;
-    const record = await readProvenance(provenancePathOf(join(found.folder, predictions.path))) ??
-      await readProvenance(join(found.folder, PROVENANCE_NAME));
+    const record = await trackingRecord(join(found.folder, predictions.path));
     // A later job may have taken the name.
     const isOwn = record?.results.some(({ sha256 }) => sha256 === predictions.sha256) ?? true;
     return isOwn ? found : undefined;

@@ -4,11 +4,10 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import {
-  type Provenance,
   PROVENANCE_NAME,
-  provenancePathOf,
   readProvenance,
   type RequestInfo,
+  trackingRecord,
 } from "../../client/job/provenance.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { namesIn } from "../../os/folder_content.ts";
@@ -22,18 +21,13 @@ export type SubmittedJobs = Pick<LocalStore, "submission" | "tasks" | "published
 
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
-  return (await recordOf(path))?.request;
+  return (await trackingRecord(path))?.request;
 }
 
 /** Returns whether the predictions at `path` differ from their record, if they have one. */
 export async function isEditedSinceDownload(path: string): Promise<boolean> {
-  const saved = (await recordOf(path))?.results.find((file) => file.path === basename(path));
+  const saved = (await trackingRecord(path))?.results.find((file) => file.path === basename(path));
   return saved !== undefined && saved.sha256 !== (await digestFile(path)).sha256;
-}
-
-async function recordOf(path: string): Promise<Provenance | undefined> {
-  return await readProvenance(provenancePathOf(path)) ??
-    await readProvenance(join(dirname(path), PROVENANCE_NAME));
 }
 
 /**

@@ -269,3 +269,9 @@ async function write(path: string, record: Provenance): Promise<void> {
   }
   await replaceText(path, text);
 }
+
+/** Returns the record of the job that has made the predictions, in a shared folder or in its own. */
+export async function trackingRecord(predictions: string): Promise<Provenance | undefined> {
+  return await readProvenance(provenancePathOf(predictions)) ??
+    await readProvenance(join(dirname(predictions), PROVENANCE_NAME));
+}
