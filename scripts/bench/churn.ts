@@ -12,7 +12,7 @@ import type { Bench } from "./bench.ts";
 
 /** Each round is one month of the same room. Times are simulated. */
 export const bench: Bench = {
-  summary: "A simulated year of hourly comings and goings: history and time to join",
+  summary: "A simulated year of hourly comings and goings: history, memory and time to join",
   rounds: 12,
   options: {
     workers: { value: "N", summary: "Workers in the room at once (4 if left out)" },
@@ -27,14 +27,28 @@ export const bench: Bench = {
     using churn = new Churn(workers);
     const all: ChurnHour[] = [];
     for (let round = 1; round <= rounds; round++) {
-      const hours = Array.from({ length }, () => churn.hour());
+      const usages: Deno.MemoryUsage[] = [];
+      const hours = Array.from({ length }, () => {
+        usages.push(Deno.memoryUsage());
+        return churn.hour();
+      });
       all.push(...hours);
-      yield { round, ...figuresOf(hours) };
+      yield { round, ...figuresOf(hours), ...memoryOf(usages) };
     }
     churn.settle();
     yield { workers, hours: all.length, changes_written: churn.written, ...figuresOf(all) };
   },
 };
+
+/**
+ * Returns the memory of the whole room. The lowest samples have the least garbage. External memory
+ * includes WebAssembly's, which never shrinks.
+ */
+function memoryOf(usages: readonly Deno.MemoryUsage[]) {
+  const leastMb = (name: keyof Deno.MemoryUsage) =>
+    rounded(Math.min(...usages.map((usage) => usage[name])) / 1e6);
+  return { heap_mb: leastMb("heapUsed"), external_mb: leastMb("external"), rss_mb: leastMb("rss") };
+}
 
 function figuresOf(hours: readonly ChurnHour[]) {
   const most = (name: keyof ChurnHour) => hours.reduce((max, hour) => Math.max(max, hour[name]), 0);
