@@ -5,6 +5,9 @@ import { type ChangeInfo, versionName } from "./change_info.ts";
 import { queueKey } from "./row_key.ts";
 import { type HistorySize, withChange } from "./state_limits.ts";
 
+/** An incarnation replaces all entries that it has seen, so only a forger has more than a few. */
+const CONCURRENT_ENTRIES_MAX = 64;
+
 /** It must be freed. */
 export class AuthorDocument {
   /** How many times the author's history has been compacted. */
@@ -67,7 +70,7 @@ export class AuthorDocument {
    * concurrently.
    */
   entriesOf(author: string): unknown[] {
-    return this.#document.concurrentMaps(WORKERS_OBJECT, author);
+    return this.#document.concurrentMaps(WORKERS_OBJECT, author, CONCURRENT_ENTRIES_MAX);
   }
 
   /** Returns the author's unvalidated queue rows, by job. */

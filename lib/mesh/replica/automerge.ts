@@ -139,10 +139,10 @@ export class AutomergeDocument {
     );
   }
 
-  /** Returns every map that has been written to a key and not overwritten. */
-  concurrentMaps(object: string, key: string): unknown[] {
+  /** Returns the newest `limit` maps that have been written to a key and not overwritten. */
+  concurrentMaps(object: string, key: string, limit: number): unknown[] {
     return this.#read((store) =>
-      store.getAll(object, key).map(([, id]) => this.#readMap(store, String(id)))
+      store.getAll(object, key).slice(-limit).map(([, id]) => this.#readMap(store, String(id)))
     );
   }
 
