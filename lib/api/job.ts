@@ -7,6 +7,7 @@ import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
 import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
+import { type JobDescription, parseJobOptions } from "../requests/job_description.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,
@@ -36,20 +37,19 @@ import {
   streamEvents,
   taskStatus,
 } from "./public/public_form.ts";
-import { type JobDescription, parseJobOptions } from "./requests/job_description.ts";
-import { awaitHandOver } from "./tasks/hand_over.ts";
 import { rerunDescription, type RerunOptions } from "./submit/job_rerun.ts";
 import type { PreparedPlan } from "./submit/prepared_plan.ts";
 import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/submission.ts";
 import { JobSubmitter } from "./submit/submitter.ts";
+import { awaitHandOver } from "./tasks/hand_over.ts";
 import { endJob, type EndOptions, type EndReport } from "./tasks/job_ending.ts";
 import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
 import { findView, isJobOf, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
 import type { JobQuality } from "./tasks/job_quality.ts";
-import type { ListedFlags } from "./tasks/listed_flags.ts";
 import { findTasks, knownTasks, subscribeToJobs, taskIds } from "./tasks/job_tasks.ts";
 import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
+import type { ListedFlags } from "./tasks/listed_flags.ts";
 import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
 import { RunPeek } from "./tasks/run_peek.ts";
 import type { FollowResult, JobResults } from "./view/follow_result.ts";

@@ -15,6 +15,9 @@ import type { LiveEvent } from "../client/job/live_event.ts";
 import type { Session } from "../client/room/session.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
+import type { JobDescription } from "../requests/job_description.ts";
+import { type JobPlan, type PlanContext, planJob } from "../requests/job_plan.ts";
+import type { TrainingModels } from "../requests/training_models.ts";
 import { type JobContext, RoomConnection, type RoomOptions } from "./connection/job_context.ts";
 import { Job } from "./job.ts";
 import { LocalModels } from "./models/local_models.ts";
@@ -36,9 +39,6 @@ import type {
 import { localRow, publishedRow, publishedRows } from "./public/model_rows.ts";
 import { publicStatus } from "./public/public_form.ts";
 import { describeJob } from "./public/public_options.ts";
-import type { JobDescription } from "./requests/job_description.ts";
-import { type JobPlan, type PlanContext, planJob } from "./requests/job_plan.ts";
-import type { TrainingModels } from "./requests/training_models.ts";
 import { findTrainingFault, findTrainingModels } from "./submit/awaited_training.ts";
 import {
   planOfRequest,
@@ -145,7 +145,7 @@ export class Room implements PublicRoom {
   };
 
   readonly writeConfig = async ({ folder, ...options }: WriteConfigOptions): Promise<string[]> => {
-    const { writeDefaultConfigs } = await import("./requests/config_export.ts");
+    const { writeDefaultConfigs } = await import("../requests/config_export.ts");
     // Checks the options as `train` does.
     describeJob({ ...options, kind: "train" });
     return await writeDefaultConfigs(options, resolve(folder));

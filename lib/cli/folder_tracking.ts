@@ -1,6 +1,5 @@
 /** Implements `track --watch`: prints a line for each video that is submitted, saved or has failed. */
 
-import type { JobDescription } from "../api/requests/job_description.ts";
 import type { FolderWatchEvent } from "../api/watch/folder_watch.ts";
 import { withUnsavedJobs } from "../api/watch/unsaved_jobs.ts";
 import { awaitWatchPlan } from "../api/watch/watch_plan.ts";
@@ -9,6 +8,7 @@ import { count } from "../base/text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import type { JobDescription } from "../requests/job_description.ts";
 import { ConfigError } from "../settings/setting.ts";
 import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";

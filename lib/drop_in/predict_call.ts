@@ -2,15 +2,15 @@
 
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, parse, resolve } from "node:path";
-import { asUsageError, type PreparedJob } from "../api/requests/input_option.ts";
-import { checkOptions } from "../api/requests/option_check.ts";
-import { predictLineSpelling, readPredictLine } from "../api/requests/predict_line.ts";
-import { prepareTracking, type TrackingOptions } from "../api/requests/tracking_request.ts";
-import { modelFilesOf } from "../api/requests/training_models.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
+import { asUsageError, type PreparedJob } from "../requests/input_option.ts";
+import { checkOptions } from "../requests/option_check.ts";
+import { predictLineSpelling, readPredictLine } from "../requests/predict_line.ts";
+import { prepareTracking, type TrackingOptions } from "../requests/tracking_request.ts";
+import { modelFilesOf } from "../requests/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";

@@ -1,9 +1,9 @@
 /** Describes a sleap-nn command line as a job, and where its caller expects the results. */
 
-import type { PreparedJob } from "../api/requests/input_option.ts";
-import type { ResultPlace } from "../api/requests/result_place.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import type { EndRequest } from "../protocol/job/run.ts";
+import type { PreparedJob } from "../requests/input_option.ts";
+import type { ResultPlace } from "../requests/result_place.ts";
 import type { ViewerPorts } from "./loss_viewer.ts";
 
 /** One invocation of sleap-nn. */

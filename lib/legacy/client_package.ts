@@ -6,12 +6,12 @@
 import { existsSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import { z } from "zod";
-import { readConfig } from "../api/requests/config_option.ts";
-import type { PreparedJob } from "../api/requests/input_option.ts";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
+import { readConfig } from "../requests/config_option.ts";
+import type { PreparedJob } from "../requests/input_option.ts";
 import { readYaml } from "../sleap/config/yaml_text.ts";
 import { MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 

@@ -1,7 +1,6 @@
 /** Runs a prepared job on one of the Python original's workers, and saves the results. */
 
 import { join } from "node:path";
-import type { PreparedJob } from "../api/requests/input_option.ts";
 import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
 import { MINUTE_MS } from "../base/time.ts";
@@ -9,6 +8,7 @@ import { within } from "../os/deadline.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { randomName } from "../os/random_ids.ts";
+import type { PreparedJob } from "../requests/input_option.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import { unpackZip } from "../sleap/labels/archive/unpacking.ts";
 import { ForeignResults } from "../sleap/labels/foreign_results.ts";

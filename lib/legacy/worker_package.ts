@@ -1,8 +1,8 @@
 /** Lays out a prepared job as the package that the Python original's worker runs. */
 
-import type { PreparedJob } from "../api/requests/input_option.ts";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
+import type { PreparedJob } from "../requests/input_option.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
 import { readTrainingConfig } from "../sleap/config/training_config.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";

@@ -1,6 +1,5 @@
 /** Decides what a job's page shows and which actions it offers. */
 
-import { parseJobOptions } from "../api/requests/job_description.ts";
 import { missingText } from "../api/view/job_models.ts";
 import { isActive, type JobView } from "../api/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
@@ -8,6 +7,7 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
+import { parseJobOptions } from "../requests/job_description.ts";
 import { isTraining } from "./model_progress.ts";
 import type { PageAction, PageDetail, ResultSource } from "./page/job_model.ts";
 import { pageJobsOf } from "./page_jobs.ts";

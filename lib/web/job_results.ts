@@ -1,10 +1,10 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
 import { join } from "node:path";
-import { readModelQuality } from "../api/requests/model_quality.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
+import { readModelQuality } from "../requests/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";

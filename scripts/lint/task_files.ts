@@ -15,7 +15,7 @@ const USERS: Readonly<Record<string, readonly string[]>> = {
   // These read what a result was made from, and not whether a task has finished.
   readProvenance: [
     "lib/client/job/provenance.ts",
-    "lib/api/requests/earlier_predictions.ts",
+    "lib/api/review/prediction_origin.ts",
     "lib/api/watch/saved_recordings.ts",
     "lib/cli/drop_in/remote_trainer.ts",
   ],

@@ -3,15 +3,15 @@
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
-import { planFolders, planJob } from "../../lib/api/requests/job_plan.ts";
-import { checkOptions } from "../../lib/api/requests/option_check.ts";
-import { studyOf } from "../../lib/api/requests/study.ts";
-import { expectedModels } from "../../lib/api/requests/training_models.ts";
-import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { planContext } from "../../lib/cli/job/job_submission.ts";
 import { describeTracking, trackParser } from "../../lib/cli/track.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
-import { configOf, isUsageError, samplePackage } from "../api/requests/request_scene.ts";
+import { planFolders, planJob } from "../../lib/requests/job_plan.ts";
+import { checkOptions } from "../../lib/requests/option_check.ts";
+import { studyOf } from "../../lib/requests/study.ts";
+import { expectedModels } from "../../lib/requests/training_models.ts";
+import { shardParts } from "../../lib/requests/video_shards.ts";
+import { configOf, isUsageError, samplePackage } from "../requests/request_scene.ts";
 import { withFolder } from "../support/condition.ts";
 import { fakeIo } from "./fake_io.ts";
 

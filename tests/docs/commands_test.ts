@@ -6,12 +6,12 @@ import { formatMessage } from "@optique/core/message";
 import { parseSync } from "@optique/core/parser";
 import { extractOptionNames } from "@optique/core/usage";
 import project from "../../deno.json" with { type: "json" };
-import { readClickLine } from "../../lib/api/requests/click_line.ts";
-import { readPredictLine } from "../../lib/api/requests/predict_line.ts";
 import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
 import { GRAMMAR as TRAIN } from "../../lib/drop_in/train_call.ts";
+import { readClickLine } from "../../lib/requests/click_line.ts";
+import { readPredictLine } from "../../lib/requests/predict_line.ts";
 import { consoleExamples, type Page, parsePage, shellCommands } from "./markdown.ts";
 import { PAGES } from "./pages.ts";
 

@@ -5,19 +5,19 @@ import { readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { enter, standInName } from "../../lib/cli/dispatch.ts";
+import { ResultFolder } from "../../lib/client/job/result_folder.ts";
+import { placeOfResult } from "../../lib/client/job/result_layout.ts";
 import { predictCall } from "../../lib/drop_in/predict_call.ts";
 import { PreviewFolder } from "../../lib/drop_in/preview_folder.ts";
 import { trainCall } from "../../lib/drop_in/train_call.ts";
-import { ResultFolder } from "../../lib/client/job/result_folder.ts";
-import { placeOfResult } from "../../lib/client/job/result_layout.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 import { findLocalVideos } from "../../lib/sleap/labels/videos/local_videos.ts";
 import { predictionOptionArgs } from "../../lib/sleap/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { findProgram } from "../../lib/worker/trainer/trainer_search.ts";
-import { configOf, samplePackage } from "../api/requests/request_scene.ts";
 import { fakeIo } from "../cli/fake_io.ts";
+import { configOf, samplePackage } from "../requests/request_scene.ts";
 
 async function inFolder(body: (folder: string) => Promise<void>) {
   const folder = await Deno.makeTempDir();

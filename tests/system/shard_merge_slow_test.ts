@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { shardParts } from "../../lib/api/requests/video_shards.ts";
 import { removeTree } from "../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
+import { shardParts } from "../../lib/requests/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { GPU_UNNEEDED } from "../../lib/sleap/runner/runner.ts";
 import { lacks } from "../requirements.ts";

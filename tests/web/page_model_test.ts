@@ -1,12 +1,12 @@
 /** Tests the page's view model of a room. */
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
-import { parseDescription } from "../../lib/api/requests/job_description.ts";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
 import type { MonitoredRoom } from "../../lib/client/monitor/room_monitor.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { timelineEntrySchema } from "../../lib/protocol/record/timeline_entry.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
+import { parseDescription } from "../../lib/requests/job_description.ts";
 import { pageDetailOf } from "../../lib/web/job_detail.ts";
 import { BLANK_PAGE } from "../../lib/web/page/model.ts";
 import { patchBetween, patchedModel } from "../../lib/web/page/patch.ts";

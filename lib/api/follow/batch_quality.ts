@@ -10,6 +10,7 @@ import { removeStagingFiles, replaceText } from "../../client/job/staging_file.t
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
+import { type Study, trackAdvice } from "../../requests/study.ts";
 import {
   assessQuality,
   type QualityInput,
@@ -24,6 +25,10 @@ import {
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
+import type { VideoPlace, VideoResults } from "../local/video_place.ts";
+import type { BatchQuality } from "../view/follow_result.ts";
+import type { BatchVideoView } from "../view/job_event.ts";
 import {
   hasRenewedTable,
   readTableSource,
@@ -31,11 +36,6 @@ import {
   type TableSource,
 } from "./renewed_table.ts";
 import { trackedRows } from "./tracked_rows.ts";
-import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
-import { type Study, trackAdvice } from "../requests/study.ts";
-import type { VideoPlace, VideoResults } from "../local/video_place.ts";
-import type { BatchVideoView } from "../view/job_event.ts";
-import type { BatchQuality } from "../view/follow_result.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;

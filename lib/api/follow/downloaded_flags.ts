@@ -4,12 +4,12 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { studyOf } from "../../requests/study.ts";
 import { assessQuality } from "../../sleap/quality/quality_rules.ts";
 import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
 import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { studyOf } from "../requests/study.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 
 /** Saves the flags that the job's summary shows. A failure is only logged. */

@@ -6,7 +6,7 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { withoutResults } from "../../sleap/quality/result_quality.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { EarlierPredictions } from "../requests/earlier_predictions.ts";
+import type { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { batchRole, type StudyVideo, studyVideos } from "../tasks/study_videos.ts";
 import type { Submission } from "../view/submission_record.ts";

@@ -8,13 +8,11 @@ import {
   provenancePathOf,
   readProvenance,
 } from "../../client/job/provenance.ts";
+import { EXPORT_ENDING } from "../../requests/result_stems.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { isExportedFile, isQualityFile, isRenderedVideo } from "../../sleap/runner/result_files.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { VideoPlace, type VideoResults } from "./video_place.ts";
-
-/** Ends the stem, so that an export's records lie beside those of the job that tracked the file. */
-export const EXPORT_ENDING = ".export";
 
 /** The destination of one file's exports. The file itself stands for the predictions. */
 export class ExportPlace extends VideoPlace {

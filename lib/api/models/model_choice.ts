@@ -14,13 +14,17 @@ import {
   modelNameSchema,
   PUBLISHED_STEPS_MAX,
 } from "../../protocol/job/publication.ts";
+import { asUsageError } from "../../requests/input_option.ts";
+import { isModelName } from "../../requests/named_files.ts";
+import { hasProject } from "../../requests/result_place.ts";
+import {
+  type ChosenModels,
+  modelFilesOf,
+  type ModelNames,
+} from "../../requests/training_models.ts";
 import { ConfigError } from "../../settings/setting.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { demo } from "../../sleap/runner/demo.ts";
-import { asUsageError } from "../requests/input_option.ts";
-import { isModelName } from "../requests/named_files.ts";
-import { hasProject } from "../requests/result_place.ts";
-import { type ChosenModels, modelFilesOf, type ModelNames } from "../requests/training_models.ts";
 import {
   halfFault,
   type LocalModel,

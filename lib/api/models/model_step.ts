@@ -9,12 +9,12 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { readModelQuality } from "../../requests/model_quality.ts";
 import { overallError } from "../../sleap/labels/core/metrics_overview.ts";
 import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import type { LocalTasks } from "../local/local_tasks.ts";
-import { readModelQuality } from "../requests/model_quality.ts";
 import type { ModelStep } from "./core/local_model.ts";
 
 /** SLEAP names a run after its local start time, as in `260807_175658`. */

@@ -14,9 +14,9 @@ import { foundWarnings, type PredictionCount } from "../../sleap/labels/predicti
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isPredictionsFile, listedFiles } from "../../sleap/runner/result_files.ts";
-import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
 import { requireBatchExports, requireExports } from "../view/export_failure.ts";
 import { type FollowResult, resultOf } from "../view/follow_result.ts";
+import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
 import type {
   JobStatus,
@@ -146,7 +146,7 @@ export async function publicResults(
   emit?.({ type: "saved", input: undefined, files });
   const warnings = await readWarnings(result);
   requireExports(result.folder, warnings);
-  const { readModelQuality } = await import("../requests/model_quality.ts");
+  const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => log.write("warning", reason));
   const missingModels = end.type === "results" && end.missing?.names || [];
   return {

@@ -18,17 +18,17 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { jobAccess } from "../../protocol/member/job_access.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
-import type { RoomConnection } from "../connection/job_context.ts";
-import type { LocalTask, SavedRun } from "../local/local_tasks.ts";
-import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";
-import { LocalModels } from "../models/local_models.ts";
-import { publishedInputs, requirePublished } from "../models/published_models.ts";
 import {
   downloadedModels,
   expectedModels,
   joinedModels,
   type TrainingModels,
-} from "../requests/training_models.ts";
+} from "../../requests/training_models.ts";
+import type { RoomConnection } from "../connection/job_context.ts";
+import type { LocalTask, SavedRun } from "../local/local_tasks.ts";
+import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";
+import { LocalModels } from "../models/local_models.ts";
+import { publishedInputs, requirePublished } from "../models/published_models.ts";
 import { subscribeToJobs } from "../tasks/job_tasks.ts";
 import { recordedInfo } from "../tasks/run_record.ts";
 

@@ -8,6 +8,7 @@ import { namesInNeeds } from "../../client/job/trainer_refusal.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
+import type { JobPart } from "../../requests/job_part.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
 import {
   canShard,
@@ -15,7 +16,6 @@ import {
   omitsEmptyFrames,
 } from "../../sleap/runner/sleap_nn_version.ts";
 import { trainerInfoOf } from "../../sleap/runner/trainer_info.ts";
-import type { JobPart } from "../requests/job_part.ts";
 
 /** The workers that have one version. */
 export interface CommonTrainer {

@@ -4,11 +4,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { failedExports } from "../../protocol/compat/sentences.ts";
+import type { TrackingOptions } from "../../requests/tracking_request.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { exportedInput, type ExportPlace } from "../local/export_place.ts";
-import type { TrackingOptions } from "../requests/tracking_request.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.

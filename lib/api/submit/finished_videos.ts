@@ -6,17 +6,17 @@ import { localFiles, resultOptions } from "../../client/job/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
+import { FOLDER_VIDEO } from "../../requests/folder_contents.ts";
+import type { PreparedJob } from "../../requests/input_option.ts";
+import { type BatchPlan, buildRequest, prepareInput } from "../../requests/job_plan.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
-import { hasCurrentExports } from "./current_exports.ts";
+import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
 import type { VideoPlace } from "../local/video_place.ts";
-import { EarlierPredictions } from "../requests/earlier_predictions.ts";
-import { FOLDER_VIDEO } from "../requests/folder_contents.ts";
-import type { PreparedJob } from "../requests/input_option.ts";
-import { type BatchPlan, buildRequest, prepareInput } from "../requests/job_plan.ts";
+import { hasCurrentExports } from "./current_exports.ts";
 import { withScanProgress } from "./scan_progress.ts";
 
 /** A video that has predictions. */

@@ -12,10 +12,10 @@ import { taskIdIn } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { freeSlotsOf } from "../../protocol/worker/gpu_fit.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
+import type { JobDescription } from "../../requests/job_description.ts";
+import type { JobPart } from "../../requests/job_part.ts";
 import { omitsEmptyFrames } from "../../sleap/runner/sleap_nn_version.ts";
 import type { JobContext } from "../connection/job_context.ts";
-import type { JobDescription } from "../requests/job_description.ts";
-import type { JobPart } from "../requests/job_part.ts";
 import { bindParts, trainerForModels, trainerForShards } from "./common_trainer.ts";
 import { type SignedTask, signTask } from "./task_signing.ts";
 
@@ -52,7 +52,7 @@ export async function splitJob(
     const places = trainer?.freePlaces ??
       servers.reduce((sum, worker) => sum + freePlacesOf(worker), 0);
     if (sweep.length === 0 && places < 2) return undefined;
-    const { modelParts, sweepParts } = await import("../requests/model_parts.ts");
+    const { modelParts, sweepParts } = await import("../../requests/model_parts.ts");
     const parts = sweep.length > 0 ? sweepParts(spec, sweep) : modelParts(spec);
     return parts && bindParts(parts, trainer);
   }
@@ -61,7 +61,7 @@ export async function splitJob(
   const gpus = trainer === undefined || omitsEmptyFrames(trainer.version) ? 0 : trainer.freePlaces;
   if (description.shards === undefined && gpus < 2) return undefined;
   const { framesToPredict, shardCount, shardObstacle, shardParts } = await import(
-    "../requests/video_shards.ts"
+    "../../requests/video_shards.ts"
   );
   const sharded = { ...request, published: request.original?.published };
   const wanted = description.shards ??

@@ -11,11 +11,8 @@ import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import { chooseSnapshots, isEditable } from "../../files/core/snapshot.ts";
 import type { FileDigest } from "../../files/transfer/threaded_digest.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
-import { totalBytes } from "../../sleap/labels/fingerprint.ts";
-import type { RoomConnection } from "../connection/job_context.ts";
-import type { BatchVideo } from "../follow/batch_delivery.ts";
-import type { PreparedJob, SentJob } from "../requests/input_option.ts";
-import type { JobDescription, JobOptions } from "../requests/job_description.ts";
+import type { PreparedJob, SentJob } from "../../requests/input_option.ts";
+import type { JobDescription, JobOptions } from "../../requests/job_description.ts";
 import {
   type BatchPlan,
   buildRequest,
@@ -24,9 +21,13 @@ import {
   type PlanContext,
   prepareInput,
   type RequestPlace,
-} from "../requests/job_plan.ts";
-import { lowSpaceWarning } from "../requests/result_place.ts";
-import { retrackingWarnings } from "../requests/retracking_warnings.ts";
+} from "../../requests/job_plan.ts";
+import { lowSpaceWarning } from "../../requests/result_place.ts";
+import { retrackingWarnings } from "../../requests/retracking_warnings.ts";
+import { totalBytes } from "../../sleap/labels/fingerprint.ts";
+import type { RoomConnection } from "../connection/job_context.ts";
+import type { BatchVideo } from "../follow/batch_delivery.ts";
+import { firstUsable, scanBatch } from "./batch_scan.ts";
 import {
   askKeeperSpace,
   type BatchSize,
@@ -34,7 +35,6 @@ import {
   keepingText,
   measureBatch,
 } from "./batch_size.ts";
-import { firstUsable, scanBatch } from "./batch_scan.ts";
 
 /** A request, whose temporary files are removed when it is disposed of. */
 export interface PreparedRequest extends AsyncDisposable {
@@ -205,7 +205,7 @@ async function requestWithVideos(
   if (videos.length === 0) return planOfRequest(requestFor(job));
   videoNotes.forEach((note) => tell(note));
   const { inquireVideoSupport } = await import("../../client/job/video_inquiry.ts");
-  const { deliverVideos } = await import("../requests/video_delivery.ts");
+  const { deliverVideos } = await import("../../requests/video_delivery.ts");
   const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
   const ask = (sent: SentJob) => room.ask(requestFor(sent));
   const sent = await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });

@@ -5,8 +5,8 @@ import type { JobId } from "../../base/id.ts";
 import type { Task } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { studyOf } from "../../requests/study.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
-import { withExportStatus } from "../follow/export_status.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
 import {
   exportsAmong,
@@ -15,13 +15,13 @@ import {
   saveBatchQuality,
 } from "../follow/batch_quality.ts";
 import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
+import { withExportStatus } from "../follow/export_status.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
-import { studyOf } from "../requests/study.ts";
+import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
 import { localJobOf } from "../tasks/study_videos.ts";
-import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import type { BatchResult, FollowResult } from "../view/follow_result.ts";
-import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
+import type { BatchVideoView, ObservedEvent } from "../view/job_event.ts";
 import { planReattachMs, tellKeeping } from "./prepared_plan.ts";
 import { type JobSubmitter, type SubmitParts, UnkeptParts } from "./submitter.ts";
 

@@ -9,6 +9,7 @@ import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { studyOf } from "../../requests/study.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import {
@@ -21,7 +22,6 @@ import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { TaskFlags } from "../local/saved_flags.ts";
-import { studyOf } from "../requests/study.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import type { Submission } from "../view/submission_record.ts";
 import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";

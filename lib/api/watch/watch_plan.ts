@@ -11,12 +11,12 @@ import { namesIn } from "../../os/folder_content.ts";
 import { HangGuard } from "../../os/hang_guard.ts";
 import { fromStartFolder, startFolder } from "../../os/start_folder.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
+import type { JobDescription } from "../../requests/job_description.ts";
+import { type BatchPlan, type PlanContext, planFolders } from "../../requests/job_plan.ts";
+import { isModelName, notAFolder } from "../../requests/named_files.ts";
+import { modelFilesOf } from "../../requests/training_models.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
-import type { JobDescription } from "../requests/job_description.ts";
-import { type BatchPlan, type PlanContext, planFolders } from "../requests/job_plan.ts";
-import { isModelName, notAFolder } from "../requests/named_files.ts";
-import { modelFilesOf } from "../requests/training_models.ts";
 import { findTrainingModels } from "../submit/awaited_training.ts";
 
 /** How long a share may take to answer before it counts as away. */

@@ -3,7 +3,6 @@
  */
 
 import { join } from "node:path";
-import type { ResultPlace } from "../../api/requests/result_place.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
@@ -19,18 +18,19 @@ import {
   readProvenance,
 } from "../../client/job/provenance.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
-import { FileSet } from "../../os/disk/file_set.ts";
+import { LossViewer } from "../../drop_in/loss_viewer.ts";
+import { PreviewFolder } from "../../drop_in/preview_folder.ts";
+import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { systemClock } from "../../os/clock.ts";
+import { FileSet } from "../../os/disk/file_set.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import type { ResultPlace } from "../../requests/result_place.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";
 import { printMissingVideos } from "../job/job_screens.ts";
-import { LossViewer } from "../../drop_in/loss_viewer.ts";
-import { PreviewFolder } from "../../drop_in/preview_folder.ts";
-import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { plainLines } from "../view/job_display.ts";

@@ -1,8 +1,6 @@
 /** Prints the summary, warnings and advice for downloaded results. Reads only local files. */
 
 import { dirname, join } from "node:path";
-import { type Study, studyOf, trackAdvice } from "../../api/requests/study.ts";
-import { SWEEP_TABLE } from "../../api/requests/sweep_table.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
 import type { JobId } from "../../base/id.ts";
@@ -11,6 +9,8 @@ import type { SavedResults } from "../../client/job/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { failedExports } from "../../protocol/compat/sentences.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { type Study, studyOf, trackAdvice } from "../../requests/study.ts";
+import { SWEEP_TABLE } from "../../requests/sweep_table.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import {
   predictionsIn,
@@ -55,7 +55,7 @@ export async function printResults<Result extends LocalResults>(
   io: Writers,
 ): Promise<void> {
   const found = await countResultPredictions(result, io);
-  const { readModelQuality } = await import("../../api/requests/model_quality.ts");
+  const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
   const { readWarnings } = await import("../../sleap/labels/result_warnings.ts");
   const predictionWarnings = found === undefined

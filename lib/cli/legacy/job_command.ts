@@ -1,11 +1,6 @@
 /** Runs `train --legacy` and `track --legacy` as an ordinary job, or on an old worker. */
 
 import { resolve } from "node:path";
-import type { PreparedJob } from "../../api/requests/input_option.ts";
-import { namedFiles } from "../../api/requests/named_files.ts";
-import { resultPlaceFor } from "../../api/requests/result_place.ts";
-import { prepareTracking, type TrackingOptions } from "../../api/requests/tracking_request.ts";
-import { prepareTraining, type TrainingOptions } from "../../api/requests/training_request.ts";
 import { Failure } from "../../base/failure.ts";
 import { formatFrames, parseFrames } from "../../base/frames.ts";
 import type { PeerId } from "../../base/id.ts";
@@ -18,6 +13,11 @@ import { pause } from "../../os/pause.ts";
 import { dropPermissions } from "../../os/permissions.ts";
 import { enableWakeLock, stayAwake } from "../../os/wake_lock.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import type { PreparedJob } from "../../requests/input_option.ts";
+import { namedFiles } from "../../requests/named_files.ts";
+import { resultPlaceFor } from "../../requests/result_place.ts";
+import { prepareTracking, type TrackingOptions } from "../../requests/tracking_request.ts";
+import { prepareTraining, type TrainingOptions } from "../../requests/training_request.ts";
 import { loadConfig, type RoomAccess } from "../../settings/config.ts";
 import { requireNewFolder } from "../job/job_option.ts";
 import { openLog } from "../option/log_option.ts";

@@ -11,10 +11,10 @@ import {
 } from "../../../lib/api/follow/batch_quality.ts";
 import { saveDownloadedFlags } from "../../../lib/api/follow/downloaded_flags.ts";
 import { LocalStore } from "../../../lib/api/local/local_store.ts";
-import { studyOf } from "../../../lib/api/requests/study.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { type Provenance, provenancePathOf } from "../../../lib/client/job/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { studyOf } from "../../../lib/requests/study.ts";
 import type { QualityInput } from "../../../lib/sleap/quality/quality_rules.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";

@@ -2,22 +2,22 @@
 
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
-import { hasCurrentExports } from "../../../lib/api/submit/current_exports.ts";
-import { withExportStatus } from "../../../lib/api/follow/export_status.ts";
-import { renewQualityTable } from "../../../lib/api/follow/renewed_table.ts";
 import { plannedView } from "../../../lib/api/follow/batch_delivery.ts";
 import { ExportFolder } from "../../../lib/api/follow/export_folder.ts";
+import { withExportStatus } from "../../../lib/api/follow/export_status.ts";
+import { renewQualityTable } from "../../../lib/api/follow/renewed_table.ts";
 import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
 import { ExportPlace } from "../../../lib/api/local/export_place.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
-import { filesToExport, requireExportOptions } from "../../../lib/api/requests/export_files.ts";
-import { parseDescription } from "../../../lib/api/requests/job_description.ts";
-import { exportStems } from "../../../lib/api/requests/result_stems.ts";
+import { hasCurrentExports } from "../../../lib/api/submit/current_exports.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { saveProvenance } from "../../../lib/client/job/provenance.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
+import { filesToExport, requireExportOptions } from "../../../lib/requests/export_files.ts";
+import { parseDescription } from "../../../lib/requests/job_description.ts";
+import { exportStems } from "../../../lib/requests/result_stems.ts";
 import { isRenderedVideo, QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { withFolder } from "../../support/condition.ts";
 import { ADA } from "../../worker/core/slot/slot_scene.ts";

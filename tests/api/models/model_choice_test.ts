@@ -8,9 +8,9 @@ import { chooseModels, requireLocalModel } from "../../../lib/api/models/model_c
 import type { PublishedModel } from "../../../lib/api/models/published_models.ts";
 import { publishedFiles } from "../../../lib/api/models/publishing.ts";
 import { localRow, publishedRows } from "../../../lib/api/public/model_rows.ts";
-import { runTimestamp } from "../../../lib/api/requests/result_place.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
 import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/client/core/job_state.ts";
 import type { JobRecord } from "../../../lib/client/job/job_records.ts";
@@ -21,11 +21,11 @@ import {
   saveProvenance,
 } from "../../../lib/client/job/provenance.ts";
 import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { resultsDigest } from "../../../lib/keeper/task_order.ts";
 import { publicationId } from "../../../lib/protocol/job/publication.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { runTimestamp } from "../../../lib/requests/result_place.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const [FIRST, SECOND, THIRD] = ["job-aaaaaaaaaaaa", "job-bbbbbbbbbbbb", "job-dddddddddddd"];

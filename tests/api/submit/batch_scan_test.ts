@@ -5,7 +5,6 @@ import { basename, join } from "node:path";
 import { RoomConnection } from "../../../lib/api/connection/job_context.ts";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { describeJob } from "../../../lib/api/public/public_options.ts";
-import { buildRequest, planJob, prepareInput } from "../../../lib/api/requests/job_plan.ts";
 import { scanBatch } from "../../../lib/api/submit/batch_scan.ts";
 import { addMs } from "../../../lib/base/time.ts";
 import { describeInputs } from "../../../lib/client/job/job_request.ts";
@@ -14,16 +13,17 @@ import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { fileStampSync } from "../../../lib/os/disk/file_stamp.ts";
+import { buildRequest, planJob, prepareInput } from "../../../lib/requests/job_plan.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";
 import { attachOptionsOf } from "../../client/job/job_lab.ts";
 import { SCRIPTED } from "../../client/job/submission_scene.ts";
+import { configOf } from "../../requests/request_scene.ts";
 import { posesOf, writeTables } from "../../sleap/labels/label_tables.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { agedFiles, filesRead, spyOn } from "../../support/file_reads.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
-import { configOf } from "../requests/request_scene.ts";
 
 /** A study whose videos `a` and `b` were tracked by a release without a cache. */
 async function studyIn(folder: string, signaling: SignalingLab) {

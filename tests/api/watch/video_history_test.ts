@@ -3,7 +3,6 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { basename, join } from "node:path";
 import { LocalStore } from "../../../lib/api/local/local_store.ts";
-import { resultStems } from "../../../lib/api/requests/result_stems.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { SavedRecordings } from "../../../lib/api/watch/saved_recordings.ts";
 import { unsavedVideos } from "../../../lib/api/watch/unsaved_jobs.ts";
@@ -13,6 +12,7 @@ import { type Provenance, provenancePathOf } from "../../../lib/client/job/prove
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { resultStems } from "../../../lib/requests/result_stems.ts";
 import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";

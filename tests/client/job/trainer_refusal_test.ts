@@ -2,9 +2,9 @@
 
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
-import { prepareTracking } from "../../../lib/api/requests/tracking_request.ts";
 import { trainerRefusals } from "../../../lib/client/job/trainer_refusal.ts";
 import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
+import { prepareTracking } from "../../../lib/requests/tracking_request.ts";
 import type { GivenOptions } from "../../../lib/sleap/runner/option_group.ts";
 import { trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
 import { worker } from "../../cli/watch/top_stage.ts";

@@ -1,11 +1,11 @@
 /** Tests the run folder that a downloaded model's configuration names. */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { checkedSpec } from "../../../lib/api/requests/input_option.ts";
 import { runNameOf } from "../../../lib/protocol/given_name.ts";
+import { checkedSpec } from "../../../lib/requests/input_option.ts";
 import { withOwnersRunFolder } from "../../../lib/sleap/config/run_folder.ts";
 import { readYaml } from "../../../lib/sleap/config/yaml_text.ts";
-import { configOf } from "../../api/requests/request_scene.ts";
+import { configOf } from "../../requests/request_scene.ts";
 
 function specOf(name: string, trainer: object) {
   const read = readYaml(configOf("centroid"));

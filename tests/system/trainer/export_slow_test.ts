@@ -1,8 +1,8 @@
 /** Exports proofread files without their videos, and compares the tables with those of sleap-io. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { retrackingWarnings } from "../../../lib/api/requests/retracking_warnings.ts";
-import { prepareTracking } from "../../../lib/api/requests/tracking_request.ts";
+import { retrackingWarnings } from "../../../lib/requests/retracking_warnings.ts";
+import { prepareTracking } from "../../../lib/requests/tracking_request.ts";
 import { lacks } from "../../requirements.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { jobFolders } from "../harness/supervised_run.ts";

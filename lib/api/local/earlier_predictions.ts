@@ -1,0 +1,173 @@
+/** Checks that predictions from an earlier command are the ones that a job would make now. */
+
+import { statSync } from "node:fs";
+import { dirname } from "node:path";
+import { UsageError } from "../../base/usage_error.ts";
+import {
+  describeInputs,
+  type JobRequest,
+  type OriginalJob,
+  packagePlace,
+  requestDigest,
+} from "../../client/job/job_request.ts";
+import { provenancePathOf, readProvenance, type RequestInfo } from "../../client/job/provenance.ts";
+import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
+import { FileSet } from "../../os/disk/file_set.ts";
+import { fileStamp, fileStampSync } from "../../os/disk/file_stamp.ts";
+import { shellWord } from "../../os/shell_word.ts";
+import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
+import type { SavedRun } from "./local_tasks.ts";
+
+/** Checks the existing predictions of one batch. */
+export class EarlierPredictions implements AsyncDisposable {
+  readonly #labels = new ForeignLabels();
+  readonly #comparison = new RequestComparison();
+  readonly #known: KnownPredictions;
+
+  constructor(known: KnownPredictions) {
+    this.#known = known;
+  }
+
+  /** @throws {UsageError} If the file is not a predictions file. */
+  async count(predictions: string): Promise<PredictionCount> {
+    try {
+      return await this.#fact(
+        predictions,
+        "count",
+        () => this.#labels.countPredictions(predictions),
+      );
+    } catch (error) {
+      if (!(error instanceof LabelsRefused)) throw error;
+      throw new UsageError(
+        `${predictions} cannot be read as predictions. Move it away and try again.`,
+        { kind: "bad_input" },
+      );
+    }
+  }
+
+  digest(predictions: string): Promise<string> {
+    return this.#fact(predictions, "sha256", async () => (await digestFile(predictions)).sha256);
+  }
+
+  /**
+   * Returns `undefined` if a record proves that `request` made the file, or a warning if the file
+   * only refers to the right video. Edited files and older results may allow no stronger check.
+   *
+   * @param lastJob The last job that this computer sent for that destination.
+   * @throws {UsageError} If the file was made from something else.
+   */
+  async verify(
+    predictions: string,
+    request: JobRequest,
+    lastJob?: SavedRun,
+  ): Promise<string | undefined> {
+    const job: OriginalJob = request.original ?? request;
+    const input = packagePlace(request);
+    const mismatch = (problem: string, advice = "Move it away, or choose another --output.") =>
+      new UsageError(
+        `${predictions} cannot be reused for ${input}: it ${problem}. ${advice}`,
+      );
+    const sha256 = await this.digest(predictions);
+    const isListed = (files: readonly { sha256: string }[] = []) =>
+      files.some((file) => file.sha256 === sha256);
+    const record = await readProvenance(provenancePathOf(predictions));
+    const maker = isListed(lastJob?.saved?.files) ? lastJob : undefined;
+    const info = maker?.request_facts ?? record?.request;
+    if (info) {
+      const difference = await this.#comparison.difference(info, job);
+      if (difference !== undefined) {
+        throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
+      }
+      if (maker?.request_facts || isListed(record?.results)) return undefined;
+    } else if (maker?.package !== undefined && maker.package !== input) {
+      throw mismatch(`was made from ${maker.package}`);
+    } else if (maker?.request_sha256 !== undefined && !job.videos?.length) {
+      // With external videos this digest also depends on how they reached the worker.
+      if (maker.request_sha256 === requestDigest(request, await describeInputs(request))) {
+        return undefined;
+      }
+      throw mismatch(
+        "was made from an earlier version of that file, or with another model or options",
+      );
+    }
+    const { inputs, videos, models } = localFiles(job);
+    const named = await this.#fact(predictions, "videos", async () => {
+      const [listed = []] = await this.#labels.listVideos([predictions]);
+      return listed.map(({ files: [first = ""] }) => first);
+    });
+    const local = new FileSet([...inputs, ...videos]);
+    const recorded = [...info?.inputs.files ?? [], ...info?.videos.files ?? []].map(({ path }) =>
+      path
+    );
+    const known = [
+      ...recorded,
+      ...(job.videos ?? []).filter(({ local }) => !local).map(({ files }) => files[0]),
+    ];
+    if (maker === undefined && !named.some((video) => local.find(video) ?? known.includes(video))) {
+      throw mismatch(`refers to ${named[0] ?? "no video"}`);
+    }
+    if (info) return `Keeping ${predictions}, which was edited after it was downloaded`;
+    const savedMs = statSync(predictions).mtimeMs;
+    const newer = [...inputs, ...videos, ...models].find((path) =>
+      statSync(path).mtimeMs > savedMs
+    );
+    if (newer !== undefined) throw mismatch(`has no provenance record and is older than ${newer}`);
+    return `Keeping ${predictions}. It has no provenance record, so its model and options were not checked.`;
+  }
+
+  /**
+   * Like {@linkcode verify}, but repeats its last answer if the file and `basis` are unchanged.
+   *
+   * @param basis Identifies the request's options, and the versions of its files and of the record.
+   */
+  async verifyOnce(
+    predictions: string,
+    basis: string | undefined,
+    request: () => JobRequest,
+  ): Promise<string | undefined> {
+    const stamp = fileStampSync(predictions);
+    const { reuse } = this.#known.get(predictions, stamp);
+    if (reuse !== undefined && reuse.basis === basis) return reuse.warning;
+    const warning = await this.verify(predictions, request());
+    if (basis !== undefined) this.#known.add(predictions, stamp, { reuse: { basis, warning } });
+    return warning;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#known.save();
+    await this.#labels[Symbol.asyncDispose]();
+  }
+
+  /** Returns how to add formats, if they are all that the recorded job lacks. */
+  async #exportAdvice(
+    predictions: string,
+    info: RequestInfo,
+    job: OriginalJob,
+  ): Promise<string | undefined> {
+    const formats = job.spec["export"];
+    if (!Array.isArray(formats)) return undefined;
+    const options = { ...info.options, export: formats.toSorted() };
+    if (await this.#comparison.difference({ ...info, options }, job)) return undefined;
+    const flags = formats.map((format) => `--export ${format}`).join(" ");
+    return "Resume with the original --export options. To export the existing predictions, run: " +
+      `sleap-rtc track ${shellWord(dirname(predictions))} ${flags}`;
+  }
+
+  /** Calls `read` unless the fact is known about this version of the file. */
+  async #fact<Name extends keyof KnownPrediction>(
+    predictions: string,
+    name: Name,
+    read: () => Promise<NonNullable<KnownPrediction[Name]>>,
+  ): Promise<NonNullable<KnownPrediction[Name]>> {
+    const stamp = await fileStamp(predictions);
+    const known = this.#known.get(predictions, stamp)[name];
+    if (known !== undefined) return known;
+    const fact = await read();
+    this.#known.add(predictions, stamp, { [name]: fact });
+    return fact;
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Embeds video frames in a package with the `sleap-io` of the user's SLEAP installation, which
+ * reads every video that SLEAP does.
+ */
+
+import { join } from "node:path";
+import { formatDuration } from "../base/time.ts";
+import { explainStartError } from "../os/executable.ts";
+import { removeTree } from "../os/folder_content.ts";
+import { type GroupLeader, signalGroup, startGroup } from "../os/platform/process_group.ts";
+import EMBED_FRAMES from "../sleap/python/embed_frames.py" with { type: "text" };
+import { FailureLine } from "../sleap/runner/failure_line.ts";
+import { TrainerOutput } from "../worker/trainer/trainer_output.ts";
+import { findPrograms } from "../worker/trainer/trainer_search.ts";
+
+/** How to find a Python with sleap-io. Installing only sleap-io provides the `sio` command. */
+const PYTHON = {
+  name: "python",
+  besides: ["sleap", "sleap-nn", "sio"],
+  tools: ["sleap", "sleap-nn", "sleap-connect", "sleap-io"],
+};
+/** The exit code of `embed_frames.py` if this Python has no sleap-io. */
+const WITHOUT_SLEAP_IO = 3;
+
+/** Which frames are embedded, as sleap-io names them. */
+export type EmbeddedFrames = "user" | "user+suggestions" | "suggestions" | "all";
+
+/** The inputs and output of one embedding. */
+export interface Embedding {
+  readonly labels: string;
+  /** The package to make; its name ends in `.pkg.slp`. */
+  readonly target: string;
+  readonly frames: EmbeddedFrames;
+  /** The position of each external video in the labels, and its files on this machine, if any. */
+  readonly videos: readonly (readonly [index: number, files: readonly string[]])[];
+}
+
+/** The environment, abort signal and time limit of an embedding. */
+export interface EmbeddingOptions {
+  readonly env: (name: string) => string | undefined;
+  readonly signal: AbortSignal;
+  /** The time limit for one package. */
+  readonly limitMs: number;
+}
+
+/**
+ * Creates the package. Returns false if no Python with sleap-io is found.
+ *
+ * @throws {Error} If the script fails, such as on a damaged video, or times out.
+ * @throws The signal's reason, if it is aborted.
+ */
+export async function embedFrames(
+  embedding: Embedding,
+  { env, signal, limitMs }: EmbeddingOptions,
+): Promise<boolean> {
+  await using cleanup = new AsyncDisposableStack();
+  const folder = cleanup.adopt(await Deno.makeTempDir({ prefix: "sleap-rtc-python-" }), removeTree);
+  // With `python -c`, a file in the user's current folder could shadow a module.
+  const script = join(folder, "embed_frames.py");
+  await Deno.writeTextFile(script, EMBED_FRAMES);
+  for await (const python of findPrograms(PYTHON, env)) {
+    const { code, complaint } = await run({ python, script }, embedding, { signal, limitMs });
+    signal.throwIfAborted();
+    if (code === 0) return true;
+    if (code !== WITHOUT_SLEAP_IO) {
+      throw new Error(
+        `${python} could not pack the frames: ${complaint}`,
+      );
+    }
+  }
+  return false;
+}
+
+async function run(
+  { python, script }: { readonly python: string; readonly script: string },
+  { labels, target, frames, videos }: Embedding,
+  { signal, limitMs }: Omit<EmbeddingOptions, "env">,
+): Promise<{ readonly code: number; readonly complaint: string }> {
+  let child: GroupLeader;
+  try {
+    // Use a new process group, so that its video decoders are killed with it.
+    child = startGroup(python, {
+      args: [script, labels, target, frames],
+      stdin: "piped",
+      stdout: "null",
+    });
+  } catch (error) {
+    // A missing Deno permission is our bug, and must not be reported as a missing SLEAP.
+    if (error instanceof Deno.errors.NotCapable) throw error;
+    return { code: WITHOUT_SLEAP_IO, complaint: await explainStartError(python, error) };
+  }
+  const end = () => signalGroup(child.pid, "SIGKILL");
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    end();
+  }, limitMs);
+  signal.addEventListener("abort", end, { once: true });
+  if (signal.aborted) end();
+  const complaint = new FailureLine();
+  const output = new TrainerOutput(child.stderr, ({ text }) => complaint.push(text));
+  try {
+    const input = new Blob([JSON.stringify(videos)]).stream();
+    const [, { code }] = await Promise.all([
+      input.pipeTo(child.stdin).catch(ignoreBrokenPipe),
+      child.status,
+      output.read(),
+    ]);
+    if (isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
+    return { code, complaint: complaint.text || `exit code ${code}` };
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener("abort", end);
+  }
+}
+
+/** Ignores a broken pipe: a Python without sleap-io exits without reading its input. */
+function ignoreBrokenPipe(error: unknown): void {
+  if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
+}

@@ -1,0 +1,124 @@
+/** Validates a training's additional labels files, for training or for validation. */
+
+import { basename } from "node:path";
+import { count } from "../base/text/amount.ts";
+import { UsageError } from "../base/usage_error.ts";
+import type { InputFile } from "../sleap/labels/input_bundle.ts";
+import { halfCorrectedFrames } from "../sleap/labels/review/corrected_review.ts";
+import { inspectPackage, type PackageDetails } from "../sleap/labels/training_package.ts";
+import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
+import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
+import { transferName } from "../sleap/labels/transfer_name.ts";
+
+/** The summaries of all labels files of a training. */
+export interface LabelsInfo {
+  readonly training: readonly [PackageDetails, ...PackageDetails[]];
+  readonly validation: readonly PackageDetails[];
+}
+
+/** An additional labels file, and a summary of its contents. */
+export interface AdditionalLabels {
+  readonly input: InputFile;
+  readonly details: PackageDetails;
+}
+
+/**
+ * Inspects `files`, and gives each a numbered subfolder of `folder` among the inputs, because
+ * several are often called `labels.slp`.
+ *
+ * @param first The job's first labels file. One model can only learn one skeleton, so all must
+ *   match it.
+ * @throws {UsageError} If a skeleton differs.
+ * @throws {PackageRefused} If a file is unusable for training.
+ */
+export async function additionalLabels(
+  files: readonly string[],
+  folder: "more" | "validation",
+  first: PackageDetails,
+): Promise<readonly AdditionalLabels[]> {
+  const labels: AdditionalLabels[] = [];
+  for (const [index, local] of files.entries()) {
+    const details = await inspectPackage(local, { frames: "anywhere" });
+    await requireSameSkeleton(first, details, folder === "more" ? ["edges", "symmetries"] : []);
+    labels.push({
+      input: { path: `${folder}/${index + 1}/${transferName(basename(local))}`, local },
+      details,
+    });
+  }
+  return labels;
+}
+
+/** Collects the summaries of a training's files. */
+export function labelsInfo(
+  first: PackageDetails,
+  more: readonly AdditionalLabels[],
+  validation: readonly AdditionalLabels[],
+): LabelsInfo {
+  return {
+    training: [first, ...more.map(({ details }) => details)],
+    validation: validation.map(({ details }) => details),
+  };
+}
+
+/**
+ * Compares the keypoints and `links` of two files. sleap-nn refuses training labels whose links differ,
+ * but would mix up keypoints that are in another order.
+ *
+ * @throws {UsageError} If they differ.
+ */
+export async function requireSameSkeleton(
+  first: PackageDetails,
+  other: PackageDetails,
+  links: readonly ("edges" | "symmetries")[],
+): Promise<void> {
+  for (const kind of ["keypoints", ...links] as const) {
+    const [wanted, got] = [await listOf(first, kind), await listOf(other, kind)];
+    if (wanted === got) continue;
+    throw new UsageError(
+      `${other.path} has the ${kind} ${got}, but ${first.path} has ${wanted}. ` +
+        `Use labels with the same skeleton${kind === "keypoints" ? ", in the same order" : ""}.`,
+      { kind: "bad_input" },
+    );
+  }
+}
+
+async function listOf(
+  { path, nodes }: PackageDetails,
+  kind: "keypoints" | "edges" | "symmetries",
+): Promise<string> {
+  if (kind === "keypoints") return nodes.join(", ");
+  const [links = []] = await withLabelsFile(path, "r", (file) => skeletonEdges(file, kind));
+  // SLEAP 1.4 stores each symmetry in both directions.
+  const names = links.map((link) =>
+    (kind === "edges" ? link : link.toSorted()).map((node) => nodes[node]).join("-")
+  );
+  return [...new Set(names)].toSorted().join(", ") || "(none)";
+}
+
+/**
+ * Returns a warning for each review among `files` that has half corrected frames.
+ *
+ * @param learnsPredictions Whether a configuration trains on predicted animals too.
+ * @throws {UsageError} If it does and there is a review, whose predictions were chosen for being wrong.
+ */
+export async function reviewWarnings(
+  files: readonly string[],
+  learnsPredictions: boolean,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  for (const file of files) {
+    const frames = await halfCorrectedFrames(file);
+    if (frames !== undefined && learnsPredictions) {
+      throw new UsageError(
+        `${file} is a review, and the configuration would train on its uncorrected predictions. ` +
+          "Set data_config.user_instances_only to true.",
+      );
+    }
+    if (!frames) continue;
+    warnings.push(
+      `Warning: ${file} has fewer labelled than predicted animals in ${count(frames, "frame")}. ` +
+        "The model learns to ignore an animal that is not labelled.",
+    );
+  }
+  return warnings;
+}

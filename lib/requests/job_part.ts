@@ -1,0 +1,19 @@
+/** Defines the parts into which a training or prediction is split to use several GPUs. */
+
+import type { PeerId } from "../base/id.ts";
+import type { JobSpec } from "../protocol/job/job_spec.ts";
+import type { Dependency, PartRole } from "../protocol/job/run.ts";
+
+/** One task of a split job. It gets all of the job's inputs. */
+export interface JobPart {
+  readonly role: PartRole;
+  /** Its display name. */
+  readonly name: string;
+  readonly spec: JobSpec;
+  /** The only workers and pools that may run it. */
+  readonly workers?: readonly PeerId[];
+  /** The version of sleap-nn that those of them with several must use. */
+  readonly preferredTrainer?: string;
+  /** The results that it needs, each of an earlier part by its index. */
+  readonly after?: readonly (Pick<Dependency, "folders"> & { readonly part: number })[];
+}

@@ -1,0 +1,198 @@
+/** Splits a training into one task for each model, and for each value of a sweep. */
+
+import { z } from "zod";
+import { errorMessage } from "../base/error_message.ts";
+import { UsageError } from "../base/usage_error.ts";
+import { type JobSpec, runNameSchema } from "../protocol/job/job_spec.ts";
+import { overrideOf } from "../sleap/config/hydra_override.ts";
+import { readLegacyConfig } from "../sleap/config/legacy_config.ts";
+import { DEFAULT_SEED } from "../sleap/config/saved_training.ts";
+import { readTrainingConfig } from "../sleap/config/training_config.ts";
+import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
+import { modelsOf } from "../sleap/runner/sleap_nn.ts";
+import { overriddenKeys } from "../sleap/runner/sleap_nn_command.ts";
+import { type Training, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
+import { TRAINED_FOLDER } from "../sleap/runner/training_field.ts";
+import { checkedSpec } from "./input_option.ts";
+import type { JobPart } from "./job_part.ts";
+
+/** Maximum number of trainings in a sweep. A result layout must be able to name them all. */
+export const SWEEP_RUNS_MAX = 24;
+/** The options of `train` that can be swept, and their fields in a job. */
+const OPTION_FIELDS = new Map([
+  ["learning-rate", "learning_rate"],
+  ["batch-size", "batch_size"],
+  ["epochs", "max_epochs"],
+]);
+const CONFIG_KEY = /^(data|model|trainer)_config(\.\w+)+$/;
+const seededSchema = z.object({ trainer_config: z.object({ seed: z.int() }) });
+
+/** One value of one swept key. */
+interface Setting {
+  readonly key: string;
+  readonly value: string;
+}
+
+/** Returns a part for each model, then one for the prediction; `undefined` if they cannot be split. */
+export function modelParts(spec: JobSpec): JobPart[] | undefined {
+  const training = trainingSchema.safeParse(spec).data;
+  const specs = training && singleModels(training);
+  if (training === undefined || specs === undefined || specs.length < 2) return undefined;
+  if (specs.some(({ run_name }) => !runNameSchema.safeParse(run_name).success)) return undefined;
+  const parts = specs.map((one): JobPart => ({
+    role: "model",
+    name: one.model_types?.[0] ?? one.run_name,
+    spec: checkedSpec(one),
+  }));
+  return training.predict === true ? [...parts, predictionPart(training, specs)] : parts;
+}
+
+/**
+ * Returns a part for each model with each combination of the swept values.
+ *
+ * @param sweeps Each as `KEY=A,B`.
+ * @throws {UsageError} If a key or value cannot be used, or there are too many runs.
+ */
+export function sweepParts(spec: JobSpec, sweeps: readonly string[]): JobPart[] {
+  if (
+    spec["predict"] === true || (spec["resume_ckpt"] ?? spec["next_resume_ckpts"]) !== undefined
+  ) {
+    throw new UsageError(
+      "--sweep cannot be combined with --resume or a prediction. Run `sleap-rtc track` afterwards.",
+    );
+  }
+  const training = trainingSchema.safeParse(spec).data;
+  const models = training === undefined
+    ? [spec]
+    : singleModels(training).map((one) => checkedSpec({ ...seeded(one), run_name: spec.run_name }));
+  // Options come first, so that a configuration key that they override is noticed.
+  const isOption = ([first]: readonly Setting[]) => Number(OPTION_FIELDS.has(first?.key ?? ""));
+  const axes = sweeps.map(parseSweep).toSorted((one, other) => isOption(other) - isOption(one));
+  const repeated = axes.find(([one], at) => axes.findIndex(([to]) => to?.key === one?.key) < at);
+  if (repeated) throw new UsageError(`--sweep names ${repeated[0]?.key} twice. Join its values.`);
+  const runs = axes.reduce((product, { length }) => product * length, models.length);
+  if (runs > SWEEP_RUNS_MAX) {
+    throw new UsageError(`A sweep can have ${SWEEP_RUNS_MAX} runs, not ${runs}. Try fewer values.`);
+  }
+  if (!runNameSchema.safeParse(`${spec.run_name}.${runs}`).success) {
+    throw new UsageError("A sweep numbers its runs after their name. Give a shorter --run-name.");
+  }
+  const combinations = axes.reduce<Setting[][]>(
+    (all, axis) => all.flatMap((settings) => axis.map((one) => [...settings, one])),
+    [[]],
+  );
+  return models.flatMap((model) => combinations.map((settings) => ({ model, settings })))
+    .map(({ model, settings }, index) => {
+      const name = settings.map(({ key, value }) => `${key}=${value}`).join(" ");
+      const run_name = `${spec.run_name}.${index + 1}`;
+      try {
+        return {
+          role: "variant",
+          name,
+          spec: settings.reduce(withSetting, { ...model, run_name }),
+        };
+      } catch (cause) {
+        throw new UsageError(`--sweep ${name}: ${errorMessage(cause)}`, { cause });
+      }
+    });
+}
+
+function singleModels(training: Training): Training[] {
+  const { next_config_contents: _configs, next_resume_ckpts: _checkpoints, ...single } = training;
+  const { predict: _predict, prediction: _first, next_predictions: _next, ...rest } = single;
+  return modelsOf(training).map(({ name, index, config, files, checkpoint }) => ({
+    ...rest,
+    run_name: name,
+    config_content: config.text,
+    model_types: training.model_types?.slice(index, index + 1),
+    config_files: files.length === 0 ? undefined : files.map((file) => ({ ...file, model: 0 })),
+    resume_ckpt: checkpoint ?? undefined,
+    // A task without a checkpoint must not name one in its configuration.
+    ...(checkpoint === null && {
+      config_content: editYaml(config.text, [
+        { path: ["trainer_config", "resume_ckpt_path"], yaml: "null" },
+      ]),
+    }),
+  }));
+}
+
+/** Without a seed, each run of a sweep would be validated on different frames. */
+function seeded(training: Training): Training {
+  const yaml = readYaml(training.config_content);
+  if ("reason" in yaml || readLegacyConfig(yaml) !== undefined) return training;
+  if (seededSchema.safeParse(yaml.value).success) return training;
+  const edit = { path: ["trainer_config", "seed"], yaml: String(DEFAULT_SEED) };
+  return { ...training, config_content: editYaml(training.config_content, [edit]) };
+}
+
+function predictionPart(training: Training, models: readonly Training[]): JobPart {
+  const { runner, run_name, videos, video_sources, maps, restore_source_videos, batch_size } =
+    training;
+  const { models: given = [], ...options } = training.prediction ?? {};
+  const folders = models.map((model, index) => ({
+    from: `${model.run_name}/`,
+    to: `${TRAINED_FOLDER}/${index + 1}/`,
+  }));
+  const spec = checkedSpec({
+    ...{ kind: "track", runner, package: training.package, run_name, batch_size, ...options },
+    ...{ videos, video_sources, maps, restore_source_videos },
+    trainer_version: training.trainer_version,
+    next_predictions: training.next_predictions,
+    models: [...folders.map(({ to }) => to.slice(0, -1)), ...given],
+  });
+  const after = folders.map((folder, part) => ({ part, folders: [folder] }));
+  return { role: "prediction", name: "prediction", spec, after };
+}
+
+/** Commas within brackets or quotes belong to a value, as in Hydra. */
+function parseSweep(typed: string): Setting[] {
+  const [, given = "", list = ""] = /^\s*(?:--)?([^=]*?)\s*=(.*)$/s.exec(typed) ?? [];
+  const option = given.replaceAll("_", "-");
+  const key = OPTION_FIELDS.has(option) ? option : given;
+  if (!OPTION_FIELDS.has(key) && !CONFIG_KEY.test(key)) {
+    throw new UsageError(
+      `--sweep ${typed}: Write KEY=A,B. KEY is ${[...OPTION_FIELDS.keys()].join(", ")}, or a ` +
+        "key of the configuration, such as model_config.backbone_config.unet.filters.",
+    );
+  }
+  const values = [""];
+  let depth = 0;
+  for (const token of list.match(/"[^"]*"|'[^']*'|./gs) ?? []) {
+    depth += Number(/^[[{]$/.test(token)) - Number(/^[\]}]$/.test(token));
+    values.push(token === "," && depth === 0 ? "" : `${values.pop()}${token}`);
+  }
+  const trimmed = values.map((value) => value.trim());
+  if (trimmed.length < 2 || trimmed.includes("") || new Set(trimmed).size < trimmed.length) {
+    throw new UsageError(`--sweep ${typed}: Give two or more different values, between commas.`);
+  }
+  return trimmed.map((value) => ({ key, value }));
+}
+
+function withSetting(spec: JobSpec, { key, value }: Setting): JobSpec {
+  const field = OPTION_FIELDS.get(key);
+  if (field !== undefined) {
+    const isAuto = field === "batch_size" && spec["auto_batch_size"] === true;
+    if (isAuto || spec[field] !== undefined) throw new Error(`--${key} sets that too. Remove it.`);
+    if (!Number.isFinite(Number(value))) throw new Error(`${value} is not a number.`);
+    return checkedSpec({ ...spec, [field]: Number(value) });
+  }
+  const training = trainingSchema.safeParse(spec).data;
+  const [model] = training === undefined ? [] : modelsOf(training);
+  if (training === undefined || model === undefined) {
+    throw new Error(`The ${spec.runner} runner has no configuration.`);
+  }
+  const isWithin = (inner: string, outer: string) => `${inner}.`.startsWith(`${outer}.`);
+  if (overriddenKeys(training, model).some((one) => isWithin(one, key) || isWithin(key, one))) {
+    throw new Error("Another option or the worker sets that key.");
+  }
+  const edit = overrideOf(`${key}=${value}`);
+  if (edit === undefined) throw new Error(`${value} is not a valid value.`);
+  const before = readTrainingConfig(model.config.text, model);
+  if (!("message" in before) && before.isLegacy) {
+    throw new Error("The configuration is from SLEAP 1.4 or older. Export it again.");
+  }
+  const text = editYaml(model.config.text, [edit]);
+  const config = readTrainingConfig(text, model);
+  if ("message" in config) throw new Error(config.message);
+  return checkedSpec({ ...spec, config_content: text });
+}

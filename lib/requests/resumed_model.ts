@@ -1,0 +1,66 @@
+/** Finds the models that a training resumes, with their configurations and finished epochs. */
+
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { count } from "../base/text/amount.ts";
+import { UsageError } from "../base/usage_error.ts";
+import { areSameStage, modelTypeIn } from "../sleap/config/model_pipeline.ts";
+import { findCheckpoints } from "../sleap/labels/model_folder.ts";
+import { readLastEpoch } from "../sleap/labels/model_log.ts";
+import { readConfig, type ResumedModel } from "./config_option.ts";
+
+/** The configurations that sleap-nn saves next to a checkpoint, the effective one first. */
+const SAVED_CONFIGS = ["training_config.yaml", "initial_config.yaml"];
+
+/**
+ * Resolves the values of `--resume` to models. A folder may hold one model or a pair.
+ *
+ * @throws {UsageError} If a folder holds several models that do not work together.
+ */
+export async function resumedModels(paths: readonly string[]): Promise<ResumedModel[]> {
+  const unique = new Map<string, ResumedModel>();
+  for (const path of paths) {
+    const models = await Promise.all((await findCheckpoints(path)).map(withSavedConfig));
+    const isPipeline = models.every(({ modelType }, at) =>
+      modelType !== undefined &&
+      !models.slice(at + 1).some((other) => areSameStage(modelType, other.modelType))
+    );
+    if (models.length > 1 && !isPipeline) {
+      const folders = models.map(({ checkpoint }) => dirname(checkpoint)).join(", ");
+      throw new UsageError(
+        `${path} contains several models: ${folders}. Name each one to resume with --resume.`,
+        { kind: "bad_input" },
+      );
+    }
+    for (const model of models) unique.set(resolve(model.checkpoint), model);
+  }
+  return [...unique.values()];
+}
+
+async function withSavedConfig(checkpoint: string): Promise<ResumedModel> {
+  const file = SAVED_CONFIGS.map((name) => join(dirname(checkpoint), name)).find(existsSync);
+  if (file === undefined) return { checkpoint };
+  const text = await readConfig(file);
+  return { checkpoint, config: { file, text }, modelType: modelTypeIn(text) };
+}
+
+/**
+ * Refuses to resume a model that has reached its epoch limit. The trainer counts earlier epochs,
+ * and would fail or do nothing after the upload.
+ *
+ * @param epochsMax The total number of epochs, including the earlier ones.
+ * @throws {UsageError} If the log next to the checkpoint shows that none is left.
+ */
+export async function requireEpochsLeft(
+  checkpoint: string,
+  epochsMax: number | undefined,
+): Promise<void> {
+  const trained = ((await readLastEpoch(dirname(checkpoint)))?.epoch ?? -1) + 1;
+  if (epochsMax === undefined || trained < epochsMax) return;
+  throw new UsageError(
+    `${checkpoint} was already trained for ${count(trained, "epoch")}, and the limit is ` +
+      `${epochsMax} in total. ` +
+      `Use --epochs ${trained + epochsMax} to train it for ${epochsMax} more.`,
+    { kind: "bad_input" },
+  );
+}

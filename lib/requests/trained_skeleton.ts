@@ -1,0 +1,86 @@
+/** Refuses labels whose skeleton does not fit the output layers that a training starts from. */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { UsageError } from "../base/usage_error.ts";
+import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
+import { readSavedTraining } from "../sleap/config/saved_training.ts";
+import { TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
+import type { PackageDetails } from "../sleap/labels/training_package.ts";
+import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
+import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
+import { type ConfigSource, readConfig, type ResumedModel } from "./config_option.ts";
+
+/**
+ * Checks the models of `--resume`. A centroid model has no body parts, and fits any skeleton.
+ *
+ * @param allowsRenaming Set if other configurations replace the saved ones, which have the old names.
+ * @throws {UsageError} If one was trained on another skeleton.
+ */
+export async function requireResumedSkeleton(
+  models: readonly ResumedModel[],
+  labels: PackageDetails,
+  allowsRenaming: boolean,
+): Promise<void> {
+  for (const { checkpoint, config } of models) {
+    const change = config && await skeletonChange(config.text, labels, allowsRenaming);
+    if (change === undefined) continue;
+    throw new UsageError(
+      `Cannot resume ${checkpoint}, because the skeleton of ${labels.path} ${change}. ` +
+        "Train a new model without --resume.",
+      { kind: "bad_input" },
+    );
+  }
+}
+
+/**
+ * Checks each configuration's `pretrained_head_weights`. sleap-nn ignores those of another model type.
+ *
+ * @throws {UsageError} If they were trained on another skeleton.
+ */
+export async function requirePretrainedSkeleton(
+  configs: readonly ConfigSource[],
+  labels: PackageDetails,
+): Promise<void> {
+  for (const { file, files, modelType } of configs) {
+    const weights = files.find(({ key }) => key === "model_config.pretrained_head_weights");
+    if (weights === undefined) continue;
+    const saved = join(dirname(weights.input.local), TRAINING_CONFIG);
+    const text = existsSync(saved) ? await readConfig(saved) : "";
+    const change = modelTypeIn(text) === modelType && await skeletonChange(text, labels, true);
+    if (!change) continue;
+    throw new UsageError(
+      `Cannot start from ${weights.input.local}, because the skeleton of ${labels.path} ` +
+        `${change}. Set ${weights.key} to null in ${file}. The backbone's weights can stay.`,
+      { kind: "bad_input" },
+    );
+  }
+}
+
+/** Returns words to follow "the skeleton", or `undefined` if it fits the model that saved `config`. */
+async function skeletonChange(
+  config: string,
+  { path, nodes }: PackageDetails,
+  allowsRenaming: boolean,
+): Promise<string | undefined> {
+  const { parts, edges } = readSavedTraining(config);
+  if (parts === undefined) return undefined;
+  const fits = (name: string, at: number) =>
+    name === parts[at] || allowsRenaming && !parts.includes(name);
+  if (nodes.length !== parts.length || !nodes.every(fits)) {
+    const changes = differences(nodes, parts, "");
+    return changes || `has its body parts in another order than the model (${parts.join(", ")})`;
+  }
+  if (edges === undefined) return undefined;
+  const [links = []] = await withLabelsFile(path, "r", skeletonEdges);
+  const current = links.map((link) => link.map((node) => parts[node]).join("-"));
+  return differences(current, edges.map((edge) => edge.join("-")), "the edge ") || undefined;
+}
+
+function differences(now: readonly string[], earlier: readonly string[], kind: string): string {
+  const only = (verb: string, some: readonly string[], others: readonly string[]) => {
+    const names = some.filter((name) => !others.includes(name));
+    return names.length === 0 ? [] : [`${verb} ${names.map((name) => kind + name).join(", ")}`];
+  };
+  return [...only("has gained", now, earlier), ...only("has lost", earlier, now)].join(" and ");
+}
