@@ -23,7 +23,7 @@ export const bench: Bench = {
       options.get("workers") ?? "4",
     );
     const length = z.coerce.number().int().min(1).max(8_760).parse(options.get("hours") ?? "730");
-    await automergeReady();
+    const wasm = await loadAutomergeMemory();
     using churn = new Churn(workers);
     const all: ChurnHour[] = [];
     for (let round = 1; round <= rounds; round++) {
@@ -33,21 +33,40 @@ export const bench: Bench = {
         return churn.hour();
       });
       all.push(...hours);
-      yield { round, ...figuresOf(hours), ...memoryOf(usages) };
+      yield { round, ...figuresOf(hours), ...memoryOf(usages, wasm) };
     }
     churn.settle();
     yield { workers, hours: all.length, changes_written: churn.written, ...figuresOf(all) };
   },
 };
 
-/**
- * Returns the memory of the whole room. The lowest samples have the least garbage. External memory
- * includes WebAssembly's, which never shrinks.
- */
-function memoryOf(usages: readonly Deno.MemoryUsage[]) {
+/** Loads Automerge and returns its memory, which neither Automerge nor `Deno.memoryUsage` reports. */
+async function loadAutomergeMemory(): Promise<WebAssembly.Memory> {
+  const { instantiate } = WebAssembly;
+  let memory: WebAssembly.ExportValue | undefined;
+  Reflect.set(
+    WebAssembly,
+    "instantiate",
+    async (bytes: BufferSource, imports: WebAssembly.Imports) => {
+      const loaded = await instantiate(bytes, imports);
+      memory = loaded.instance.exports["memory"];
+      return loaded;
+    },
+  );
+  await automergeReady().finally(() => WebAssembly.instantiate = instantiate);
+  if (memory instanceof WebAssembly.Memory) return memory;
+  throw new Error("Automerge was loaded before, so its memory cannot be measured");
+}
+
+/** Returns the memory of the whole simulated room. The lowest samples have the least garbage. */
+function memoryOf(usages: readonly Deno.MemoryUsage[], wasm: WebAssembly.Memory) {
   const leastMb = (name: keyof Deno.MemoryUsage) =>
     rounded(Math.min(...usages.map((usage) => usage[name])) / 1e6);
-  return { heap_mb: leastMb("heapUsed"), external_mb: leastMb("external"), rss_mb: leastMb("rss") };
+  return {
+    heap_mb: leastMb("heapUsed"),
+    wasm_mb: rounded(wasm.buffer.byteLength / 1e6),
+    rss_mb: leastMb("rss"),
+  };
 }
 
 function figuresOf(hours: readonly ChurnHour[]) {
