@@ -64,7 +64,6 @@ export const cleanupCognitoCommand = defineCommand({
     const settings = cognitoSettings(flags, io.env);
     // Servers refresh connected users every half hour, so a younger user may still be connected.
     const olderThanMs = requireDuration("--older-than", olderThan, OLDER_THAN_MS_MIN);
-    const { systemClock } = await import("../os/clock.ts");
     const { systemRandom } = await import("../os/random_ids.ts");
     const { CognitoPool } = await import("../../signaling/identity/user_pool.ts");
     const pool = new CognitoPool({ ...settings, attemptsMax: 1 });
