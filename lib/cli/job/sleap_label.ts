@@ -1,6 +1,7 @@
 /** Opens predictions in SLEAP, or prints the command that does. */
 
 import type { SavedResults } from "../../client/job/result_folder.ts";
+import { shellWord } from "../../os/shell_word.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
 import { findProgram } from "../../worker/trainer/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
@@ -34,7 +35,5 @@ export async function openInSleap(file: string, io: Io): Promise<void> {
 
 /** Returns the `sleap label` command, quoted for this platform's shell. */
 function labelCommand(file: string): string {
-  if (/^[\w@%+=:,./~\\-]+$/.test(file)) return `sleap label ${file}`;
-  const quoted = Deno.build.os === "windows" ? `"${file}"` : `'${file.replaceAll("'", `'\\''`)}'`;
-  return `sleap label ${quoted}`;
+  return `sleap label ${shellWord(file)}`;
 }
