@@ -252,9 +252,7 @@ export function linkContract(
     };
     let highest = 0;
     for (let start = 0; start < total; start += frame.length) {
-      for (let index = 0; index < frame.length; index += 997) {
-        frame[index] = (start / frame.length + index) & 0xff;
-      }
+      crypto.getRandomValues(frame);
       sent.update(frame);
       a.link.send(frame);
       highest = Math.max(highest, a.link.bufferedBytes);

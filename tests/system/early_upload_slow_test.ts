@@ -14,6 +14,7 @@ import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { THREADED_BYTES_MIN } from "../../lib/files/transfer/threaded_digest.ts";
 import { SAMPLE_CONFIG } from "../sleap/config/sample_config.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
+import { appendNoise } from "./harness/copy_trainer.ts";
 import { onStage, type Stage } from "./harness/stage.ts";
 
 const EARLY_BYTES = 3 * BLOCK_BYTES;
@@ -60,8 +61,7 @@ function partSizes(stage: Stage): number[] {
  */
 async function requestFor(stage: Stage, name: string, bytes: number, meanwhile = () => {}) {
   const packagePath = join(stage.folder, name);
-  await Deno.writeFile(packagePath, crypto.getRandomValues(new Uint8Array(65_536)));
-  await Deno.truncate(packagePath, bytes);
+  await appendNoise(packagePath, bytes);
   const digest = await digestFile(packagePath);
   const spec = { kind: "train", runner: "sleap-nn", package: "video.bin", run_name: name } as const;
   const earlyDigest = {

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { BLOCK_BYTES } from "../../lib/files/core/block.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
+import { appendNoise, noisyPackage } from "./harness/copy_trainer.ts";
 import { onStage } from "./harness/stage.ts";
 import { TransferLab, type TransferRole } from "./harness/transfer/transfer_lab.ts";
 
@@ -19,11 +20,7 @@ async function withLab(body: (lab: TransferLab, folder: string) => Promise<void>
   try {
     await Deno.mkdir(join(folder, "from"));
     await Deno.mkdir(join(folder, "to"));
-    const noise = new Uint8Array(BYTES);
-    for (let at = 0; at < BYTES; at += 65_536) {
-      crypto.getRandomValues(noise.subarray(at, at + 65_536));
-    }
-    await Deno.writeFile(join(folder, "from", "file.bin"), noise);
+    await appendNoise(join(folder, "from", "file.bin"), BYTES);
     await using lab = new TransferLab(folder);
     await body(lab, folder);
   } finally {
@@ -88,9 +85,8 @@ Deno.test("e2e: a worker that is killed during an upload receives the rest after
   onStage("werift", async (stage) => {
     // Over TCP, the upload could end before the signal arrives.
     const worker = await stage.worker("gpu", ["--runner", "demo", "--no-direct"]);
-    const file = await stage.package();
-    // HDF5 ignores the bytes after its last block, but they are still uploaded.
-    await Deno.truncate(file, BYTES);
+    const file = join(stage.folder, "animal.pkg.slp");
+    await noisyPackage(file, BYTES);
     const args = ["--runner", "demo", "--epochs", "1", "--rtc", "werift", "--reattach", "90"];
     const client = stage.train(file, args);
     await client.line(

@@ -6,7 +6,9 @@
 import assert from "node:assert/strict";
 import { basename, join } from "node:path";
 import type { Program } from "../../lib/demo/lab/program.ts";
+import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
+import { appendNoise } from "./harness/copy_trainer.ts";
 import { slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { supervisedRuns } from "./harness/supervised_run.ts";
@@ -98,9 +100,10 @@ Deno.test("e2e: a worker stopped with --leave-jobs adopts its job after a restar
 
 Deno.test("e2e: `results` continues its download after a restart of the worker", () =>
   onStage("auto", async (stage) => {
-    const bytes = 200_000_000;
+    const large = join(stage.folder, "large");
+    await appendNoise(large, 200_000_000);
     const program = join(stage.folder, "fill");
-    const script = `#!/bin/sh\nhead -c ${bytes} /dev/zero >"$2/large"\n`;
+    const script = `#!/bin/sh\ncp "${large}" "$2/large"\n`;
     await Deno.writeTextFile(program, script, { mode: 0o755 });
     const command = `name = "fill"\nprogram = "${program}"\nargs = ["{files}", "{output}"]\n`;
     const config = join(stage.folder, "sleap-rtc.toml");
@@ -117,5 +120,5 @@ Deno.test("e2e: `results` continues its download after a restart of the worker",
     await stage.worker("gpu", options);
     results.signal("SIGCONT");
     assert.match((await endsWith(results, 0)).stdout, /"event":"worker_lost"/);
-    assert.equal((await Deno.stat(join(stage.results, "large"))).size, bytes);
+    assert.deepEqual(await digestFile(join(stage.results, "large")), await digestFile(large));
   }));

@@ -8,6 +8,7 @@ import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
 import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { WINDOW_BYTES } from "../../../lib/files/core/credit_window.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
+import { noise } from "../../files/transfer/transfer_scene.ts";
 import { until } from "../../support/condition.ts";
 import {
   asStranger,
@@ -204,8 +205,7 @@ test(
   async (scene) => {
     const { signaling, worker, request } = scene;
     // The sender is at most one window ahead, so the upload cannot be complete at the cut.
-    const frames = new Uint8Array(2 * BLOCK_BYTES + WINDOW_BYTES + 9);
-    crypto.getRandomValues(frames.subarray(0, 60_000));
+    const frames = noise(2 * BLOCK_BYTES + WINDOW_BYTES + 9);
     await Deno.writeFile(request.packagePath, frames);
     const wanted: number[] = [];
     let lost = 0;

@@ -95,7 +95,7 @@ Deno.test("direct port: a link moves there, and carries messages and data of any
     for (const backend of arrived) bob.addPath(backend);
     ada.addPath(path);
     await until("the move", () => ada.backend === "tls" && bob.backend === "tls");
-    const text = "x".repeat(700_000);
+    const text = Array.from({ length: 115_000 }, (_, index) => index).join();
     bob.sendMessage(text);
     for (let index = 0; index < 20; index++) ada.sendData(1, index * 1e6, new Uint8Array(1e6));
     await until("all of it", () => bytes === 20e6 && heard.length === 3);

@@ -6,6 +6,7 @@ import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { withFolder } from "../../support/condition.ts";
 import { rounded } from "../../support/statistics.ts";
 import { report, sized } from "../../support/test_size.ts";
+import { appendNoise } from "../harness/copy_trainer.ts";
 import { TransferLab } from "../harness/transfer/transfer_lab.ts";
 
 const BYTES = sized(200e6, 5e9);
@@ -19,8 +20,7 @@ Deno.test(`jobs: a file of ${BYTES / 1e6} MB arrives intact within 64 MiB of ext
   withFolder(async (folder) => {
     for (const name of ["from", "to"]) await Deno.mkdir(join(folder, name));
     const sent = join(folder, "from", "file.bin");
-    await Deno.writeFile(sent, new Uint8Array());
-    await Deno.truncate(sent, BYTES);
+    await appendNoise(sent, BYTES);
     await using lab = new TransferLab(folder);
     for (const role of ROLES) await lab.start(role, "auto");
     const memory = (name: string) =>
