@@ -20,19 +20,23 @@ export const EXAMPLES = [
 
 /** The slow files that `.ci/run` runs. `.ci/full` runs all the others. */
 export const GATE_TESTS = [
+  // `deno compile` with the pinned Deno.
+  "scripts/compile/placeholder_runtime",
   // The installed program, with an election after a kill.
-  "binary",
-  "conformance",
+  "system/binary",
+  "system/conformance",
   // A job that outlives its worker and its laptop.
-  "failover",
+  "system/failover",
   // The five main commands.
-  "readme",
+  "system/readme",
   // A training and a tracking with the real sleap-nn.
-  "real_trainer",
-  "track",
-  "unattended",
-  "up",
-].map((name) => `tests/system/${name}_slow_test.ts`);
+  "system/real_trainer",
+  "system/track",
+  "system/unattended",
+  "system/up",
+  // A mesh, an election and a job on werift's links.
+  "system/werift_mesh",
+].map((name) => `tests/${name}_slow_test.ts`);
 
 /** Folders so large that each subfolder gets a process. */
 const SPLIT = ["tests/worker/"];

@@ -15,7 +15,7 @@ import { writeSamplePackage } from "../../lib/sleap/labels/training_package/labe
 import { fixture } from "../fixtures/fixture.ts";
 import { SAMPLE_CONFIG } from "../sleap/config/sample_config.ts";
 import { breakRelayedFlows } from "./harness/broken_flow.ts";
-import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
+import { eventually, HANG_MS, LONG_HANG_MS, waitFor } from "./harness/condition.ts";
 import { InstalledProgram } from "./harness/installed_program.ts";
 import { endsWith } from "./harness/stage.ts";
 import { BIN, startScript } from "./harness/tested_program.ts";
@@ -148,6 +148,15 @@ async function adminOf(program: InstalledProgram, count: number): Promise<string
   }, HANG_MS);
 }
 
+/** Has `doctor` open a link that can only use werift. A busy machine may miss its short deadline. */
+async function connectOverWerift(program: InstalledProgram): Promise<void> {
+  await waitFor("a link on werift", async () => {
+    const doctor = program.start("doctor", "--rtc", "werift", "--invite-file", "invite", "--json");
+    await doctor.exited(HANG_MS);
+    return doctor.lines.some(({ part, result }) => part === "webrtc" && result === "ok");
+  });
+}
+
 /** Starts a training, detaches midway, and follows it to download the results into `model`. */
 async function trainAndFollow(program: InstalledProgram, labels: string): Promise<void> {
   const room = ["--invite-file", "invite", "--json"];
@@ -225,13 +234,12 @@ Deno.test("binary: server, room, workers, train, follow, a dead admin, track, to
     assert.ok((await Deno.stat(program.path("predictions/predictions.slp"))).size > 0);
     const page = await program.run("top", "--once", "--invite-file", "invite");
     assert.match(page, /^3 workers, 2 available/);
+    await connectOverWerift(program);
 
     // The demo below takes long enough for every timeout of the refused connections to expire.
     server.signal("SIGKILL");
-    // Use the other WebRTC backend, which none of the links above did.
     const shown = await program.run("demo", "--rtc", "werift", "--json");
-    // werift connects slowly, so the link may have switched to a faster path.
-    assert.match(JSON.parse(shown).rtc, /^(werift|websocket|tls)$/);
+    assert.equal(JSON.parse(shown).ok, true);
 
     const { server: restarted } = await startServer(program, new URL(url).port);
     assert.equal(await adminOf(program, WORKERS.length - 1), next);

@@ -27,7 +27,7 @@ const reportSchema = z.strictObject({
     files: z.array(fileEntrySchema).min(2),
   }),
   reelection_ms: z.number().positive(),
-  /** The transport that the link used last. */
+  /** The transport that the link used last. `--rtc werift` only rules out the native backend. */
   rtc: z.enum(["werift", "websocket", "tls"]),
 });
 
@@ -86,7 +86,7 @@ async function leftOver({ place, hidden }: Showing): Promise<readonly string[]> 
   return [...Deno.readDirSync(place)].map(({ name }) => name);
 }
 
-Deno.test("e2e: the demo on werift prints a valid report, and leaves only its results folder", () =>
+Deno.test("e2e: the demo prints a valid report, and leaves only its results folder", () =>
   withDemo(["--json", "--rtc", "werift"], async (showing) => {
     const { code, stdout, stderr } = await endOf(showing);
     assert.equal(code, 0, stderr);

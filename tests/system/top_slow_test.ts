@@ -28,20 +28,22 @@ function watches(line: Line, peerId: string): boolean {
 for (const rtc of ["native", "werift"] as const) {
   Deno.test(`e2e: top shows a room once, with its links, by ${rtc}`, () =>
     onStage(rtc, async (stage) => {
-      const [admin, other] = await stage.workers([{ name: "gpu-a" }, { name: "gpu-b" }]);
-      assert.ok(admin !== undefined && other !== undefined);
-      const { stdout } = await endsWith(
-        stage.lab.start(["top", "--once", "--json", "--rtc", rtc]),
-        0,
+      const trainer = ["--runner", "demo", "--no-direct"];
+      const [admin, other] = await stage.workers(
+        ["gpu-a", "gpu-b"].map((name) => ({ name, trainer })),
       );
-      const { links, watched_peer_id, workers } = roomSchema.parse(JSON.parse(stdout));
+      assert.ok(admin !== undefined && other !== undefined);
+      // A link uses the relay until WebRTC has connected.
+      const { links, watched_peer_id, workers } = await eventually(`a link on ${rtc}`, async () => {
+        const top = stage.lab.start(["top", "--once", "--json", "--rtc", rtc]);
+        const room = roomSchema.parse(JSON.parse((await endsWith(top, 0)).stdout));
+        return room.links[1]?.rtc === rtc ? room : undefined;
+      }, HANG_MS);
       assert.equal(watched_peer_id, admin.peerId);
       assert.deepEqual(workers.map(({ peer_id }) => peer_id), [admin.peerId, other.peerId]);
       assert.deepEqual(links.map(({ to_peer_id }) => to_peer_id), [admin.peerId, other.peerId]);
       for (const { path, rtc: by } of links) {
-        // If WebRTC is slow to connect, the link uses another path temporarily or permanently.
-        assert.match(path, /^(host|srflx|relay)$/);
-        assert.ok([rtc, "websocket", "tls"].includes(by), by);
+        assert.match(`${by} ${path}`, new RegExp(`^(${rtc} (host|srflx)|websocket relay)$`));
       }
       // Its output is not a terminal here.
       const page = await endsWith(stage.lab.start(["top"]), 0);
