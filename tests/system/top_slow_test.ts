@@ -7,6 +7,7 @@ import type { Line } from "../../lib/demo/lab/program.ts";
 import { pairTrainer } from "../web/pair_trainer.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
+import { awaitMeshOn, OBSERVES_LINKS } from "./harness/webrtc_links.ts";
 
 const roomSchema = z.object({
   watched_peer_id: z.string().nullable(),
@@ -26,30 +27,39 @@ function watches(line: Line, peerId: string): boolean {
 }
 
 for (const rtc of ["native", "werift"] as const) {
-  Deno.test(`e2e: top shows a room once, with its links, by ${rtc}`, () =>
-    onStage(rtc, async (stage) => {
-      const trainer = ["--runner", "demo", "--no-direct"];
-      const [admin, other] = await stage.workers(
-        ["gpu-a", "gpu-b"].map((name) => ({ name, trainer })),
-      );
-      assert.ok(admin !== undefined && other !== undefined);
-      // A link uses the relay until WebRTC has connected.
-      const { links, watched_peer_id, workers } = await eventually(`a link on ${rtc}`, async () => {
-        const top = stage.lab.start(["top", "--once", "--json", "--rtc", rtc]);
-        const room = roomSchema.parse(JSON.parse((await endsWith(top, 0)).stdout));
-        return room.links[1]?.rtc === rtc ? room : undefined;
-      }, HANG_MS);
-      assert.equal(watched_peer_id, admin.peerId);
-      assert.deepEqual(workers.map(({ peer_id }) => peer_id), [admin.peerId, other.peerId]);
-      assert.deepEqual(links.map(({ to_peer_id }) => to_peer_id), [admin.peerId, other.peerId]);
-      for (const { path, rtc: by } of links) {
-        assert.match(`${by} ${path}`, new RegExp(`^(${rtc} (host|srflx)|websocket relay)$`));
-      }
-      // Its output is not a terminal here.
-      const page = await endsWith(stage.lab.start(["top"]), 0);
-      assert.match(page.stdout, /^lab: 2 workers, 2 available.*\n\nWORKER[^]*\ngpu-b /);
-      assert.equal(page.stdout.includes("\u001b"), false);
-    }));
+  Deno.test(
+    `e2e: top shows a room once, with its links, by ${rtc}`,
+    OBSERVES_LINKS,
+    () =>
+      onStage(rtc, async (stage) => {
+        const trainer = ["--runner", "demo", "--no-direct"];
+        const [admin, other] = await stage.workers(
+          ["gpu-a", "gpu-b"].map((name) => ({ name, trainer })),
+        );
+        assert.ok(admin !== undefined && other !== undefined);
+        await awaitMeshOn(stage, [admin, other], () => rtc);
+        // On a busy machine, `top` may print before the links are measured.
+        const { links, watched_peer_id, workers } = await eventually(
+          `a link on ${rtc}`,
+          async () => {
+            const top = stage.lab.start(["top", "--once", "--json", "--rtc", rtc]);
+            const room = roomSchema.parse(JSON.parse((await endsWith(top, 0)).stdout));
+            return room.links[1]?.rtc === rtc ? room : undefined;
+          },
+          HANG_MS,
+        );
+        assert.equal(watched_peer_id, admin.peerId);
+        assert.deepEqual(workers.map(({ peer_id }) => peer_id), [admin.peerId, other.peerId]);
+        assert.deepEqual(links.map(({ to_peer_id }) => to_peer_id), [admin.peerId, other.peerId]);
+        for (const { path, rtc: by } of links) {
+          assert.match(`${by} ${path}`, new RegExp(`^(${rtc} (host|srflx)|websocket relay)$`));
+        }
+        // Its output is not a terminal here.
+        const page = await endsWith(stage.lab.start(["top"]), 0);
+        assert.match(page.stdout, /^lab: 2 workers, 2 available.*\n\nWORKER[^]*\ngpu-b /);
+        assert.equal(page.stdout.includes("\u001b"), false);
+      }),
+  );
 }
 
 Deno.test("e2e: top streams changes, survives the loss of the watched worker, and ends on Ctrl-C", () =>
