@@ -42,7 +42,7 @@ export class EndlessSender {
 
   /** Opens a link to `backend`. */
   static async begin(backend: LinkBackend): Promise<EndlessSender> {
-    const peer = new RTCPeerConnection({ iceServers: [] });
+    const peer = new RTCPeerConnection({ iceServers: [], iceUseDefaultStunServer: false });
     const refusals: string[] = [];
     const heard = Promise.withResolvers<void>();
     const link = backend.create({

@@ -53,3 +53,10 @@ Deno.test("absorbs, logs and counts werift's failures until it is disposed of", 
   ok(!reject(failure(inCache)));
   equal(guard.count, 2);
 });
+
+Deno.test("werift's failures are recognized in a bundle, and our backend's are not", () => {
+  const thrownIn = (chunk: string) =>
+    Object.assign(new Error(), { stack: `Error\n    at x (file:///bundle/${chunk}.js:1:1)` });
+  equal(isFromWerift(thrownIn("werift_library-5QXH2ZCA")), true);
+  equal(isFromWerift(thrownIn("werift-5QXH2ZCA")), false);
+});

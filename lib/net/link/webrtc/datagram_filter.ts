@@ -1,6 +1,6 @@
 /**
- * Filters the datagrams of an open werift link. werift 0.25.2 trusts unauthenticated alerts,
- * handshakes and STUN requests, and takes 0.4 ms to reject forged data. This file parses DTLS 1.2
+ * Filters the datagrams of an open werift link, so that unauthenticated alerts, handshakes and STUN
+ * requests never reach werift, and a stranger's data costs no decryption. This file parses DTLS 1.2
  * records (RFC 6347, 4.1) and uses werift's fields without importing it.
  */
 

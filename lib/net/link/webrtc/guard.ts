@@ -6,8 +6,9 @@
 
 import type { Log } from "../../../base/log.ts";
 
-/** Matches werift's files in Deno's cache, a compiled binary or `node_modules`. */
-const WERIFT_PATH = /[\\/]werift[\\/](?:\d+\.\d+\.\d+[^\\/]*[\\/])?lib[\\/]/;
+/** Matches werift's files in Deno's cache or `node_modules`, and its chunk in a bundle. */
+const WERIFT_PATH =
+  /[\\/]werift[\\/](?:\d+\.\d+\.\d+[^\\/]*[\\/])?lib[\\/]|[\\/]werift_library-\w+\.js:/;
 /** Matches the runtime's own stack frames. */
 const RUNTIME_PATH = /\b(?:node|ext):/;
 

@@ -1,5 +1,5 @@
 /**
- * Bounds werift's SCTP reassembly queue. werift 0.25.2 advertises a receive window but does not
+ * Bounds werift's SCTP reassembly queue. werift 0.29.4 advertises a receive window but does not
  * enforce it. This file reads werift's fields without importing it.
  */
 
@@ -18,6 +18,8 @@ interface Fields {
   /** The remaining receive window, negative after an overrun. */
   readonly advertisedRwnd: number;
   readonly inboundStreams: Readonly<Record<string, { readonly reassembly: readonly unknown[] }>>;
+  /** Holds the fragments that arrive while the reset of their stream is pending. */
+  readonly deferredReset: { readonly heldChunks: readonly unknown[] } | undefined;
 }
 
 /** Whether the peer has exceeded what an honest one would send. */
@@ -26,6 +28,8 @@ export function exceedsReassemblyLimit(sctp: object): boolean {
   if (windowBytes < -EXCESS_BYTES_MAX) return true;
   const inbound: Fields["inboundStreams"] = Reflect.get(sctp, "inboundStreams");
   const streams = Object.values(inbound);
+  const reset: Fields["deferredReset"] = Reflect.get(sctp, "deferredReset");
+  const held = reset?.heldChunks.length ?? 0;
   return streams.length > STREAMS_MAX ||
-    streams.reduce((parts, { reassembly }) => parts + reassembly.length, 0) > PARTS_MAX;
+    streams.reduce((parts, { reassembly }) => parts + reassembly.length, held) > PARTS_MAX;
 }

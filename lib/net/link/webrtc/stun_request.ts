@@ -1,6 +1,6 @@
 /**
- * Authenticates STUN requests with the link's ICE password (RFC 8489). Without this, anyone could
- * signal a role conflict to werift 0.25.2, which ends a link within half a minute.
+ * Authenticates STUN requests with the link's ICE password (RFC 8489), so that a stranger cannot
+ * end a werift link by signaling a role conflict.
  */
 
 import { Buffer } from "node:buffer";

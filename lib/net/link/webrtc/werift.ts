@@ -1,7 +1,4 @@
-/**
- * The werift backend: WebRTC in pure TypeScript, and the only file that imports it. Its DTLS does
- * not authenticate the peer, so the link handshake seals every frame.
- */
+/** The werift backend: WebRTC in pure TypeScript. The link handshake seals every frame on it. */
 
 import { Buffer } from "node:buffer";
 import type { LinkId } from "../../../base/id.ts";
@@ -21,7 +18,7 @@ import { hostAddresses } from "./host_address.ts";
 import { type BackendLinkOptions, type IceEndpoint, IceServerFilter } from "./ice_endpoint.ts";
 import { RemoteSignals } from "./remote_signals.ts";
 
-type Library = typeof import("werift");
+type Library = typeof import("./werift_library.ts");
 type PeerConnection = InstanceType<Library["RTCPeerConnection"]>;
 type DataChannel = ReturnType<PeerConnection["createDataChannel"]>;
 
@@ -31,8 +28,6 @@ const LABEL = "sleap-rtc";
 const FRAME_BYTES_MAX = 16 * 1024;
 /** How long a closing link waits for the peer to confirm. Higher: dead peers cost more memory. */
 const LINGER_MS = 1_000;
-/** An upper bound on a handshake's records, including retransmissions. */
-const HANDSHAKE_RECORDS_MAX = 1_000;
 
 function serverOf({ kind, host, port, transport, username, credential }: IceEndpoint) {
   const address = `${host.includes(":") ? `[${host}]` : host}:${port}`;
@@ -49,7 +44,6 @@ class WeriftLink implements Link {
   readonly #remote: RemoteSignals;
   readonly #peer: PeerConnection;
   readonly #ended: (freed: Promise<void>) => void;
-  readonly #hasStun: boolean;
   #channel: DataChannel | undefined;
   /** Serializes signals, since each takes several turns of the event loop. */
   #work: Promise<void> = Promise.resolve();
@@ -61,15 +55,16 @@ class WeriftLink implements Link {
   ) {
     this.id = options.id;
     this.#ended = ended;
-    this.#hasStun = options.iceServers.some(({ kind }) => kind === "stun");
     this.#remote = new RemoteSignals(options.role);
     this.#life = new LinkLifecycle(options.handlers, {
       frameBytesMax: FRAME_BYTES_MAX,
       bufferedBytes: () => this.bufferedBytes,
-      free: () => this.#free(),
+      free: () => this.#ended(this.#shutDown()),
     });
     this.#peer = new library.RTCPeerConnection({
       iceServers: options.iceServers.map(serverOf),
+      // Given no STUN server, werift would substitute Google's.
+      iceUseDefaultStunServer: false,
       // By default werift omits loopback, veth and tun interfaces.
       iceAdditionalHostAddresses: [...hostAddresses()],
     });
@@ -101,7 +96,7 @@ class WeriftLink implements Link {
     return this.#life.phase === "open" ? this.#channel?.bufferedAmount ?? 0 : 0;
   }
 
-  /** werift 0.25.2 accepts any certificate without proof that the peer holds its key. */
+  /** None, so frames are sealed. In earlier releases, werift does not authenticate certificates. */
   certificates(): undefined {}
 
   accept(signal: LinkSignal): void {
@@ -175,50 +170,29 @@ class WeriftLink implements Link {
 
   async #offer(): Promise<void> {
     const offer = await this.#peer.createOffer();
-    this.#skipRecordNumbers();
     // Send the offer before gathering candidates, so that a slow STUN server delays nothing.
     this.#life.signal({ kind: "offer", sdp: offer.sdp });
-    await this.#gather(offer);
-  }
-
-  /** Applies our description, which starts gathering candidates. */
-  async #gather(description: Awaited<ReturnType<PeerConnection["createOffer"]>>): Promise<void> {
-    // Given no STUN server, werift 0.25.2 substitutes Google's, and no option turns that off.
-    if (!this.#hasStun) {
-      for (const { connection } of this.#peer.iceTransports) delete connection.stunServer;
-    }
-    await this.#peer.setLocalDescription(description);
-  }
-
-  /**
-   * Skips DTLS sequence numbers. werift sends its last handshake record in the new epoch with a
-   * continued number, then restarts that epoch at 1. libdatachannel drops the record that reuses
-   * the number as a replay, and all later data waits 1 s for its retransmission.
-   */
-  #skipRecordNumbers(): void {
-    for (const transport of this.#peer.dtlsTransports) {
-      transport.onStateChange.subscribe((state) => {
-        if (state !== "connected" || transport.dtls === undefined) return;
-        transport.dtls.dtls.recordSequenceNumber += HANDSHAKE_RECORDS_MAX;
-      });
-    }
+    await this.#peer.setLocalDescription(offer);
   }
 
   async #apply(signal: LinkSignal): Promise<void> {
     switch (signal.kind) {
       case "offer": {
         await this.#peer.setRemoteDescription({ type: "offer", sdp: signal.sdp });
-        this.#skipRecordNumbers();
         const answer = await this.#peer.createAnswer();
         this.#life.signal({ kind: "answer", sdp: answer.sdp });
-        await this.#gather(answer);
+        await this.#peer.setLocalDescription(answer);
         return;
       }
       case "answer":
         await this.#peer.setRemoteDescription({ type: "answer", sdp: signal.sdp });
         return;
       case "candidate":
-        await this.#peer.addIceCandidate(signal);
+        await this.#peer.addIceCandidate({
+          ...signal,
+          // libdatachannel sends the whole SDP line, which werift refuses.
+          candidate: signal.candidate.replace(/^a=/, ""),
+        });
         return;
       default:
         signal satisfies never;
@@ -241,16 +215,6 @@ class WeriftLink implements Link {
     if (level !== undefined && this.#channel !== undefined) {
       this.#channel.bufferedAmountLowThreshold = level;
     }
-  }
-
-  #free(): void {
-    for (const { dtls } of this.#peer.dtlsTransports) {
-      // werift retransmits an aborted handshake for 33 s, keeping the process alive, and then
-      // causes an unhandled rejection. It stops once it believes that it is past its last flight.
-      if (dtls === undefined) continue;
-      Object.defineProperty(dtls.dtls, "flight", { get: () => Infinity, set: () => {} });
-    }
-    this.#ended(this.#shutDown());
   }
 
   /**
@@ -300,5 +264,5 @@ class WeriftBackend implements LinkBackend {
 
 /** Loads the werift backend, which works on every supported platform. */
 export async function loadWerift(log: Log = SILENT_LOG): Promise<LinkBackend> {
-  return new WeriftBackend(await import("werift"), log);
+  return new WeriftBackend(await import("./werift_library.ts"), log);
 }
