@@ -1,10 +1,11 @@
-/** Adapts `node:http` to the app's Fetch API, and limits connections and request bodies. */
+/** Serves the app on `node:http`, and limits connections and request bodies. */
 
 import { Buffer } from "node:buffer";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { getRequestListener, RequestError } from "@hono/node-server";
 import type { Log } from "../../lib/base/log.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
 import { ConnectionLimiter, type ConnectionRefusal } from "../guard/connection_limiter.ts";
@@ -71,10 +72,12 @@ export async function listen(
     options.connectionsMax,
     options.isProxied ? Infinity : options.pendingPerAddressMax,
   );
+  const respond = adapt(handlers);
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse) => {
     idleTimeout.clear(incoming.socket);
     outgoing.once("close", () => idleTimeout.start(incoming.socket));
-    answer(incoming, outgoing, { options, scheme, handlers }).then(() => {
+    receiveBody(incoming, outgoing, options).then(async () => {
+      await respond(incoming, outgoing);
       // Also time out a client that does not read its response.
       if (!outgoing.destroyed) idleTimeout.start(incoming.socket);
     }).catch((error: unknown) => {
@@ -112,49 +115,38 @@ export async function listen(
   return { url: `${scheme}://${port.reachable}`, close: (waitMs) => port.close(waitMs) };
 }
 
-interface Context {
-  readonly options: ListenerOptions;
-  readonly scheme: string;
-  readonly handlers: ListenerHandlers;
+/** Returns a `node:http` request listener that calls `handlers.answer`. */
+function adapt(handlers: ListenerHandlers): ReturnType<typeof getRequestListener> {
+  return getRequestListener(({ url, method, headers, body }, { incoming }) => {
+    if (!incoming.url?.startsWith("/")) throw new RequestError("The target is not a path");
+    // Hono's `bodyLimit` copies a chunked request, which fails on the adapter's own request class.
+    const request = new Request(url, { method, headers, body });
+    return handlers.answer(request, incoming.socket.remoteAddress ?? "unknown");
+  }, {
+    // For a request without `Host`, such as a load balancer's health check in HTTP/1.0.
+    hostname: "localhost",
+    // `up` runs more than the server in this process, and `Deno.serve` needs Deno's own classes.
+    overrideGlobalObjects: false,
+    // It would go on reading an oversized body.
+    autoCleanupIncoming: false,
+    errorHandler: (error) => {
+      if (!(error instanceof RequestError)) throw error;
+      const { body, status } = new HttpRefusal(400, "BAD_REQUEST", "Invalid request path");
+      return Response.json(body, { status });
+    },
+  });
 }
 
-async function answer(
+/**
+ * Reads the body into `rawBody`, where the adapter looks for it. The adapter has no deadline or size
+ * limit of its own. One byte over the limit is kept, which lets the app see that it is too long.
+ */
+function receiveBody(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
-  { options, scheme, handlers }: Context,
-): Promise<void> {
-  const { method = "GET", headers, url = "/" } = incoming;
-  const body = method === "GET" || method === "HEAD"
-    ? undefined
-    : await readBody(incoming, options);
-  const address = requestUrl(url, `${scheme}://${headers.host ?? "localhost"}`);
-  const response = address === undefined
-    ? errorResponse(new HttpRefusal(400, "BAD_REQUEST", "Invalid request path"))
-    : await handlers.answer(
-      new Request(address, {
-        method,
-        headers: toHeaders(incoming),
-        ...(body === undefined ? {} : { body: body.bytes }),
-      }),
-      incoming.socket.remoteAddress ?? "unknown",
-    );
-  const isTruncated = body !== undefined && !body.isWhole;
-  outgoing.writeHead(response.status, {
-    ...Object.fromEntries(response.headers),
-    // The rest of an oversized body is never read, so the connection cannot be reused.
-    ...(isTruncated ? { connection: "close" } : {}),
-  });
-  const bytes = Buffer.from(await response.arrayBuffer());
-  outgoing.end(bytes, () => {
-    if (isTruncated) incoming.destroy();
-  });
-}
-
-/** Reads the body up to one byte over the limit, which lets the app see that it is too long. */
-function readBody(
-  incoming: IncomingMessage,
   { bodyBytesMax, requestMs }: ListenerOptions,
-): Promise<{ readonly bytes: Uint8Array<ArrayBuffer>; readonly isWhole: boolean }> {
+): Promise<void> {
+  if (incoming.method === "GET" || incoming.method === "HEAD") return Promise.resolve();
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];
     let length = 0;
@@ -163,10 +155,10 @@ function readBody(
         new Error(`The request body timed out after ${requestMs} ms (${length} bytes received)`),
       );
     }, requestMs);
-    const done = (isWhole: boolean) => {
+    const done = () => {
       clearTimeout(timer);
-      const bytes = new Uint8Array(Buffer.concat(parts).subarray(0, bodyBytesMax + 1));
-      resolve({ bytes, isWhole });
+      Object.assign(incoming, { rawBody: Buffer.concat(parts).subarray(0, bodyBytesMax + 1) });
+      resolve();
     };
     incoming.on("data", (part: Buffer) => {
       if (length > bodyBytesMax) return;
@@ -174,10 +166,12 @@ function readBody(
       length += part.length;
       if (length > bodyBytesMax) {
         incoming.pause();
-        done(false);
+        // The rest is never read, so the connection cannot be reused.
+        outgoing.setHeader("connection", "close").once("finish", () => incoming.destroy());
+        done();
       }
     });
-    incoming.once("end", () => done(true));
+    incoming.once("end", done);
     incoming.once("error", (error) => {
       clearTimeout(timer);
       reject(error);
@@ -199,7 +193,7 @@ export function refuseUpgrade(connection: Duplex, refused: HttpRefusal): void {
   connection.end([status, ...lines, "", body].join("\r\n"), () => connection.destroy());
 }
 
-/** Converts a request's headers, omitting `connection` and pseudo-headers. */
+/** Converts an upgrade request's headers, omitting `connection` and pseudo-headers. */
 export function toHeaders(incoming: IncomingMessage): Headers {
   const headers = new Headers();
   for (const [name, value] of Object.entries(incoming.headers)) {
@@ -207,17 +201,4 @@ export function toHeaders(incoming: IncomingMessage): Headers {
     for (const part of [value].flat()) headers.append(name, part);
   }
   return headers;
-}
-
-function requestUrl(path: string, base: string): URL | undefined {
-  if (!path.startsWith("/") || !URL.canParse(base)) return undefined;
-  const address = new URL(base);
-  const [pathname = "/", ...query] = path.split("?");
-  address.pathname = pathname;
-  address.search = query.join("?");
-  return address;
-}
-
-function errorResponse(refused: HttpRefusal): Response {
-  return Response.json(refused.body, { status: refused.status });
 }

@@ -19,7 +19,6 @@ import type { SignalingLimits } from "../guard/limits.ts";
 import { crossSiteRefusal } from "../guard/cross_site.ts";
 import { AcceptPause } from "./accept_pause.ts";
 import { refuseUpgrade, toHeaders } from "./listener.ts";
-import { textFrame } from "./text_frame.ts";
 import type { Wire } from "../socket/socket.ts";
 import type { LinkRelay, RelayWire } from "../relay/link_relay.ts";
 import type { SocketHub, SocketRefusal } from "../socket/socket_hub.ts";
@@ -222,9 +221,8 @@ function toWire(transport: WebSocket, connection: Duplex): Wire {
         connection.cork();
         nextTick(flush);
       }
-      // Without compression `ws` queues nothing itself, so its control frames stay in order. A
-      // failed write closes the WebSocket, and the close handler deals with it.
-      connection.write(textFrame(text), "latin1");
+      // A failed write closes the WebSocket, and the close handler deals with it.
+      transport.send(text);
       if (connection.writableLength >= COALESCED_BYTES_MAX) flush();
     },
   };

@@ -10,6 +10,8 @@ import { frameHead, openStranger, writeAll } from "../../system/harness/stranger
 import { eventually } from "../lab_peer.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../test_certificate.ts";
 
+const NATIVE_CLASSES = [Request, Response];
+
 async function withServer(
   options: Partial<SignalingOptions>,
   body: (url: string) => Promise<void>,
@@ -79,6 +81,40 @@ Deno.test("listener: an oversized body is refused, with or without Content-Lengt
       chunk.repeat(20),
     );
     assert.match(chunked, /^HTTP\/1\.1 413 .*BODY_TOO_LARGE/s);
+  }));
+
+Deno.test("listener: an endless body is cut off at the limit, whatever its target", () =>
+  withServer({ limits: { bodyBytesMax: 100, requestMs: 600_000 } }, async (url) => {
+    for (const [target, status] of [["/create-room", 413], ["/nowhere", 413], ["*", 400]]) {
+      const head = `POST ${target} HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000000\r\n\r\n`;
+      const answer = await converse(url, head + "x".repeat(101));
+      assert.match(answer, new RegExp(`^HTTP/1.1 ${status} .*connection: close`, "s"));
+    }
+  }));
+
+Deno.test("listener: chunked bodies and HTTP/1.0 are served, and invalid targets are refused", () =>
+  withServer({}, async (url) => {
+    const rest = "HTTP/1.1\r\nHost: a\r\nConnection: close\r\n";
+    const chunks = 'Transfer-Encoding: chunked\r\n\r\n1\r\n{\r\nc\r\n"room_id":1}\r\n0\r\n';
+    const invalid = /^HTTP\/1\.1 400 .*Invalid request path/s;
+    const cases: [string, RegExp][] = [
+      [`POST /members ${rest}${chunks}`, /^HTTP\/1\.1 400 .*room_id: Must be a room id/s],
+      [`POST /anonymous-signin ${rest}`, /^HTTP\/1\.1 200 .*id_token/s],
+      ["GET /health HTTP/1.0\r\n", /^HTTP\/1\.1 200 .*"ok"/s],
+      [`HEAD /health ${rest}`, /^HTTP\/1\.1 200 [^{]*$/],
+      [`GET //a/health ${rest}`, /^HTTP\/1\.1 404 /],
+      [`GET ${url}/health ${rest}`, invalid],
+      ["GET /health HTTP/1.0\r\nHost: a b\r\n", invalid],
+    ];
+    for (const [request, answer] of cases) {
+      assert.match(await converse(url, `${request}\r\n`), answer);
+    }
+  }));
+
+Deno.test("listener: the global Request and Response stay Deno's own", () =>
+  withServer({}, async (url) => {
+    await converse(url, "GET /health HTTP/1.0\r\n\r\n");
+    assert.deepEqual([Request, Response], NATIVE_CLASSES);
   }));
 
 Deno.test("listener: an incomplete request times out, and so does an idle connection", async () => {
