@@ -1,5 +1,6 @@
 /** Loads the page's files from the bundle, or builds them when run from source. */
 
+import { createRequire } from "node:module";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Plugin } from "esbuild";
@@ -12,6 +13,7 @@ export type PageFiles = ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
 export const PAGE_PACKAGES: readonly string[] = [
   "preact",
   "punycode",
+  "string-width",
   "uplot",
   "@fontsource-variable/inter",
 ];
@@ -24,6 +26,12 @@ const BY_IMPORT_MAP: Plugin = {
   setup({ onResolve }) {
     const filter = new RegExp(`^(${PAGE_PACKAGES.join("|")})`);
     onResolve({ filter }, ({ path }) => ({ path: fileURLToPath(import.meta.resolve(path)) }));
+    // The import map does not list the dependencies of those packages.
+    onResolve(
+      { filter: /^[@a-z]/ },
+      ({ path, importer, kind }) =>
+        kind === "import-statement" ? { path: createRequire(importer).resolve(path) } : undefined,
+    );
   },
 };
 

@@ -1,6 +1,7 @@
 /** Sanitizes untrusted text for a terminal, and measures, truncates and wraps it. */
 
 import { decodeNames } from "./name_encoding.ts";
+import { unicodeWidth } from "./unicode_width.cjs";
 
 /** Characters that move the cursor, change colours, hide text or reverse its direction. */
 const HARMFUL =
@@ -10,10 +11,12 @@ const HARMFUL =
 const SEQUENCE =
   // deno-lint-ignore no-control-regex -- control characters are what is sought
   /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b]*(?:\u0007|\u001b\\)/g;
-const WIDE =
-  /[\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Emoji_Presentation}\uff01-\uff60]/u;
 const PRINTABLE_ASCII = /^[ -~]*$/;
-const COMBINING = /\p{Mark}/u;
+/**
+ * Text with one column per character, which needs no Unicode tables: printable ASCII, Latin letters,
+ * and the punctuation and bars that commands print.
+ */
+const NARROW = /^[ -~¡-¬¯-ſ–-…→−─-▟✓]*$/;
 /** Persian and Indic scripts spell words with joiners between letters. */
 const SPELLING = /^[\u0620-\u0dff][\u200c\u200d][\u0620-\u0dff]$/;
 /**
@@ -59,10 +62,7 @@ export function escapeHarmful(json: string): string {
 
 /** Returns the width of sanitized text in columns. */
 export function widthOf(text: string): number {
-  if (PRINTABLE_ASCII.test(text)) return text.length;
-  let width = 0;
-  for (const letter of text) width += COMBINING.test(letter) ? 0 : WIDE.test(letter) ? 2 : 1;
-  return width;
+  return NARROW.test(text) ? text.length : unicodeWidth(text);
 }
 
 /** Truncates sanitized text to `columns`, ending with `…` if anything was cut. */
@@ -70,7 +70,10 @@ export function fitText(text: string, columns: number): string {
   if (widthOf(text) <= columns) return text;
   let kept = "";
   let width = 0;
-  for (const letter of text) {
+  const letters = NARROW.test(text)
+    ? text
+    : Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
+  for (const letter of letters) {
     width += widthOf(letter);
     if (width > columns - 1) break;
     kept += letter;

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import fc from "fast-check";
+import stringWidth from "string-width";
 import {
   cleanText,
   fitText,
@@ -40,12 +41,27 @@ Deno.test("sanitized text never contains a control character", () => {
   }));
 });
 
+Deno.test("wide punctuation, combining marks and emoji have their width in a terminal", () => {
+  const cases = { "「あ」": 6, "データー": 8, "ｱｲ": 2, "e\u0301": 1, "👍🏽": 2, "██░ Zoë…": 8 };
+  for (const [text, width] of Object.entries(cases)) equal(widthOf(text), width, text);
+});
+
+Deno.test("the fast path for narrow text agrees with string-width", () => {
+  for (let code = 0; code < 0x3000; code++) {
+    const letter = String.fromCharCode(code);
+    equal(widthOf(letter), stringWidth(letter), `U+${code.toString(16)}`);
+  }
+});
+
 Deno.test("text is truncated to the available columns", () => {
   const cases: [string, number, string][] = [
     ["short", 5, "short"],
     ["longer", 5, "long…"],
     ["東京都", 5, "東京…"],
     ["東京都", 4, "東…"],
+    ["データー", 7, "データ…"],
+    ["🇯🇵🇩🇪🇫🇷", 4, "🇯🇵…"],
+    ["❤️❤️❤️", 5, "❤️❤️…"],
     ["x", 0, ""],
   ];
   for (const [text, columns, wanted] of cases) {
