@@ -10,6 +10,7 @@ import { isPublicationId, publicationId, publicationSchema } from "../protocol/j
 import { type RunOrder, RUNS_MAX, runSuffixes, type TaskTerms } from "../protocol/job/run.ts";
 import type { RunOutcome } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
+import { boundedParse } from "../protocol/name/bounded_parse.ts";
 import type { TaskHeader } from "./task_store.ts";
 
 /** A job specification with the mandate that lets keepers run it. */
@@ -25,7 +26,9 @@ export function headerOf(spec: MandatedSpec, roomId: RoomId, submittedAtMs: numb
   const { job_id: id, client_id, pass, grace_ms, after = [], signature } = run.mandate;
   const terms = taskTermsOf(spec, submittedAtMs);
   const owner = { client_id, ...(pass && { pass: shownPass(pass) }) };
-  const model = isPublicationId(id) ? publicationSchema.safeParse(spec["model"]).data : undefined;
+  const model = isPublicationId(id)
+    ? boundedParse(spec["model"], publicationSchema).data
+    : undefined;
   const info = { ...terms, id, owner, kind, run_name, grace_ms };
   return {
     info: { ...info, after: after.map(({ task }) => task), ...(model && { model }) },
@@ -39,7 +42,7 @@ export function headerOf(spec: MandatedSpec, roomId: RoomId, submittedAtMs: numb
 /** Returns whether an order is the publication that its ID stands for, with exactly these files. */
 export function isValidPublication(spec: MandatedSpec, inputs: Manifest): boolean {
   const { job_id, public_key, after } = spec.run.mandate;
-  const model = publicationSchema.safeParse(spec["model"]).data;
+  const model = boundedParse(spec["model"], publicationSchema).data;
   return model !== undefined && job_id === publicationId(public_key, model) &&
     model.name === spec.run_name && model.digest === resultsDigest(inputs) && after === undefined &&
     // A file on a mount is stored as a link, and could change.

@@ -5,13 +5,11 @@
 import { z } from "zod";
 import { bindingIn } from "../../lib/protocol/name/identity.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
+import { isNestedTooDeeply } from "../../lib/protocol/name/nesting.ts";
 import { filtersSchema } from "../../lib/protocol/worker/query.ts";
 import { metadataSchema } from "../../lib/protocol/worker/worker.ts";
-import { isDeeperThan } from "../socket/frame.ts";
 
-/** `JSON.stringify` is recursive, so a deeper payload could exhaust the stack. */
-const DEPTH_MAX = 32;
-const forwardedSchema = z.unknown().refine((value) => !isDeeperThan(DEPTH_MAX, value));
+const forwardedSchema = z.unknown().refine((value) => !isNestedTooDeeply(value));
 
 /**
  * Matches a registration of any version of the original, and ours, which have `protocol` and

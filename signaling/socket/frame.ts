@@ -1,19 +1,21 @@
 /** Decodes a peer's frame into a message, or into an error that explains why it is invalid. */
 
 import { decode, decodeJson, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
+import { isNestedTooDeeply, NESTING_FAULT } from "../../lib/protocol/name/nesting.ts";
 import { requestIdSchema } from "../../lib/protocol/name/name.ts";
 import { type ToServer, toServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { z } from "zod";
 import { type Refusal, refusal } from "../rooms/room_event.ts";
 import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
 
-/** Maximum nesting of a frame's JSON. `JSON.stringify` is recursive and could exhaust the stack. */
-const DEPTH_MAX = 32;
-
 // Created once, because compiling a zod schema takes longer than handling a frame.
 const anything = z.unknown();
 const messageSchema = lazilyCompiled(toServerSchema);
-const envelopeSchema = z.looseObject({ type: z.string() });
+const envelopeSchema = z.object({
+  type: z.string(),
+  request_id: anything.optional(),
+  protocol: anything.optional(),
+});
 
 const KNOWN_TYPES: ReadonlySet<string> = new Set(
   toServerSchema.options.map((option) => option.shape.type.value),
@@ -30,9 +32,8 @@ export type DecodedFrame =
 export function readFrame(text: string): DecodedFrame {
   const json = decodeJson(text, anything);
   if (!json.ok) return { ok: false, refusal: refusal("INVALID_JSON", json.reason) };
-  if (isDeeperThan(DEPTH_MAX, json.value)) {
-    const reason = `The JSON is nested more than ${DEPTH_MAX} levels deep`;
-    return { ok: false, refusal: refusal("INVALID_MESSAGE", reason) };
+  if (isNestedTooDeeply(json.value)) {
+    return { ok: false, refusal: refusal("INVALID_MESSAGE", NESTING_FAULT) };
   }
   const message = decode(json.value, messageSchema());
   if (message.ok) return { ok: true, message: message.value };
@@ -41,7 +42,7 @@ export function readFrame(text: string): DecodedFrame {
   if (!envelope.ok) {
     return { ok: false, refusal: refusal("INVALID_MESSAGE", envelope.reason) };
   }
-  const requestId = requestIdSchema.safeParse(envelope.value["request_id"]);
+  const requestId = requestIdSchema.safeParse(envelope.value.request_id);
   const about = requestId.success ? { request_id: requestId.data } : {};
   const { type, protocol } = envelope.value;
   // An older protocol registers with other fields.
@@ -59,11 +60,4 @@ export function readFrame(text: string): DecodedFrame {
     ok: false,
     refusal: refusal("INVALID_MESSAGE", `${type}: ${message.reason}`, about),
   };
-}
-
-/** Whether `value` has more than `depthMax` levels of nesting. */
-export function isDeeperThan(depthMax: number, value: unknown): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  if (depthMax === 0) return true;
-  return Object.values(value).some((item) => isDeeperThan(depthMax - 1, item));
 }

@@ -8,6 +8,7 @@ import { fileStampSync, STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { boundedParse } from "../../protocol/name/bounded_parse.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import { evenSample } from "../../sleap/labels/videos/resolver.ts";
@@ -47,7 +48,7 @@ export async function describeRequest(
     digests.set(labels, (await digestFile(labels)).sha256);
   }
   const { inputs, models, videos } = localFiles(job);
-  const pair = "next_config_contents" in job.spec && trainingSchema.safeParse(job.spec).data;
+  const pair = "next_config_contents" in job.spec && boundedParse(job.spec, trainingSchema).data;
   return {
     submitted_at: new Date().toISOString(),
     sleap_rtc_version: SOFTWARE_VERSION,

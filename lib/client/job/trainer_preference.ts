@@ -1,6 +1,7 @@
 /** Steers a job to workers that have the version of sleap-nn that wrote its inputs. */
 
 import { trainerVersionSchema } from "../../protocol/job/run.ts";
+import { boundedParse } from "../../protocol/name/bounded_parse.ts";
 import { isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -22,7 +23,7 @@ import { needsOf } from "./worker_choice.ts";
  */
 export async function preferredTrainerOf(job: OriginalJob): Promise<string | undefined> {
   if (job.spec.runner !== sleapNn.name || pinnedVersion(job.spec) !== undefined) return undefined;
-  const training = trainingSchema.safeParse(job.spec).data;
+  const training = boundedParse(job.spec, trainingSchema).data;
   if (training === undefined) return newestWriter(await modelConfigs(job));
   return newestWriter(await checkpointConfigs(job)) ??
     newestWriter([training.config_content, ...training.next_config_contents ?? []]);

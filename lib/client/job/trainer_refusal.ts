@@ -5,6 +5,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
+import { boundedParse } from "../../protocol/name/bounded_parse.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";
@@ -55,7 +56,7 @@ export async function trainerRefusals(
   let crowding: Promise<string | undefined> | undefined;
   let heads: Promise<string[]> | undefined;
   let bodyParts: Promise<number | undefined> | undefined;
-  const { options = {} } = trackingSchema.safeParse(request.spec).data ?? {};
+  const { options = {} } = boundedParse(request.spec, trackingSchema).data ?? {};
   const pinned = pinnedVersion(request.spec);
   for (const { peer_id, metadata } of workers) {
     if (request.spec["auto_batch_size"] === true && !isCapable(metadata, "smaller_batches")) {
@@ -120,7 +121,7 @@ export function namesInNeeds(workers: readonly WorkerView[]): PeerId[] {
 }
 
 async function crowdingFault(job: OriginalJob): Promise<string | undefined> {
-  const spec = trainingSchema.safeParse(job.spec).data;
+  const spec = boundedParse(job.spec, trainingSchema).data;
   if (spec?.model_types?.includes("single_instance") !== true) return undefined;
   const { withLabelsFile } = await import("../../sleap/labels/training_package/labels_file.ts");
   const { findCrowdedFrame } = await import("../../sleap/labels/training_package/crowded_frame.ts");

@@ -5,6 +5,7 @@ import type { PeerId, RoomId } from "../../base/id.ts";
 import { type Hello, helloSchema } from "../../protocol/link/hello.ts";
 import { roleOf } from "../../protocol/member/invite_role.ts";
 import type { Pass } from "../../protocol/member/pass.ts";
+import { boundedParse } from "../../protocol/name/bounded_parse.ts";
 import { isSignedBy, ownsPeerId, type PublicKey } from "../../protocol/name/identity.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { Certificates, LinkOptions } from "./lifecycle/link.ts";
@@ -96,7 +97,7 @@ export function writeHello(self: HelloSelf, place: HelloBinding): string {
  *   shows that the connection was intercepted.
  */
 export function readHello(text: string, { self, place, peerId }: HelloExpectation): Hello {
-  const parsed = helloSchema.safeParse(decodeJson(text));
+  const parsed = boundedParse(decodeJson(text), helloSchema);
   if (!parsed.success) throw malformed(parsed.error);
   const hello = parsed.data;
   if (peerId !== undefined && hello.peer_id !== peerId) {

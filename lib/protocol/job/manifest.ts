@@ -64,7 +64,11 @@ export const manifestSchema = z.object({
     `The total size of the files must be at most ${TRANSFER_BYTES_MAX} bytes`,
   ).refine(
     (files) => new Set(files.map(({ path }) => nameKey(path))).size === files.length,
-    "File names must be unique, ignoring case and Unicode form",
+    {
+      error: "File names must be unique, ignoring case and Unicode form",
+      // Normalizing takes quadratic time, so it must not see a name that is over the limit.
+      when: ({ issues }) => issues.length === 0,
+    },
   ),
   /** For job inputs: the owner's paths, which the worker writes into the results. */
   origins: z.array(originSchema).max(FILES_MAX).exactOptional(),

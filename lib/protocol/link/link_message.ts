@@ -7,8 +7,9 @@ import { z } from "zod";
 import type { RequestId } from "../../base/id.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { memberMessageSchema } from "../member/member_message.ts";
-import { decodeJson, lazilyCompiled } from "../name/decode.ts";
+import { decode, decodeJson, lazilyCompiled } from "../name/decode.ts";
 import { requestIdSchema } from "../name/name.ts";
+import { isNestedTooDeeply, NESTING_FAULT } from "../name/nesting.ts";
 import {
   recordBetweenWorkersSchema,
   recordFromClientSchema,
@@ -155,6 +156,8 @@ export const linkMessageSchema: z.ZodType<LinkMessage> = z.discriminatedUnion("t
   diskReportSchema,
 ]);
 
+const anyJsonSchema = z.unknown();
+
 /** The envelope that messages of every version share. */
 const anyMessageSchema = z.object({
   type: messageTypeSchema,
@@ -185,11 +188,9 @@ export function readFromClient(text: string): DecodedLinkMessage<FromClient> {
 /** Decodes a message from a worker to a client. Never throws. */
 export function readFromWorker(text: string): DecodedLinkMessage<FromWorker> {
   // The records of a large batch come in many long messages, which repay compiling their schema.
-  if (text.length > LONG_NEWS_LENGTH && text.startsWith('{"type":"task_news"')) {
-    const decoded = decodeJson(text, taskMessages());
-    if (decoded.ok) return { is: "message", message: decoded.value };
-  }
-  return read(text, fromWorkerSchema, "a worker may send to a client");
+  const isLongNews = text.length > LONG_NEWS_LENGTH && text.startsWith('{"type":"task_news"');
+  const schema = isLongNews ? taskMessages() : fromWorkerSchema;
+  return read<FromWorker>(text, schema, "a worker may send to a client");
 }
 
 /**
@@ -207,14 +208,21 @@ export function readBetweenWorkers(text: string): DecodedLinkMessage<BetweenWork
   return read(text, betweenWorkers(), "a worker may send to another");
 }
 
-function read<Message>(
+function read<Message extends LinkMessage>(
   text: string,
   schema: z.ZodType<Message>,
   allowed: string,
 ): DecodedLinkMessage<Message> {
-  const decoded = decodeJson(text, schema);
-  if (decoded.ok) return { is: "message", message: decoded.value };
-  const any = decodeJson(text, anyMessageSchema);
+  const json = decodeJson(text, anyJsonSchema);
+  if (!json.ok) return { is: "nonsense", reason: json.reason };
+  const decoded = decode(json.value, schema);
+  if (decoded.ok) {
+    const message = decoded.value;
+    // Only a job's specification keeps fields that no schema has checked.
+    const isTooDeep = "spec" in message && isNestedTooDeeply(message.spec);
+    return isTooDeep ? { is: "nonsense", reason: NESTING_FAULT } : { is: "message", message };
+  }
+  const any = decode(json.value, anyMessageSchema);
   if (!any.ok) return { is: "nonsense", reason: decoded.reason };
   const { type, request_id: requestId } = any.value;
   if (!typesOf(linkMessageSchema).has(type)) return { is: "unknown", type, requestId };

@@ -1,6 +1,7 @@
 /** Decodes and validates untrusted input, returning a reason instead of throwing. */
 
-import { z } from "zod";
+import type { z } from "zod";
+import { boundedCompile, boundedParse } from "./bounded_parse.ts";
 
 /** From this many values on, compiling their schema saves more time than it takes. */
 const MANY_VALUES = 100;
@@ -36,7 +37,7 @@ export function decodeJson<T>(text: string, schema: z.ZodType<T>): Decoded<T> {
 export function decode<T>(value: unknown, schema: z.ZodType<T>): Decoded<T> {
   let result;
   try {
-    result = schema.safeParse(value);
+    result = boundedParse(value, schema);
   } catch (error) {
     // A recursive schema overflows the stack on deeply nested input.
     if (!(error instanceof RangeError)) throw error;
@@ -52,7 +53,7 @@ export function decode<T>(value: unknown, schema: z.ZodType<T>): Decoded<T> {
 /** Compiles a frequently used schema on first use, since compiling takes milliseconds. */
 export function lazilyCompiled<T>(schema: z.ZodType<T>): () => z.ZodType<T> {
   let compiled: z.ZodType<T> | undefined;
-  return () => compiled ??= z.compile(schema);
+  return () => compiled ??= boundedCompile(schema);
 }
 
 /** Returns a function that gives the schema for the next value. It is compiled once many were decoded. */

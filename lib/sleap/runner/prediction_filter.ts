@@ -1,6 +1,7 @@
 /** Recognizes the jobs that filter existing predictions, which `sleap-nn predict` does not do itself. */
 
 import { z } from "zod";
+import { boundedParse } from "../../protocol/name/bounded_parse.ts";
 import { enabledAmong } from "./option_group.ts";
 import { predictionProgramOf } from "./sleap_nn_version.ts";
 
@@ -20,7 +21,7 @@ const filteringSchema = z.object({
 
 /** Returns whether a job has filters but no model. */
 function filtersPredictions(spec: unknown): boolean {
-  const { options = {} } = filteringSchema.safeParse(spec).data ?? {};
+  const { options = {} } = boundedParse(spec, filteringSchema).data ?? {};
   return enabledAmong(options, FILTERS).length > 0;
 }
 
