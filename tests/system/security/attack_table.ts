@@ -302,6 +302,32 @@ export const ATTACKS: readonly Attack[] = [
     ],
   },
   {
+    attack: "Stall workers with small changes that decode to many operations",
+    defense:
+      "Operations are counted first: 4,096 per change, and merging stops at 16,384 per message",
+    tests: [["tests/mesh/replica/state_limits_test.ts", "is refused without being decoded"], [
+      "tests/mesh/replica/state_limits_test.ts",
+      "merged a few per message",
+    ]],
+  },
+  {
+    attack: "Fill the workers' memory by never compacting, or by inventing authors",
+    defense:
+      "1,024 changes, 32,768 operations and 2 MiB per author, and 144 authors outside the room",
+    tests: [["tests/mesh/replica/state_limits_test.ts", "an author that never compacts"], [
+      "tests/mesh/replica/state_limits_test.ts",
+      "count as one history",
+    ], ["tests/mesh/compaction_test.ts", "invented authors beyond the limit"]],
+  },
+  {
+    attack: "Make Automerge panic, or merge differently on each worker",
+    defense: "A change must agree with its ancestors, and a document is rebuilt after a panic",
+    tests: [
+      ["tests/mesh/replica/convergence_test.ts", "forged changes are refused in every order"],
+      ["tests/mesh/replica/automerge_failure_test.ts", "loses nothing and continues"],
+    ],
+  },
+  {
     attack: "Stall a server or worker with a message full of faults",
     defense: "At most 64 items are checked after the first fault",
     tests: [
