@@ -55,7 +55,8 @@ export class Compaction {
   /** Compacts and sweeps if due. It needs no timer, because every heartbeat runs a step. */
   reconcile(now: Instant): void {
     const { own, state, sync } = this.#parts;
-    const isDue = state.isOvergrown || (state.isCompactable && this.#allReadSnapshots());
+    const isDue = state.urgentCompaction !== undefined ||
+      (state.isCompactable && this.#allReadSnapshots());
     if (isDue) sync.compact(own.entry, now);
     const hasGrown = state.authors.size > this.#authors;
     if (hasGrown || now >= addMs(this.#sweptAt, SWEEP_EVERY_MS)) this.#sweep(now);

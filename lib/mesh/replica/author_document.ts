@@ -44,6 +44,11 @@ export class AuthorDocument {
     return this.#document.isUnreadable;
   }
 
+  /** Whether Automerge has panicked during a write, which is therefore missing. */
+  get hasLostWrite(): boolean {
+    return this.#document.hasLostWrite;
+  }
+
   /** Whether a change by that incarnation belongs to history that has been compacted away. */
   supersedes({ layout: { generation } }: ChangeInfo, incarnation: number): boolean {
     // A downgraded worker knows nothing of generations, and continues the one that it finds.

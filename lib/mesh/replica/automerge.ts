@@ -84,6 +84,7 @@ export class AutomergeDocument {
   #store: Store | undefined;
   #heads: readonly string[] = [];
   #isUnreadable = false;
+  #hasLostWrite = false;
   /** The nested maps and lists that have been read, by ID. Most changes touch none of them. */
   readonly #nested = new Map<string, unknown>();
   #root: ReadonlyMap<string, unknown> | undefined = new Map();
@@ -103,6 +104,11 @@ export class AutomergeDocument {
     return this.#isUnreadable;
   }
 
+  /** Whether Automerge has panicked during a write, which is therefore missing. */
+  get hasLostWrite(): boolean {
+    return this.#hasLostWrite;
+  }
+
   /** Merges a change. If Automerge fails, returns false and leaves the document as it was. */
   merge(info: ChangeInfo): boolean {
     const heads = this.#attempt((store) => {
@@ -117,6 +123,17 @@ export class AutomergeDocument {
 
   /** Runs `write` and returns the resulting change, or `undefined` if nothing changed. */
   change(message: string, write: (draft: RoomDraft) => void): ChangeInfo | undefined {
+    try {
+      return this.#commit(message, write);
+    } catch (error) {
+      if (!(error instanceof Error && error.name === "PanicError")) throw error;
+      this.free();
+      this.#hasLostWrite = true;
+      return undefined;
+    }
+  }
+
+  #commit(message: string, write: (draft: RoomDraft) => void): ChangeInfo | undefined {
     const store = this.#open();
     write(new RoomDraft(store));
     // A time of 0 makes the hash depend only on the content, on every machine.

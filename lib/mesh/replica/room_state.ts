@@ -171,9 +171,10 @@ export class RoomState {
     return this.#own.size.changes > HISTORY_MAX + rows / ROWS_PER_CHANGE;
   }
 
-  /** Whether compaction cannot wait, because peers would soon refuse this worker's changes. */
-  get isOvergrown(): boolean {
-    return isOvergrown(this.#own.size);
+  /** The reason why this worker's next snapshot cannot wait, if there is one. */
+  get urgentCompaction(): string | undefined {
+    if (this.#own.hasLostWrite) return "Automerge has failed to write to it";
+    return isOvergrown(this.#own.size) ? "its history is near the limit" : undefined;
   }
 
   /**

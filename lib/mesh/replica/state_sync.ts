@@ -74,8 +74,11 @@ export class StateSync {
    * fetch, during which the snapshot could lack some of our rows.
    */
   compact(entry: WorkerEntry, now: Instant): void {
-    const isFetching = this.#fetch !== undefined && now < this.#fetch.until;
-    if (isFetching && !this.#state.isOvergrown) return;
+    const reason = this.#state.urgentCompaction;
+    if (reason !== undefined) {
+      const message = `Replacing this worker's room state with a snapshot, because ${reason}`;
+      this.#outbox.log("warning", "snapshot_forced", message);
+    } else if (this.#fetch !== undefined && now < this.#fetch.until) return;
     this.#broadcast(this.#state.compact(entry), []);
   }
 

@@ -12,13 +12,14 @@ await automergeReady();
 
 type Store = ReturnType<typeof automerge.getBackend>;
 const prototype: Store = Object.getPrototypeOf(automerge.getBackend(automerge.init()));
-const { applyChanges, fork, free, getAll } = prototype;
+const { applyChanges, commit, fork, free, getAll } = prototype;
 
 /** Replaces methods of all Automerge documents until the result is disposed of. */
 function replacing(methods: Partial<Store> & ThisType<Store>): Disposable {
   Object.assign(prototype, methods);
   return {
-    [Symbol.dispose]: () => void Object.assign(prototype, { applyChanges, fork, free, getAll }),
+    [Symbol.dispose]: () =>
+      void Object.assign(prototype, { applyChanges, commit, fork, free, getAll }),
   };
 }
 
@@ -94,6 +95,26 @@ Deno.test("a document that Automerge cannot read is reported, and hidden until i
     [],
   );
   assert.deepEqual(reader.state.entries.get(peer("w1")), one.entry("busy"));
+});
+
+Deno.test("a write that makes Automerge panic is made up for by a snapshot", () => {
+  using writer = replica("w1");
+  using reader = replica("w2");
+  const rows = new Map([[jobOf("a"), row()]]);
+  reader.state.merge([writer.write("available"), ...writer.state.writeRows(rows)]);
+  {
+    using _fault = replacing({
+      commit() {
+        return panic(this);
+      },
+    });
+    assert.equal(writer.state.update(writer.entry("busy")), undefined);
+  }
+  assert.match(writer.state.urgentCompaction ?? "", /failed to write/);
+  reader.state.merge(writer.state.compact(writer.entry("busy")));
+  assert.equal(writer.state.urgentCompaction, undefined);
+  assert.deepEqual(reader.state.entries.get(peer("w1")), writer.entry("busy"));
+  assert.deepEqual(reader.state.rows.get(peer("w1")), rows);
 });
 
 Deno.test("a document is freed when it is compacted, dropped, banned or disposed of", () => {
