@@ -34,6 +34,8 @@ export interface PathHandlers {
    * @throws {FrameError} If it is malformed. The path then closes and tells the peer why.
    */
   received(frame: Uint8Array): void;
+  /** The first open timeout has expired. Returns a further one, or `undefined` to close the path. */
+  overdue?(reason: string): number | undefined;
   /**
    * The path has closed. Called exactly once.
    *
@@ -79,7 +81,11 @@ export class Path {
         closed: (reason) => this.#end(reason),
       },
     });
-    this.#cancelDeadline = this.#deadline(options.openTimeoutMs, "open");
+    this.#cancelDeadline = this.#deadline(options.openTimeoutMs, "open", (reason) => {
+      const furtherMs = options.handlers.overdue?.(reason);
+      if (furtherMs === undefined) this.close(reason);
+      else this.resetOpenTimeout(furtherMs);
+    });
   }
 
   get backend(): BackendName {
@@ -257,10 +263,14 @@ export class Path {
     this.#options.handlers.closed(reason, this.#isDeliberate);
   }
 
-  #deadline(delayMs: number, what: string): () => void {
+  #deadline(
+    delayMs: number,
+    what: string,
+    expire = (reason: string): void => this.close(reason),
+  ): () => void {
     return this.#options.timers.set(
       delayMs,
-      () => this.close(`The peer did not ${what} within ${delayMs} ms`),
+      () => expire(`The peer did not ${what} within ${delayMs} ms`),
     );
   }
 }

@@ -87,6 +87,8 @@ export class PathSet {
   readonly #paths = new Set<Path>();
   /** The first path, which uses the owner's signaling. */
   readonly #dialled: Path;
+  /** Whether that path has missed its timeout. It may still open, but the link no longer waits for it. */
+  #isDialOverdue = false;
   readonly #renewal: PathRenewal;
   /** The path that carries our frames, once one is selected. */
   #current: Path | undefined;
@@ -260,11 +262,30 @@ export class PathSet {
         signal,
         authenticated: (hello) => this.#onAuthenticated(path, hello),
         received: (frame) => this.#receive(path, frame),
+        overdue: (reason) => this.#onOverdue(path, reason),
         closed: (reason, isDeliberate) => this.#closed(path, reason, isDeliberate),
       },
     });
     this.#paths.add(path);
     return path;
+  }
+
+  /**
+   * Keeps the first path for as long as the link may open on another. On a busy computer both are late,
+   * and without the first the link would stay on a relay.
+   */
+  #onOverdue(path: Path, reason: string): number | undefined {
+    if (path !== this.#dialled) return undefined;
+    this.#isDialOverdue = true;
+    if (this.#awaitsPath(reason)) return FURTHER_TIMEOUT_MS;
+    this.#closeReason ??= reason;
+    return undefined;
+  }
+
+  /** Returns whether a path may still open in time. If none is opening, it requests one. */
+  #awaitsPath(reason: string): boolean {
+    return this.#paths.values().some((path) => path !== this.#dialled || !this.#isDialOverdue) ||
+      this.#search.wait(this.#options.openTimeoutMs, () => this.#end(reason));
   }
 
   #onAuthenticated(path: Path, hello: Hello): void {
@@ -368,9 +389,9 @@ export class PathSet {
     if (this.#isClosed) return;
     if (this.#closeReason !== undefined) return this.#end(this.#closeReason);
     if (this.#current === undefined) {
+      if (path === this.#dialled && this.#isDialOverdue && !isDeliberate) return;
       if (path !== this.#dialled && !isDeliberate) this.#search.repeat();
-      const mayWait = () => this.#search.wait(this.#options.openTimeoutMs, () => this.#end(reason));
-      if (isDeliberate || (this.#paths.size === 0 && !mayWait())) this.#end(reason);
+      if (isDeliberate || !this.#awaitsPath(reason)) this.#end(reason);
       return;
     }
     // Frames may be lost, and without LAST we never send the ON that completes the peer's switch.

@@ -218,8 +218,30 @@ Deno.test("a link whose paths all fail reports why, once no other path can be fo
   equal(hopeful.closed, "");
   hopeful.timers.elapse(4_000);
   match(hopeful.closed, /^The peer did not open within 2000 ms/);
+  await settled();
   equal(hopeful.timers.pending.size, 0);
 });
+
+for (const late of ["offerer", "answerer"] as const) {
+  Deno.test(`a link leaves the relay although WebRTC has missed the ${late}'s timeout`, async () => {
+    const { direct, relay } = new Stage();
+    const first = new End(direct, ada, late, true);
+    first.timers.elapse(2_000);
+    await settled();
+    const second = new End(
+      new MemoryBackend(),
+      bob,
+      late === "offerer" ? "answerer" : "offerer",
+      true,
+    );
+    for (const { link } of [first, second]) link.addPath(relay);
+    await settled();
+    equal(first.link.backend, "websocket");
+    second.link.addPath(direct);
+    await settled();
+    deepEqual([first.link.backend, second.link.backend, first.closed], ["native", "native", ""]);
+  });
+}
 
 Deno.test("a link looks for another path if the one that it found fails", async () => {
   const { a, b, relay } = new Stage();
