@@ -38,10 +38,17 @@ export function simulateMixedRoom(release: Release, options: SimulationOptions):
     queuers: 0,
     isMixed: share > 0,
     createNode: (node: NodeOptions) =>
-      random.next() < share ? withQuorum(new release.MeshNode(node)) : new MeshNode(node),
+      random.next() < share
+        ? withQuorum(new release.MeshNode(withOwnDecoder(node)))
+        : new MeshNode(node),
     createRooms: (limits: RoomsLimits) =>
       new (random.next() < share ? release.Rooms : Rooms)(limits),
   });
+}
+
+/** A release must decode changes itself, since the shared decoder is this version's. */
+function withOwnDecoder({ decode: _shared, ...node }: NodeOptions): NodeOptions {
+  return node;
 }
 
 /** Some builds up to 0.2.0 have no `quorum` in their view, and treat a won tie as a majority. */
