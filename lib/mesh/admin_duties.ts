@@ -143,7 +143,8 @@ export class AdminDuties {
   #reportQuorum(change: Extract<Decision, { type: "quorum" }>): void {
     const { before, quorum, living, agreed, missing } = change;
     const { outbox } = this.#parts;
-    const reach = `${living} of ${agreed} workers are reachable`;
+    // `living` includes newcomers, which do not count toward the majority yet.
+    const reach = `${agreed - missing.length} of ${agreed} workers are reachable`;
     if (quorum !== "none") {
       const state = quorum === "witness" ? `${reach}, with the server as witness` : reach;
       const info = { living, agreed, quorum };
