@@ -1,10 +1,4 @@
-/**
- * Generates the OpenAPI 3.1 document for the HTTP routes and WebSocket messages.
- *
- * `@hono/zod-openapi` would not replace this. Its validator refuses an empty body, and one without
- * a JSON content type, which these routes accept. Its generator needs the same table of routes, and
- * an annotation on each ID schema, while zod converts the schemas by itself.
- */
+/** Generates the OpenAPI 3.1 document for the HTTP routes and WebSocket messages. */
 
 import { z } from "zod";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";

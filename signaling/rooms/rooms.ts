@@ -189,7 +189,8 @@ export class Rooms {
     const fields = { room_id: room.id, peer_id, role, incarnation };
     effects.push({ kind: "count", fact: { kind: "registered", role } });
     effects.push({ kind: "log", level: "info", message: "A peer has registered", fields });
-    return wasOccupied === room.workerCount > 0
+    const isOccupied = room.workerCount > 0;
+    return wasOccupied === isOccupied
       ? effects
       : [{ kind: "keep_room", room_id: room.id }, ...effects];
   }
