@@ -13,7 +13,7 @@ import { ADMIN_KEY, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
 import type { ChangeInfo, Operation } from "./change_info.ts";
 import type { ChangeLog } from "./change_log.ts";
 import { isRowKey } from "./row_key.ts";
-import { boundedLayout, historyError, type MergeBudget, withChange } from "./state_limits.ts";
+import { historyError, type MergeBudget, withChange } from "./state_limits.ts";
 
 /** The outcome of the first stage. */
 export type ChangeValidation =
@@ -41,14 +41,13 @@ export function validateChange(
 ): ChangeValidation {
   const refuse = (requirement: string): ChangeValidation => ({ verdict: "refused", requirement });
   if (log.holds(change)) return { verdict: "known" };
-  const layout = boundedLayout(Uint8Array.fromBase64(change.change));
-  if (typeof layout === "string") return refuse(layout);
-  // A snapshot replaces the history, so an author can always recover from reaching the limit.
-  const isContinued = (layout.generation ?? 0) <= document.generation;
-  const excess = isContinued ? historyError(withChange(document.size, layout)) : undefined;
-  if (excess !== undefined) return refuse(excess);
-  budget.charge(layout);
-  const info = verifyChange(change, reader);
+  const info = verifyChange(change, reader, (layout) => {
+    // A snapshot replaces the history, so an author can always recover from reaching the limit.
+    const isContinued = (layout.generation ?? 0) <= document.generation;
+    const excess = isContinued ? historyError(withChange(document.size, layout)) : undefined;
+    if (excess === undefined) budget.charge(layout);
+    return excess;
+  });
   if (typeof info === "string") return refuse(info);
   if (log.has(info.hash) || document.supersedes(info, change.incarnation)) {
     return { verdict: "known" };

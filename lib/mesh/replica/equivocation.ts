@@ -8,7 +8,6 @@ import type { PeerId } from "../../base/id.ts";
 import type { Equivocation } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
 import { verifyChange } from "./authenticity.ts";
-import { boundedLayout } from "./state_limits.ts";
 
 /**
  * Maximum stored proofs. Higher: an attacker with many keys costs more memory. Beyond the limit, an
@@ -25,10 +24,6 @@ export function equivocationProofError(
   reader: Author,
 ): string | undefined {
   if (one.author !== other.author) return "two changes by the same author";
-  for (const { change } of [one, other]) {
-    const layout = boundedLayout(Uint8Array.fromBase64(change));
-    if (typeof layout === "string") return layout;
-  }
   const first = verifyChange(one, reader);
   if (typeof first === "string") return first;
   const second = verifyChange(other, reader);

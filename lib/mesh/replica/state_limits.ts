@@ -29,7 +29,6 @@ export const HISTORY_LIMITS: HistorySize = {
 
 /** Returns the layout of a change that is safe to decode, or the requirement that it fails. */
 export function boundedLayout(chunk: Uint8Array): ChangeLayout | string {
-  if (chunk.length > CHANGE_BYTES_MAX) return `a change of at most ${CHANGE_BYTES_MAX} bytes`;
   const layout = measureChange(chunk);
   if (layout === undefined) return "an uncompressed Automerge change";
   if (layout.operations > CHANGE_OPERATIONS_MAX) {
