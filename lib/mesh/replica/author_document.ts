@@ -1,12 +1,11 @@
 /** Holds one generation of one author's Automerge document, and reads the author's data from it. */
 
-import { ADMIN_KEY, AutomergeDocument, type RoomDraft, WORKERS_OBJECT } from "./automerge.ts";
+import { ADMIN_KEY } from "./automerge.ts";
+import { AutomergeDocument } from "./automerge_document.ts";
 import { type ChangeInfo, versionName } from "./change_info.ts";
+import type { RoomDraft } from "./room_draft.ts";
 import { queueKey } from "./row_key.ts";
 import { type HistorySize, withChange } from "./state_limits.ts";
-
-/** An incarnation replaces all entries that it has seen, so only a forger has more than a few. */
-const CONCURRENT_ENTRIES_MAX = 64;
 
 /** It must be freed. */
 export class AuthorDocument {
@@ -75,7 +74,7 @@ export class AuthorDocument {
    * concurrently.
    */
   entriesOf(author: string): unknown[] {
-    return this.#document.concurrentMaps(WORKERS_OBJECT, author, CONCURRENT_ENTRIES_MAX);
+    return this.#document.entriesOf(author);
   }
 
   /** Returns the author's unvalidated queue rows, by job. */

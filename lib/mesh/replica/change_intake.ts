@@ -6,7 +6,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
-import { type RoomDraft, ROOT_OBJECT } from "./automerge.ts";
+import { ROOT_OBJECT } from "./automerge.ts";
 import type { ChangeInfo } from "./change_info.ts";
 import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
@@ -14,6 +14,7 @@ import { structureError } from "./change_structure.ts";
 import { signChange } from "./change_writer.ts";
 import { equivocationProofError, Equivocators } from "./equivocation.ts";
 import type { RoomDocuments } from "./room_documents.ts";
+import type { RoomDraft } from "./room_draft.ts";
 import { MergeBudget } from "./state_limits.ts";
 import type { Touched } from "./worker_records.ts";
 

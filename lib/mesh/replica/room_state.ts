@@ -20,10 +20,10 @@ import type { Equivocation, SignedChange } from "../../protocol/link/mesh_messag
 import type { QueueRow } from "../../protocol/worker/queue_message.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import type { Author } from "./author.ts";
-import type { RoomDraft } from "./automerge.ts";
 import { type Acceptance, ChangeIntake } from "./change_intake.ts";
 import { ChangeLog } from "./change_log.ts";
 import { RoomDocuments } from "./room_documents.ts";
+import type { RoomDraft } from "./room_draft.ts";
 import { isOvergrown } from "./state_limits.ts";
 import { WorkerRecords } from "./worker_records.ts";
 

@@ -81,6 +81,19 @@ function history(steps: readonly Step[]): SignedChange[] {
   return changes;
 }
 
+/** Merges an author's changes. Reading after each one fills the caches that the next must update. */
+function mergedValue(author: string, changes: readonly SignedChange[], readsEach: boolean) {
+  const document = new AuthorDocument(0);
+  const read = () => [document.entriesOf(author), document.adminTerm, [...document.rowsOf(author)]];
+  for (const change of changes) {
+    assert.ok(document.merge(infoOf(change)));
+    if (readsEach) read();
+  }
+  const value = read();
+  document.free();
+  return value;
+}
+
 /** Delivers changes one at a time. Returns the resulting state, and the reasons for refusals. */
 function deliver(changes: readonly SignedChange[]) {
   using reader = replica("reader");
@@ -89,10 +102,8 @@ function deliver(changes: readonly SignedChange[]) {
   // A replica shows only the newest valid entry, so read all of them from a document.
   const stored = Map.groupBy(reader.state.serialise(), ({ author }) => author);
   const values = new Map([...stored].map(([author, changes]) => {
-    const document = new AuthorDocument(0);
-    for (const change of changes) assert.ok(document.merge(infoOf(change)));
-    const value = [document.entriesOf(author), document.adminTerm];
-    document.free();
+    const value = mergedValue(author, changes, false);
+    assert.deepEqual(mergedValue(author, changes, true), value);
     return [author, value];
   }));
   return { state: { contested, entries, heads, rows, values }, refused };

@@ -68,7 +68,7 @@ export const PLANTED_IN_REPLICAS: readonly PlantedFault[] = [
       faulty: '      if (entry.status === "left") draft.deleteEntry(entry.peer_id);\n' +
         "      else if (isAlone) draft.updateEntry(before, entry);",
     }, {
-      file: "replica/automerge.ts",
+      file: "replica/room_draft.ts",
       sound: "export class RoomDraft {",
       faulty: "export class RoomDraft {\n" +
         "  deleteEntry(peerId: string): void { this.#store.delete(WORKERS_OBJECT, peerId); }",

@@ -39,7 +39,7 @@ export const LATER: readonly Edit[] = [
     `metadata: this.#registrant.metadata(), later: true,`,
   ],
   [
-    "lib/mesh/replica/automerge.ts",
+    "lib/mesh/replica/room_draft.ts",
     `this.#put(entry, "status", status);`,
     `this.#put(entry, "status", status); this.#put(entry, "later", "a field of its row");
      this.#put(ROOT_OBJECT, \`later_row/\${peer_id}/one\`, "of a kind that is new");`,
