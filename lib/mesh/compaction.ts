@@ -47,6 +47,8 @@ export class Compaction {
   #sweptAt: Instant = FAR_PAST;
   /** The number of authors after the last sweep. */
   #authors = 0;
+  /** The room state's revision after the previous step. */
+  #revision = 0;
 
   constructor(parts: CompactionParts) {
     this.#parts = parts;
@@ -55,11 +57,14 @@ export class Compaction {
   /** Compacts and sweeps if due. It needs no timer, because every heartbeat runs a step. */
   reconcile(now: Instant): void {
     const { own, state, sync } = this.#parts;
+    // A snapshot would delay a change that this step has written or received.
+    const isQuiet = state.revision === this.#revision;
     const isDue = state.urgentCompaction !== undefined ||
-      (state.isCompactable && this.#allReadSnapshots());
+      (isQuiet && state.isCompactable && this.#allReadSnapshots());
     if (isDue) sync.compact(own.entry, now);
     const hasGrown = state.authors.size > this.#authors;
     if (hasGrown || now >= addMs(this.#sweptAt, SWEEP_EVERY_MS)) this.#sweep(now);
+    this.#revision = state.revision;
   }
 
   /**

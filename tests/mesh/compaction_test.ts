@@ -99,12 +99,28 @@ Deno.test("a client forgets what the worker that it watches has retired", () => 
   assert.deepEqual(client.heads, heads);
 });
 
+Deno.test("a snapshot waits for a step that has neither written nor received a change", () => {
+  using room = scene();
+  using other = replica("other");
+  for (let index = 0; index <= HISTORY_MAX; index++) {
+    room.write(index % 2 === 0 ? "busy" : "available");
+  }
+  room.compaction.reconcile(instant(0));
+  assert.ok(room.state.isCompactable);
+  room.state.merge([other.write("busy")]);
+  room.compaction.reconcile(instant(0));
+  assert.ok(room.state.isCompactable);
+  room.compaction.reconcile(instant(0));
+  assert.ok(!room.state.isCompactable);
+});
+
 Deno.test("history is not compacted while a worker of an earlier version is in the room", () => {
   using room = scene();
   for (let index = 0; index <= HISTORY_MAX; index++) {
     room.write(index % 2 === 0 ? "busy" : "available");
   }
   room.meet("earlier");
+  room.compaction.reconcile(instant(0));
   room.compaction.reconcile(instant(0));
   assert.ok(room.state.isCompactable);
   room.membership.leave(peer("earlier"), 99, instant(0));

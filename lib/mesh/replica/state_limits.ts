@@ -20,7 +20,7 @@ export interface HistorySize {
   readonly bytes: number;
 }
 
-/** The most that is stored of one author. Every release compacts its history after 25 changes at most. */
+/** The most that is stored of one author. Every release compacts its history after about 25 changes. */
 export const HISTORY_LIMITS: HistorySize = {
   changes: 1_024,
   operations: 32_768,
