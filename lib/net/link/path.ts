@@ -81,11 +81,7 @@ export class Path {
         closed: (reason) => this.#end(reason),
       },
     });
-    this.#cancelDeadline = this.#deadline(options.openTimeoutMs, "open", (reason) => {
-      const furtherMs = options.handlers.overdue?.(reason);
-      if (furtherMs === undefined) this.close(reason);
-      else this.resetOpenTimeout(furtherMs);
-    });
+    this.#cancelDeadline = this.#deadline(options.openTimeoutMs, "open", options.handlers.overdue);
   }
 
   get backend(): BackendName {
@@ -175,9 +171,13 @@ export class Path {
     this.#cancelDeadline = this.#deadline(openTimeoutMs, "open");
   }
 
-  /** Closes the path after `delayMs`, unless {@linkcode Path.keep} is called first. */
-  expect(what: string, delayMs: number): void {
-    this.#cancelDeadline = this.#deadline(delayMs, what);
+  /**
+   * Closes the path after `delayMs`, unless {@linkcode Path.keep} is called first.
+   *
+   * @param overdue Called at that time. It may return one further delay.
+   */
+  expect(what: string, delayMs: number, overdue: () => number | undefined): void {
+    this.#cancelDeadline = this.#deadline(delayMs, what, overdue);
   }
 
   /** Cancels the deadline set by {@linkcode Path.expect}. */
@@ -263,14 +263,12 @@ export class Path {
     this.#options.handlers.closed(reason, this.#isDeliberate);
   }
 
-  #deadline(
-    delayMs: number,
-    what: string,
-    expire = (reason: string): void => this.close(reason),
-  ): () => void {
-    return this.#options.timers.set(
-      delayMs,
-      () => expire(`The peer did not ${what} within ${delayMs} ms`),
-    );
+  #deadline(delayMs: number, what: string, overdue?: PathHandlers["overdue"]): () => void {
+    return this.#options.timers.set(delayMs, () => {
+      const reason = `The peer did not ${what} within ${delayMs} ms`;
+      const furtherMs = overdue?.(reason);
+      if (furtherMs === undefined) this.close(reason);
+      else this.#cancelDeadline = this.#deadline(furtherMs, what);
+    });
   }
 }

@@ -231,6 +231,10 @@ export class PathSet {
     return this.#current?.backend === "websocket" && this.#isBusy;
   }
 
+  get #moveTimeoutMs(): number {
+    return this.#isOnBusyRelay ? BUSY_RELAY_TIMEOUT_MS : MOVE_TIMEOUT_MS;
+  }
+
   /** Whether a new path of `backend` is a relay that the offerer wants to compare with WebRTC. */
   #isTrial(backend: BackendName): boolean {
     if (backend !== "websocket" || this.#current === undefined || !isWebRtc(this.backend)) {
@@ -294,8 +298,11 @@ export class PathSet {
       return path.close(`A path leads to ${hello.peer_id} instead of ${before}`);
     }
     this.#hello = hello;
-    // The answerer waits for the offerer's HERE.
-    if (this.#options.role === "answerer") return path.expect("choose this path", CHOICE_MS);
+    if (this.#options.role === "answerer") {
+      // Once the link is open, the offerer may have to complete another switch before it sends HERE.
+      const overdue = () => this.#current === undefined ? undefined : this.#moveTimeoutMs;
+      return path.expect("choose this path", CHOICE_MS, overdue);
+    }
     this.#choice.propose(path);
     this.#choose();
   }
@@ -326,7 +333,7 @@ export class PathSet {
       if (this.#hello !== undefined) handlers.opened(this.#hello);
       return;
     }
-    const limitMs = this.#isOnBusyRelay ? BUSY_RELAY_TIMEOUT_MS : MOVE_TIMEOUT_MS;
+    const limitMs = this.#moveTimeoutMs;
     this.#move = new PathMove(path, { timers, limitMs }, (reason) => this.close(reason));
     this.#previous = this.#current;
     this.#current.trySend(encodeTurn("last"));

@@ -105,8 +105,22 @@ Deno.test("an extra path that is never chosen is closed without affecting the li
   (await scene.theirs(scene.first)).say("here");
   const { heard } = await scene.further("tls");
   scene.timers.elapse(5_000);
+  scene.timers.elapse(15_000);
   await settled();
   deepEqual([heard, scene.closed], [["closed"], ""]);
+});
+
+Deno.test("an extra path can still be chosen after a slow switch has held up the offerer", async () => {
+  const scene = new Scene("answerer");
+  const first = await scene.theirs(scene.first);
+  first.say("here");
+  const better = await scene.further("tls");
+  scene.timers.elapse(5_000);
+  await settled();
+  better.say("here");
+  first.say("last");
+  await settled();
+  deepEqual([better.heard, scene.closed], [["on"], ""]);
 });
 
 Deno.test("a repeated path message closes the link instead of getting more answers", async () => {
