@@ -28,12 +28,13 @@ records the answers again, which takes longer: commit the new files. Everything 
 checkout runs once for all releases.
 
 Needs Linux and the git history. Set SLEAP_RTC_E2E_BIN to an installed build of this checkout, so
-that none is built. Set KEEP=1 to keep the temporary folder with all logs.
+that none is built. The temporary folder with all logs is kept if a check fails, or with KEEP=1.
 """
 
 from __future__ import annotations
 
 import argparse
+import os
 import subprocess
 import sys
 
@@ -87,6 +88,7 @@ if __name__ == "__main__":
     commits = [full_commit(parser, name) for name in options.commits or [LAST_RELEASE]]
     check("all checks run", main, commits, options.only or GROUP_NAMES, not options.no_cache)
     if broken:
+        os.environ["KEEP"] = "1"
         print("Failed tests:", *broken, sep="\n")
     print(f"{sum(verdicts)} of {len(verdicts)} hold")
     sys.exit(0 if all(verdicts) else 1)
