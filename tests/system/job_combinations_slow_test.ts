@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
+import { trackingRecord } from "../../lib/client/job/provenance.ts";
 import type { Line, Program } from "../../lib/demo/lab/program.ts";
 import { freeBytes } from "../../lib/os/disk_space.ts";
 import { namesIn } from "../../lib/os/folder_content.ts";
@@ -241,6 +242,29 @@ Deno.test("a damaged result is downloaded from the other keeper", () =>
     await Deno.writeFile(join(original, "output", "animal", "best.ckpt"), new Uint8Array(8));
     await lastLine(onLaptop(stage, "follow", jobId));
     assert.equal(await Deno.readTextFile(join(stage.results, "animal", "best.ckpt")), "weights\n");
+    await backgroundEnded(stage);
+  }));
+
+Deno.test("provenance describes a video's worker even if the other keeper serves its results", () =>
+  onStage("auto", async (stage) => {
+    const scene = await trackerScene(stage, ["t1.mp4", "t2.mp4"], 1);
+    const workers = await stage.workers(
+      ["a", "b"].map((name) => ({ name, trainer: scene.trainer })),
+    );
+    await Deno.writeTextFile(scene.hold, "");
+    const track = ["track", ...scene.videos, "--model", scene.model, "--output", stage.results];
+    const jobId = await detachAndLeave(onLaptop(stage, ...track, "--detach"));
+    await Deno.remove(scene.hold);
+    const folders = workers.map((worker) => runFolder(stage, worker, `${jobId}t1`));
+    for (const folder of folders) await pathExists(join(folder, "verdict.json"), true);
+    const ranOn = folders.findIndex((folder) => existsSync(join(folder, "run")));
+    const output = join(folders[ranOn] ?? "", "output");
+    const result = (await namesIn(output)).find((name) => name.endsWith(".slp")) ?? assert.fail();
+    const { size } = await Deno.stat(join(output, result));
+    await Deno.writeFile(join(output, result), new Uint8Array(size));
+    await lastLine(onLaptop(stage, "follow", jobId));
+    const record = await trackingRecord(join(stage.results, "t1.predictions.slp"));
+    assert.equal(record?.worker["worker_name"], ["a", "b"][ranOn]);
     await backgroundEnded(stage);
   }));
 

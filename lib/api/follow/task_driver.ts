@@ -278,6 +278,7 @@ export class TaskDriver {
         record,
         records: target instanceof VideoPlace ? undefined : this.#records,
         ranOn: run.worker,
+        ranOnEntry: keeper.scheduler.presence.get(run.worker),
         knownOutcome: outcomeOfRun(keeper.scheduler.get(id), run) ??
           (known?.job_id === job.jobId ? recordedOutcome(known) : undefined),
         log,

@@ -5,6 +5,7 @@
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { systemClock } from "../../os/clock.ts";
+import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { recordedOutcome, type RunSummary, type TrainingOutcome } from "../core/job_state.ts";
 import { EarlierResults } from "./earlier_results.ts";
 import type { SubmissionEvent } from "./event.ts";
@@ -30,6 +31,8 @@ export interface FollowedJob extends DrivenJob {
   readonly log: Log;
   /** The worker that ran it, if another one serves its results. */
   readonly ranOn?: PeerId;
+  /** That worker's entry in the room's list, which describes it if this computer never connects to it. */
+  readonly ranOnEntry?: WorkerEntry | undefined;
   /** How the run ended, for a download that receives none of its events. */
   readonly knownOutcome?: TrainingOutcome | undefined;
 }
@@ -63,7 +66,8 @@ export async function followToEnd(
       options: { ...options, watch },
       settled,
       ...earlier,
-      greeted: (hello) => recordWriter.greeted(hello, ranOn),
+      greeted: (hello) =>
+        recordWriter.greeted(worker === ranOn ? hello : job.ranOnEntry ?? hello, ranOn),
       received: async ({ home, results }) => {
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
