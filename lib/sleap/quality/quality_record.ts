@@ -35,6 +35,7 @@ const swapSchema = z.object({
   rank: amount.exactOptional(),
   frame: amount.exactOptional(),
   tracks: z.array(z.object({ index: amount, name: z.string().max(1024) })).max(32).exactOptional(),
+  likely: z.array(amount).max(1_000).exactOptional(),
 });
 
 const measuresSchema = z.object({

@@ -43,6 +43,11 @@ export interface PossibleSwap {
   readonly frame?: number;
   /** The animals concerned, the most doubtful first. `index` is among the tracks of the predictions. */
   readonly tracks?: readonly { readonly index: number; readonly name: string }[];
+  /**
+   * The first frame after each likely swap in `range`, the likeliest first, and at most 1,000. Absent
+   * if no swap is likely, or an older worker measured it.
+   */
+  readonly likely?: readonly number[];
 }
 
 /** The measurements of one video. A figure is null if it does not apply. */

@@ -194,6 +194,12 @@ Deno.test(
         ]);
       });
 
+      await test.step("a long place lists each of its swaps, and a harmless one none", () => {
+        const swaps = Array.from({ length: 49 }, (_, index) => 4 * (index + 1));
+        deepEqual(ranked(flicker)[0]?.likely?.toSorted((one, other) => one - other), swaps);
+        deepEqual(ranked(swapped).map(({ likely }) => likely), [[151], undefined]);
+      });
+
       await test.step("a label replaces only its own prediction in a file that is not tracked again", () => {
         const figures = { animalsPerFrame: 2, completeFrames: 1, possibleSwaps: 0 };
         partialDeepStrictEqual(labelled?.figures, figures);

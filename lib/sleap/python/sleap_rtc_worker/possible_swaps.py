@@ -29,7 +29,7 @@ HOP_STEPS = 5
 BODY_STEPS = 10
 # Doubtful steps that are at most this many frames apart form one place.
 JOINED_FRAMES = 5
-# `quality_record.ts` accepts no more.
+# `quality_record.ts` accepts no more places, and no more likely swaps in one.
 PLACES_MAX = 1_000
 # Animals whose rivals are searched at once. Higher: more memory.
 RIVAL_ROWS = 200_000
@@ -91,11 +91,13 @@ def describe_place(steps: Doubts, frames: Any, names: list[str]) -> dict[str, An
     named = order[steps.odds[order] >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
     tracks = dict.fromkeys(np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist())
     tracks.pop(-1, None)
+    likely = dict.fromkeys(frames[steps.position[order[steps.odds[order] >= LIKELY_ODDS]]].tolist())
     return {
         "kind": SWAP_KINDS[steps.kind.max()],
         "range": [int(frames[steps.position[0] - 1]), int(frames[steps.position[-1]])],
         "frame": int(frames[steps.position[order[0]]]),
         "tracks": [{"index": one, "name": names[one]} for one in list(tracks)[:NAMED_MAX]],
+        **({"likely": list(likely)[:PLACES_MAX]} if likely else {}),
     }
 
 
