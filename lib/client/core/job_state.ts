@@ -72,6 +72,7 @@ export class JobState {
   #results: Manifest | undefined;
   #trainerVersion: string | undefined;
   #device: string | undefined;
+  #exportRevision: number | undefined;
 
   constructor(heard: SavedProgress = NO_PROGRESS) {
     this.#heard = heard;
@@ -109,6 +110,11 @@ export class JobState {
     return this.#device;
   }
 
+  /** The revision of the writers that made the exports, if `job_done` has named it. */
+  get exportRevision(): number | undefined {
+    return this.#exportRevision;
+  }
+
   get outcome(): RunSummary {
     return outcomeOf(this.#heard);
   }
@@ -130,6 +136,7 @@ export class JobState {
       this.#results = event.results;
       this.#trainerVersion = event.trainer_version;
       this.#device = event.device;
+      this.#exportRevision = event.export_revision;
       this.#heard = { ...this.#heard, done: event.stopped_early ? "stopped_early" : "whole" };
     }
     if (event.type !== "job_metric") return;

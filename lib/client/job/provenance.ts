@@ -93,10 +93,15 @@ const provenanceSchema = z.object({
   /** The steps that ran out of GPU memory and used a smaller batch. Absent if there are none. */
   batch_size_reductions: z.array(z.object({ step: z.string(), from: z.int(), to: z.int() }))
     .exactOptional(),
+  /** The `EXPORT_REVISION` that the run has reported. Absent without exports, and from earlier releases. */
+  export_revision: z.int().exactOptional(),
   /** Paths are relative to the record. */
   results: z.array(resultSchema),
   /** The files that earlier exports of the same input have left, with its digest at that time. */
-  earlier_exports: z.array(resultSchema.extend({ input_sha256: z.string() })).exactOptional(),
+  earlier_exports: z.array(resultSchema.extend({
+    input_sha256: z.string(),
+    export_revision: z.int().exactOptional(),
+  })).exactOptional(),
 });
 /** A provenance record. */
 export type Provenance = z.infer<typeof provenanceSchema>;
@@ -118,13 +123,14 @@ export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, trainerVersion, device, outcome, folder, files }: {
+  { jobId, worker, trainerVersion, device, exportRevision, outcome, folder, files }: {
     readonly folder: string;
     readonly files: readonly FileEntry[];
     readonly jobId: JobId;
     readonly worker: PeerId;
     readonly trainerVersion?: string | undefined;
     readonly device?: string | undefined;
+    readonly exportRevision?: number | undefined;
     /** How the run ended. The models' logs show whether it diverged. */
     readonly outcome?: TrainingOutcome | undefined;
   },
@@ -148,6 +154,7 @@ export async function saveProvenance(
       ...(trainerVersion && { sleap_nn_version: trainerVersion }),
       ...(device && { device }),
     },
+    ...(exportRevision && { export_revision: exportRevision }),
   } as const;
   if (save !== undefined) return await save({ ...info, results: [...files] });
   const isTraining = request.options["kind"] === "train";

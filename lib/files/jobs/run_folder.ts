@@ -31,6 +31,8 @@ export const runPlanSchema = z.object({
   locks: z.array(z.string()).optional(),
   /** The warm process, in whose session the trainer's programs run. */
   warm_pid: z.int().min(1).optional(),
+  /** The revision of its exports' writers, which it keeps if the worker is upgraded meanwhile. */
+  export_revision: z.int().min(1).optional(),
 });
 export type RunPlan = z.infer<typeof runPlanSchema>;
 

@@ -101,6 +101,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     trainer_version: trainerVersionSchema.exactOptional(),
     /** The device that the trainer named, such as `cuda`, or several joined by `+`. */
     device: z.string().max(64).exactOptional(),
+    /** The revision of the writers of its exports, if it has any. Earlier releases omit it. */
+    export_revision: z.int().min(1).exactOptional(),
   }),
   /** The job failed. */
   z.object({

@@ -5,6 +5,17 @@ export const EXPORT_FORMATS = ["csv", "h5", "nwb", "mp4"] as const;
 /** A CSV table, SLEAP's analysis file, Neurodata Without Borders, or the video with skeletons. */
 export type ExportFormat = typeof EXPORT_FORMATS[number];
 
+/**
+ * The revision of the worker's writers. Raise it when a fix means that earlier exports must be renewed.
+ * Since revision 1, they hold the poses that SLEAP shows, and NWB has a row for every frame.
+ */
+export const EXPORT_REVISION = 1;
+
+/** Returns whether a job's specification asks for any export. */
+export function hasExports({ export: formats }: Readonly<Record<string, unknown>>): boolean {
+  return Array.isArray(formats) && formats.length > 0;
+}
+
 /** Returns whether a job's specification asks for a video with skeletons. */
 export function rendersVideo({ export: formats }: Readonly<Record<string, unknown>>): boolean {
   return Array.isArray(formats) && formats.includes("mp4");

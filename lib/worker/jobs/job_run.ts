@@ -24,6 +24,7 @@ import {
   type MemoryRequest,
   memoryRequestIn,
 } from "../../sleap/runner/memory_request.ts";
+import { EXPORT_REVISION, hasExports } from "../../sleap/runner/prediction_export.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
@@ -235,6 +236,7 @@ export class JobRun {
           { takeover: { executable: takeover.executable, args: [...takeover.args] } }),
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
         ...(shared?.pid === undefined ? {} : { warm_pid: shared.pid }),
+        ...(hasExports(spec) && { export_revision: EXPORT_REVISION }),
       }, executables.programs[spec.runner]?.python);
       const programs = [...stages.map(({ command }) => command), ...takeover ? [takeover] : []]
         .map(({ executable }) => executable);
@@ -375,7 +377,13 @@ export class JobRun {
       const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
       const device = this.#folder.run.devices().slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;
-      return { ...verdict, ...(device && { device }), ...(change && { isTrainerChanged: true }) };
+      const exportRevision = (await this.#folder.run.plan())?.export_revision;
+      return {
+        ...verdict,
+        ...(device && { device }),
+        ...(exportRevision && { exportRevision }),
+        ...(change && { isTrainerChanged: true }),
+      };
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
       const reason = `The trainer finished, but its results cannot be collected: ${

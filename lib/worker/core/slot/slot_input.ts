@@ -22,6 +22,7 @@ export type Verdict =
     readonly isStoppedEarly: boolean;
     /** As in `job_done`. */
     readonly device?: string;
+    readonly exportRevision?: number;
     /** Set if its trainer's installation changed during the run. */
     readonly isTrainerChanged?: true;
   }

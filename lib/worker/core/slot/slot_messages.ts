@@ -53,6 +53,7 @@ export function verdictFields(verdict: Verdict, version?: string): Unstamped<End
         stopped_early,
         ...(trainer_version && { trainer_version }),
         ...(device && { device }),
+        ...(verdict.exportRevision && { export_revision: verdict.exportRevision }),
       } as const;
     }
     case "cancelled": {
