@@ -49,6 +49,7 @@ export type {
   GetModelOptions,
   JobStatus,
   PossibleSwap,
+  Proofreading,
   PublicHandOver as HandOver,
   PublicJob as Job,
   PublicJobEvent as JobEvent,
@@ -77,6 +78,7 @@ export type {
   TaskStatus,
   TrackOptions,
   TrainOptions,
+  VideoExport,
   VideoQuality,
   WriteConfigOptions,
 } from "./lib/api/public/contract.ts";

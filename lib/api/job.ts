@@ -37,6 +37,7 @@ import {
   streamEvents,
   taskStatus,
 } from "./public/public_form.ts";
+import { resultState } from "./study/single_result.ts";
 import { rerunDescription, type RerunOptions } from "./submit/job_rerun.ts";
 import type { PreparedPlan } from "./submit/prepared_plan.ts";
 import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/submission.ts";
@@ -105,26 +106,35 @@ export class Job implements PublicJob {
     return await this.#quality.rows(options);
   };
 
-  readonly review = async (options: ReviewOptions): Promise<Review> => {
-    const write = options.swaps
-      ? (await import("./review/swap_review.ts")).reviewSwaps
-      : (await import("./review/job_review.ts")).reviewJob;
-    const given = options.signal && { signal: options.signal };
-    return await write(this.id, options, async () => {
-      const isSaved = async () => (await this.quality(given)).every((row) => row.predictions);
-      const rows = await this.quality(given);
-      if (rows.every((row) => row.predictions)) return rows;
-      try {
-        await this.follow({ ...given, watch() {}, isFetchOnly: true });
-      } catch (error) {
-        // Another command may have filled the results folder meanwhile.
-        if (!(error instanceof Failure && error.kind === "no_place" && await isSaved())) {
-          throw error;
-        }
-      }
-      return await this.quality(given);
-    }, this.#room.store);
+  /** @param options.isLastJob Set if the user has named no job. An export then stands for its study. */
+  readonly review = async (
+    options: ReviewOptions & { readonly isLastJob?: boolean },
+  ): Promise<Review> => {
+    const { studyOfExport, writeReview } = await import("./review/reviews.ts");
+    const [{ output, signal, isLastJob }, { store }] = [options, this.#room];
+    const given = signal && { signal };
+    return await writeReview(this.id, options, async () => {
+      const rows = await this.#downloadedQuality(given);
+      if (!(await this.submission())?.tasks[0]?.is_export) return rows;
+      const qualityOf = (id: JobId) => new Job(id, this.#room, this.#flags).quality(given);
+      return await studyOfExport(rows, { output, isNamed: !isLastJob }, { store, qualityOf });
+    }, store);
   };
+
+  async #downloadedQuality(
+    given: { readonly signal: AbortSignal } | undefined,
+  ): Promise<VideoQuality[]> {
+    const isSaved = async () => (await this.quality(given)).every((row) => row.predictions);
+    const rows = await this.quality(given);
+    if (rows.every((row) => row.predictions)) return rows;
+    try {
+      await this.follow({ ...given, watch() {}, isFetchOnly: true });
+    } catch (error) {
+      // Another command may have filled the results folder meanwhile.
+      if (!(error instanceof Failure && error.kind === "no_place" && await isSaved())) throw error;
+    }
+    return await this.quality(given);
+  }
 
   /**
    * Returns the state of the job and of each task.
@@ -325,7 +335,10 @@ export class Job implements PublicJob {
     const watch = (event: ObservedEvent) => emit && publicEvents(event).forEach(emit);
     const end = await this.downloaded(output, true) ??
       await this.follow({ watch, output, signal, isFromStart: emit !== undefined });
-    return await publicResults(end, emit, this.#room.options.log);
+    const results = await publicResults(end, emit, this.#room.options.log);
+    if (end.type !== "results") return results;
+    const { warnings } = await resultState(end.result, this.#room.store.predictions);
+    return { ...results, warnings: [...results.warnings, ...warnings] };
   }
 
   async #subscribe(others: readonly JobId[] = []): Promise<JobContext> {

@@ -4,15 +4,18 @@ import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { RecordedStatus } from "../client/core/job_state.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
+import { pathKind } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
-import { isPredictionsFile } from "../sleap/runner/result_files.ts";
+import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import { recordedStatus } from "./local/core/local_state.ts";
 import type { SavedRun } from "./local/local_tasks.ts";
 import { LocalStore } from "./local/local_store.ts";
 import type { TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
-import { findJob, localJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
+import type { Review, ReviewOptions } from "./public/contract.ts";
+import type { ResultState } from "./study/single_result.ts";
+import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
 
 /** Returns the folder with the jobs of the installation in `home`. */
@@ -43,13 +46,28 @@ export class LocalJobs {
     return (await this.#store.submission(parentJobId(jobOfRunId(id))))?.description;
   }
 
-  /** Names the missing and outdated exports in the last download of a single prediction. */
-  async exportWarning(id: JobId): Promise<string | undefined> {
+  /** Returns the state of the predictions among downloaded results. */
+  async resultState(results: ResultFiles): Promise<ResultState> {
+    const { resultState } = await import("./study/single_result.ts");
+    return await resultState(results, this.#store.predictions);
+  }
+
+  /** Names the missing and stale exports in the last download of a single prediction. */
+  async exportWarnings(id: JobId): Promise<readonly string[]> {
     const results = await this.#store.tasks.editedResults(id);
-    const saved = results?.files.find(({ path }) => isPredictionsFile(path));
-    if (results === undefined || saved === undefined) return undefined;
-    const { dueExportsWarning } = await import("./follow/export_status.ts");
-    return await dueExportsWarning(join(results.folder, saved.path));
+    return results === undefined ? [] : (await this.resultState(results)).warnings;
+  }
+
+  /** Returns whether `text` names a folder, and no job of this computer. */
+  async meansFolder(text: string, onUnreadable: (reason: string) => void): Promise<boolean> {
+    return await pathKind(text) === "folder" &&
+      matchJobs(text, await this.list(onUnreadable)).length === 0;
+  }
+
+  /** @throws {UsageError} If the folder has no results to review. */
+  async reviewFolder(folder: string, options: ReviewOptions): Promise<Review> {
+    const { reviewFolder } = await import("./review/reviews.ts");
+    return await reviewFolder(folder, options, this.#store);
   }
 
   /** Returns the video that a run predicts on, if it was submitted here. */

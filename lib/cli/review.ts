@@ -3,19 +3,20 @@
 import { join, relative } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
-import { option } from "@optique/core/primitives";
+import { optional, withDefault } from "@optique/core/modifiers";
+import { argument, option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/public/contract.ts";
 import { REVIEW_FRAMES } from "../api/review/review_size.ts";
+import { exportCommand } from "../api/study/export_command.ts";
 import { count } from "../base/text/amount.ts";
-import { shellWord } from "../os/shell_word.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
-import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
+import { localJobsOf, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";
+import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -26,7 +27,10 @@ const NAMED_MAX = 5;
 
 const parser = merge(
   object("Review", {
-    job: lastJobArgument,
+    job: optional(argument(nameValue("JOB"), {
+      description:
+        message`Job ID, ID prefix, run name or results folder (default: your last job, or the study that it exported)`,
+    })),
     output: option("--output", path({ metavar: "FILE" }), {
       description: message`New .slp project to write, or with --swaps a folder`,
     }),
@@ -52,32 +56,40 @@ export const reviewCommand = defineCommand({
     "sleap-rtc review --output fixes.slp",
     "sleap-rtc review job-abcdefghijkl --output fixes.slp --frames 100",
     "sleap-rtc review --swaps --output proofread",
+    "sleap-rtc review tracked --swaps --output proofread",
   ],
   exits: ["jobFailed", "badInput", "serverUnreachable", "refused", "noWorker", "terminated"],
   parser,
   async run(flags, io) {
-    const { output, frames, swaps, json } = flags;
+    const { job, output, frames, swaps, json } = flags;
+    const print = (job_id: string | null, review: Review) => {
+      for (const warning of review.warnings) io.err(`Warning: ${cleanText(warning)}`);
+      if (json) io.out(jsonText({ job_id, ...review }));
+      else for (const line of reviewLines(review, output)) io.out(cleanText(line));
+      return EXIT.ok;
+    };
+    const jobs = await localJobsOf(io);
+    if (job !== undefined && await jobs.meansFolder(job, io.err)) {
+      return print(null, await jobs.reviewFolder(job, { output, frames, swaps }));
+    }
     const jobId = await resolveJobId(flags, io);
     using _foreground = await (await import("../downloader/launch.ts")).inForeground(
       [jobId],
       io.env,
     );
     return await withRoom(flags, io, async (room) => {
-      const review = await room.jobWithId(jobId).review({ output, frames, swaps });
-      for (const warning of review.warnings) io.err(`Warning: ${cleanText(warning)}`);
-      if (json) io.out(jsonText({ job_id: jobId, ...review }));
-      else for (const line of reviewLines(review, output)) io.out(cleanText(line));
-      return EXIT.ok;
+      const isLastJob = job === undefined;
+      return print(jobId, await room.jobWithId(jobId).review({ output, frames, swaps, isLastJob }));
     });
   },
 });
 
-function reviewLines({ file, frames, copies }: Review, output: string): string[] {
+function reviewLines({ file, frames, copies, animals }: Review, output: string): string[] {
   if (copies !== undefined) {
     return copyLines(
       copies.map((one) => ({ ...one, file: join(output, relative(file, one.file)) })),
       output,
-    );
+    ).concat(`To export the proofread tracks: ${exportCommand(output, ["csv"], animals)}`);
   }
   const videos = [...Map.groupBy(frames, ({ video }) => video)]
     .toSorted(([, one], [, other]) => other.length - one.length);
@@ -98,7 +110,7 @@ function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
   const written = copies.filter((copy) => !copy.kept).sort((one, other) =>
     other.places - one.places
   );
-  const suggested = written.reduce((sum, copy) => sum + copy.suggested, 0);
+  const suggested = written.reduce((sum, copy) => sum + Math.min(copy.suggested, copy.places), 0);
   const listed = (lines: readonly string[]) =>
     [
       ...lines.slice(0, NAMED_MAX),
@@ -114,7 +126,7 @@ function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
       written.map(({ file, suggested, places }) =>
         `${file}: ${suggested < places ? `the likeliest ${suggested} of ` : ""}${
           count(places, "place")
-        }`
+        }${suggested > places ? `, with ${suggested} suggestions` : ""}`
       ),
     ),
     ...kept.length > 0 ? [`Kept ${count(kept.length, "existing file")} unchanged`] : [],
@@ -123,6 +135,5 @@ function copyLines(copies: readonly ReviewCopy[], output: string): string[] {
       "Open each file in SLEAP. Turn on View > Color Predicted Instances and Tracks > Propagate Track Labels.",
       "Space goes to the next place. In the first frame with swapped animals, press Ctrl+T. Then save.",
     ],
-    `To export the proofread tracks: sleap-rtc track ${shellWord(output)} --export csv`,
   ];
 }

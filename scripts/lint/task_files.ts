@@ -16,10 +16,11 @@ const USERS: Readonly<Record<string, readonly string[]>> = {
   readProvenance: [
     "lib/client/job/provenance.ts",
     "lib/api/review/prediction_origin.ts",
+    "lib/api/study/",
     "lib/api/watch/saved_recordings.ts",
     "lib/cli/drop_in/remote_trainer.ts",
   ],
-  trackingRecord: ["lib/api/follow/export_status.ts", "lib/api/review/prediction_origin.ts"],
+  trackingRecord: ["lib/api/study/", "lib/api/review/prediction_origin.ts"],
 };
 
 function taskFileFault(path: string, name: string): Fault | undefined {

@@ -19,16 +19,16 @@ import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace, submittedPlace } from "../local/export_place.ts";
-import { KnownPredictions } from "../local/known_predictions.ts";
+import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { VideoPlace } from "../local/video_place.ts";
 import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { batchRole, localJobOf } from "../tasks/study_videos.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
-import { exportsAmong, makersOf, readPlacedVideos, saveBatchQuality } from "./batch_quality.ts";
+import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
+import { reportBatch } from "./batch_report.ts";
 import type { Delivery } from "./delivery.ts";
-import { withExportStatus } from "./export_status.ts";
 import type { JobFollower } from "./job_follower.ts";
 import { otherVideos, withWholeStudy } from "./study_results.ts";
 import type { TaskDriver } from "./task_driver.ts";
@@ -96,7 +96,7 @@ export class BatchDelivery implements Delivery {
     this.#context = context;
     this.#follower = follower;
     this.#observer = observer;
-    this.#known = new KnownPredictions(context.options.jobsFolder);
+    this.#known = context.store.predictions;
   }
 
   /** The current state of each video. */
@@ -232,7 +232,6 @@ export class BatchDelivery implements Delivery {
       const warnings = results ? await readWarnings(results) : [];
       return warnings.length === 0 ? video : { ...video, warnings };
     });
-    const videos = await withExportStatus(warned, placed);
     const { options: { log }, store } = this.#context;
     const isKnown = this.#description !== undefined && !this.#joinsStudy;
     const batch = isKnown ? undefined : await store.submission(this.#id);
@@ -240,8 +239,8 @@ export class BatchDelivery implements Delivery {
     const all = batch && this.#joinsStudy
       ? await withWholeStudy(batch, placed, this.#context)
       : placed;
-    const table = { log, study, isAppended: this.#observer.appendsQuality };
-    const quality = await saveBatchQuality(this.#id, all, table);
+    const table = { log, study, known: this.#known, isAppended: this.#observer.appendsQuality };
+    const { videos, quality } = await reportBatch(this.#id, { videos: warned, placed, all }, table);
     for (const id of this.#unassessed) await store.tasks.markAssessed(id);
     const jobId = this.#hasTasks ? this.#id : undefined;
     const makers = makersOf(all);

@@ -7,7 +7,6 @@ import type { Log } from "../../base/log.ts";
 import { csvCell } from "../../base/text/csv.ts";
 import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
 import { removeStagingFiles, replaceText } from "../../client/job/staging_file.ts";
-import { infoIfPresent } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { type Study, trackAdvice } from "../../requests/study.ts";
@@ -21,12 +20,21 @@ import {
   isAnyMeasured,
   QUALITY_TABLE,
   qualityCsv,
+  qualityLine,
 } from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
+import {
+  hasStudyColumns,
+  readTable,
+  studyCsv,
+  studyLine,
+  withoutStudyColumns,
+} from "../study/study_columns.ts";
+import type { StudyState } from "../study/study_state.ts";
 import type { BatchQuality } from "../view/follow_result.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import {
@@ -37,11 +45,8 @@ import {
 } from "./renewed_table.ts";
 import { trackedRows } from "./tracked_rows.ts";
 
-/** A larger file is not one of our tables. */
-const TABLE_BYTES_MAX = 64 * 1024 ** 2;
-
 /** How the table of a batch is made. */
-interface TableOptions {
+export interface TableOptions {
   readonly log: Log;
   readonly study: Study;
   /** Whether to add the videos to the table of earlier jobs, as a watch does. */
@@ -54,6 +59,8 @@ export interface VideoAtPlace {
   readonly place: VideoPlace;
   readonly results: VideoResults | undefined;
   readonly input: QualityInput;
+  /** Whether its predictions have changed since they were measured. */
+  readonly isEditedSince?: boolean;
 }
 
 /** Reads the records of the videos that have a place, once for the table, the warnings and the flags. */
@@ -92,7 +99,7 @@ export function exportsAmong(videos: readonly VideoAtPlace[]): string[] {
 export async function saveBatchQuality(
   id: JobId,
   videos: readonly VideoAtPlace[],
-  { log, study, isAppended }: TableOptions,
+  { log, study, state, isAppended }: TableOptions & { readonly state: StudyState },
 ): Promise<BatchQuality> {
   const inputs = videos.map(({ input }) => input);
   const rows = assessQuality(inputs, study.ignoredFlags);
@@ -106,6 +113,7 @@ export async function saveBatchQuality(
         const listed = videos.filter(({ results }) => results !== undefined || !isAppended);
         return await renewQualityTable(folder, listed.map(tableSource), {
           ignored: study.ignoredFlags,
+          state,
           recognize: (path) => uneditedRows(path, folders),
         });
       }
@@ -135,9 +143,9 @@ export async function saveQualityTable(
   inputs: readonly QualityInput[],
   ignored: readonly QualityFlagKind[] = [],
 ): Promise<string> {
-  const text = qualityCsv(assessQuality(inputs, ignored));
+  const text = studyCsv(assessQuality(inputs, ignored), dirname(path));
   const old = await readTable(path) ?? text;
-  if (old === text || old !== earlierTable(old, inputs)) {
+  if (old === text || !isUnedited(old, inputs)) {
     return await saveWithoutOverwriting(path, tag, text);
   }
   await replaceText(path, text);
@@ -157,15 +165,17 @@ export async function appendQualityTable(
   const rows = assessQuality(inputs, ignored).filter(({ predictions }) =>
     predictions !== undefined
   );
-  const old = await readTable(path) ?? "";
+  const whole = await readTable(path) ?? "";
+  const old = withoutStudyColumns(whole);
   const columns = columnsOf(old);
-  const head = qualityCsv([], columns);
-  if (!old.startsWith(head) || !old.endsWith("\n")) {
-    return await saveWithoutOverwriting(path, tag, qualityCsv(rows));
+  if (!old.startsWith(qualityCsv([], columns)) || !old.endsWith("\n")) {
+    return await saveWithoutOverwriting(path, tag, studyCsv(rows, dirname(path)));
   }
   // A watch that was killed may have added some of them already.
-  const lines = rows.map((row) => qualityCsv([row], columns).slice(head.length))
-    .filter((line) => !old.includes(`\n${line}`));
+  const lines = rows.filter((row) => !old.includes(`\n${qualityLine(row, columns)}`))
+    .map((row) =>
+      hasStudyColumns(whole) ? studyLine(row, dirname(path)) : qualityLine(row, columns)
+    );
   const { size } = await Deno.stat(path);
   try {
     await Deno.writeTextFile(path, lines.join(""), { append: true });
@@ -178,14 +188,14 @@ export async function appendQualityTable(
   return path;
 }
 
-function tableSource({ place, results, input }: VideoAtPlace): TableSource {
+function tableSource({ place, results, input, isEditedSince = false }: VideoAtPlace): TableSource {
   const saved = results?.files.find(({ path }) => isQualityFile(path));
   const measured = saved ? join(dirname(place.stem), saved.path) : place.pathOf(QUALITY_NAME);
   return {
     name: input.video ?? place.predictions,
     predictions: place.predictions,
     measured,
-    isCurrent: place instanceof ExportPlace,
+    isEditedSince,
     input,
   };
 }
@@ -198,12 +208,12 @@ async function uneditedRows(
   const old = await readTable(path);
   if (old === undefined) return undefined;
   const rows = await trackedRows(old, folders);
-  return old === earlierTable(old, await mapInGroups(rows, readTableSource)) ? rows : undefined;
+  return isUnedited(old, await mapInGroups(rows, readTableSource)) ? rows : undefined;
 }
 
-async function readTable(path: string): Promise<string | undefined> {
-  const info = await infoIfPresent(path);
-  return info?.isFile && info.size <= TABLE_BYTES_MAX ? await Deno.readTextFile(path) : undefined;
+function isUnedited(table: string, inputs: readonly QualityInput[]): boolean {
+  const measured = withoutStudyColumns(table);
+  return measured === earlierTable(measured, inputs);
 }
 
 /** Returns the table that we would have written for the videos in `old`, in the states it shows. */

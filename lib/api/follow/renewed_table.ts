@@ -5,19 +5,21 @@
  * keeps the rows of the others. It also has the table's digest, so that an edited table is left alone.
  */
 
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
 import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { withSlashes } from "../../os/platform/paths.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
-import { QUALITY_TABLE, qualityCsv } from "../../sleap/quality/quality_table.ts";
+import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+import { readTable, studyCsv, withoutStudyColumns } from "../study/study_columns.ts";
+import type { StudyState } from "../study/study_state.ts";
 
 const INDEX_NAME = ".sleap-rtc-quality-index.json";
 const indexSchema = z.object({
@@ -35,13 +37,14 @@ export interface TableSource {
   readonly measured: string;
   /** Set if they were already read, or if the file has failed. */
   readonly input?: QualityInput;
-  /** Whether an export has just checked them against the file. */
-  readonly isCurrent?: boolean;
+  /** Whether the file has changed since they were taken. */
+  readonly isEditedSince?: boolean;
 }
 
 /** How a table is renewed. */
 export interface TableRenewal {
   readonly ignored: readonly QualityFlagKind[];
+  readonly state: StudyState;
   /** Returns the files of a table that a batch has written, unless it was edited. */
   recognize(path: string): Promise<readonly TableSource[] | undefined>;
 }
@@ -55,14 +58,15 @@ export function hasRenewedTable(folder: string): boolean {
 export async function renewQualityTable(
   folder: string,
   sources: readonly TableSource[],
-  { ignored, recognize }: TableRenewal,
+  { ignored, state, recognize }: TableRenewal,
 ): Promise<string> {
   const usual = join(folder, QUALITY_TABLE);
   const index = await readIndex(folder);
   const adopted = index.unedited === usual ? undefined : await recognize(usual);
   const earlier = [...adopted ?? [], ...index.rows].filter((row) => existsSync(row.predictions));
-  const merged = mergeSources([...earlier, ...sources]);
-  const text = qualityCsv(assessQuality(await mapInGroups(merged, readTableSource), ignored));
+  const merged = await withoutSuperseded(mergeSources([...earlier, ...sources]), state);
+  const assessed = assessQuality(await mapInGroups(merged, readTableSource), ignored);
+  const text = studyCsv(await state.addTo(assessed), folder);
   const replaced = adopted ? usual : existsSync(usual) ? index.unedited : undefined;
   if (replaced !== undefined) await replaceText(replaced, text);
   const path = replaced ?? await saveWithoutOverwriting(usual, "export", text);
@@ -70,10 +74,9 @@ export async function renewQualityTable(
   const rows = merged.map(({ name, predictions, measured }) => (
     { name, predictions: within(predictions), measured: within(measured) }
   ));
-  const sha256 = sha256OfBytes(new TextEncoder().encode(text));
   await replaceText(
     join(folder, INDEX_NAME),
-    JSON.stringify({ table: basename(path), sha256, rows }),
+    JSON.stringify({ table: basename(path), sha256: tableDigest(text), rows }),
   );
   return path;
 }
@@ -88,18 +91,33 @@ export async function readTableSource(
   return { video: name, taskId: undefined, predictions, record };
 }
 
-/** A file keeps its row's name and position, and gets its newest measurements. */
+/** A file keeps its row's name and position. Measurements from before an edit replace no others. */
 function mergeSources(sources: readonly TableSource[]): TableSource[] {
-  const savedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const rows = new Map<string, TableSource>();
   for (const source of sources) {
-    const old = rows.get(source.predictions) ?? source;
-    const isOlder = old.measured !== source.measured && !source.isCurrent &&
-      !source.input?.hasFailed &&
-      savedMs(source.measured) < savedMs(old.measured);
-    if (!isOlder) rows.set(source.predictions, { ...source, name: old.name });
+    const old = rows.get(source.predictions);
+    if (old && source.isEditedSince) continue;
+    rows.set(source.predictions, { ...source, name: (old ?? source).name });
   }
   return [...rows.values()];
+}
+
+/** Leaves out a file if the version that counts has a row, so that a video is not counted twice. */
+async function withoutSuperseded(
+  rows: readonly TableSource[],
+  state: StudyState,
+): Promise<TableSource[]> {
+  const listed = new Set<string | null>(rows.map(({ predictions }) => predictions));
+  const kept: TableSource[] = [];
+  for (const row of rows) {
+    const { file } = await state.video(row.predictions);
+    if (file === row.predictions || !listed.has(file)) kept.push(row);
+  }
+  return kept;
+}
+
+function tableDigest(table: string): string {
+  return sha256OfBytes(new TextEncoder().encode(withoutStudyColumns(table)));
 }
 
 /** Without a readable index, the table counts as edited. */
@@ -111,6 +129,6 @@ async function readIndex(folder: string): Promise<{ rows: TableSource[]; unedite
   const rows = index.value.rows.map(({ name, predictions, measured }) => (
     { name, predictions: resolve(folder, predictions), measured: resolve(folder, measured) }
   ));
-  const isUnedited = existsSync(path) && (await digestFile(path)).sha256 === index.value.sha256;
+  const isUnedited = tableDigest(await readTable(path) ?? "") === index.value.sha256;
   return { rows, ...isUnedited && { unedited: path } };
 }

@@ -321,7 +321,10 @@ export class TaskDriver {
         state: wantsReplay ? new JobState() : heard,
         shown: heard.heard.sequence,
         folder: target instanceof ExportPlace
-          ? new ExportFolder(target, jobId, { hasExisted: entry?.stem === target.stem })
+          ? new ExportFolder(target, jobId, {
+            known: this.#context.store.predictions,
+            hasExisted: entry?.stem === target.stem,
+          })
           : target instanceof VideoPlace
           ? new VideoFolder(target, jobId, { hasExisted: entry?.stem === target.stem })
           : await prepareFolder(target, jobId, { entry, known }),

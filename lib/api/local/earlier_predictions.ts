@@ -49,10 +49,6 @@ export class EarlierPredictions implements AsyncDisposable {
     }
   }
 
-  digest(predictions: string): Promise<string> {
-    return this.#fact(predictions, "sha256", async () => (await digestFile(predictions)).sha256);
-  }
-
   /**
    * Returns `undefined` if a record proves that `request` made the file, or a warning if the file
    * only refers to the right video. Edited files and older results may allow no stronger check.
@@ -71,7 +67,11 @@ export class EarlierPredictions implements AsyncDisposable {
       new UsageError(
         `${predictions} cannot be reused for ${input}: it ${problem}. ${advice}`,
       );
-    const sha256 = await this.digest(predictions);
+    const sha256 = await this.#fact(
+      predictions,
+      "sha256",
+      async () => (await digestFile(predictions)).sha256,
+    );
     const isListed = (files: readonly { sha256: string }[] = []) =>
       files.some((file) => file.sha256 === sha256);
     const record = await readProvenance(provenancePathOf(predictions));
@@ -157,17 +157,15 @@ export class EarlierPredictions implements AsyncDisposable {
       `sleap-rtc track ${shellWord(dirname(predictions))} ${flags}`;
   }
 
-  /** Calls `read` unless the fact is known about this version of the file. */
   async #fact<Name extends keyof KnownPrediction>(
     predictions: string,
     name: Name,
     read: () => Promise<NonNullable<KnownPrediction[Name]>>,
   ): Promise<NonNullable<KnownPrediction[Name]>> {
-    const stamp = await fileStamp(predictions);
-    const known = this.#known.get(predictions, stamp)[name];
-    if (known !== undefined) return known;
-    const fact = await read();
-    this.#known.add(predictions, stamp, { [name]: fact });
-    return fact;
+    return await this.#known.fact(
+      { path: predictions, stamp: await fileStamp(predictions) },
+      name,
+      read,
+    );
   }
 }

@@ -1,4 +1,4 @@
-/** Remembers what predictions files contain, so that a growing study does not read them again. */
+/** Remembers what predictions files and their exports contain, so that a growing study does not read them again. */
 
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
@@ -6,7 +6,10 @@ import type { SavedResults } from "../../client/job/result_folder.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
+import { infoIfPresent } from "../../os/folder_content.ts";
+import { poseSignatureSchema } from "../../sleap/labels/pose_signature.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import { isExportedFile } from "../../sleap/runner/result_files.ts";
 
 const countSchema: z.ZodType<PredictionCount> = z.object({
   animals: z.number(),
@@ -22,6 +25,7 @@ const countSchema: z.ZodType<PredictionCount> = z.object({
 const factsSchema = z.object({
   count: countSchema.optional(),
   sha256: z.string().optional(),
+  signature: poseSignatureSchema.optional(),
   /** The first file of each video that it refers to. */
   videos: z.array(z.string()).optional(),
   /** The last time that it was reused. `basis` identifies everything else that was checked. */
@@ -50,12 +54,31 @@ export class KnownPredictions {
     this.#cacheOf(path).set(basename(path), stamp, { ...this.get(path, stamp), ...facts });
   }
 
-  /** Counts predictions that have just been downloaded, and saves the count with their digest. */
+  /** Calls `read` unless the fact is known about the file with that stamp. */
+  async fact<Name extends keyof KnownPrediction>(
+    { path, stamp }: { readonly path: string; readonly stamp: string | undefined },
+    name: Name,
+    read: () => Promise<NonNullable<KnownPrediction[Name]>>,
+  ): Promise<NonNullable<KnownPrediction[Name]>> {
+    const known = this.get(path, stamp)[name];
+    if (known !== undefined) return known;
+    const fact = await read();
+    this.add(path, stamp, { [name]: fact });
+    return fact;
+  }
+
+  /** Counts predictions that have just been downloaded. Saves the count, their digest and those of their exports. */
   async countDownload(
     path: string,
     { folder, files }: SavedResults,
     countFile: (path: string) => Promise<PredictionCount>,
   ): Promise<PredictionCount> {
+    for (const { path: name, bytes, sha256 } of files.filter((file) => isExportedFile(file.path))) {
+      const [file, info] = [join(folder, name), await infoIfPresent(join(folder, name))];
+      if (info?.size === bytes) {
+        this.#cacheOf(file).set(basename(file), stampOf(info, Infinity), { sha256 });
+      }
+    }
     const info = await Deno.stat(path);
     const count = await countFile(path);
     const saved = files.find((file) =>

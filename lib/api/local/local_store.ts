@@ -25,6 +25,7 @@ import {
   type SubmittedTask,
   submittedTaskSchema,
 } from "../view/submission_record.ts";
+import { KnownPredictions } from "./known_predictions.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { SavedFlags } from "./saved_flags.ts";
 import { SavedStudies } from "./saved_studies.ts";
@@ -48,6 +49,7 @@ export class LocalStore {
   readonly tasks: LocalTasks;
   readonly flags: SavedFlags;
   readonly studies: SavedStudies;
+  readonly predictions: KnownPredictions;
   readonly #folder: string;
   readonly #summaries: StampedCache<SubmissionSummary>;
 
@@ -55,6 +57,7 @@ export class LocalStore {
     this.tasks = new LocalTasks(folder);
     this.flags = new SavedFlags(folder);
     this.studies = new SavedStudies(folder);
+    this.predictions = new KnownPredictions(folder);
     this.#folder = join(folder, "submitted");
     this.#summaries = new StampedCache(folder, SUMMARIES);
   }

@@ -1,6 +1,6 @@
 /** Names one video's results in a shared folder after that video: `trial1.predictions.slp`. */
 
-import { statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
@@ -10,7 +10,7 @@ import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
-import { isExportedFile, isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
 /** The downloaded results of one video. */
@@ -20,8 +20,6 @@ export interface VideoResults extends ResultFiles {
   readonly record: Provenance | undefined;
   /** The file that was exported, if the results have no predictions of their own. */
   readonly source?: string;
-  /** Whether no file is missing, and the size and time of the predictions rule out an edit. */
-  readonly isUntouched: boolean;
 }
 
 /** The destination of one video's results. */
@@ -71,18 +69,8 @@ export class VideoPlace {
     // Only the computer that submitted the job writes a provenance record.
     const listed = record?.results ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
-    const infos = listed.map(({ path }) => statSync(join(folder, path), { throwIfNoEntry: false }));
-    const files = listed.filter((_, at) => infos[at] !== undefined);
-    const at = listed.findIndex(({ path }) => path === basename(this.predictions));
-    // The measurements are downloaded after the predictions, and the record is written last.
-    const [info, measured] = [
-      infos[at],
-      infos[listed.findIndex(({ path }) => isQualityFile(path))],
-    ];
-    const isUntouched = files.length === listed.length && info !== undefined &&
-      info.size === record?.results[at]?.bytes &&
-      (info.mtimeMs <= (measured?.mtimeMs ?? 0) || info.mtimeMs <= statSync(this.record).mtimeMs);
-    return { folder, files, maker: makerIn(record), record, isUntouched };
+    const files = listed.filter(({ path }) => existsSync(join(folder, path)));
+    return { folder, files, maker: makerIn(record), record };
   }
 
   /**

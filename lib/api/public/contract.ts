@@ -2,6 +2,7 @@
 
 import type { QualityFlagKind, VideoQuality } from "../../sleap/quality/video_quality.ts";
 
+export type { Proofreading, VideoExport } from "../../sleap/quality/proofreading.ts";
 export type {
   PossibleSwap,
   QualityFigures,
@@ -378,6 +379,8 @@ export interface Review {
   readonly warnings: readonly string[];
   /** With `swaps`, one entry for each predictions file. */
   readonly copies?: readonly ReviewCopy[];
+  /** With `swaps`, the `max_tracks` that all videos were tracked with, to pass to their export. */
+  readonly animals?: number;
 }
 
 /** A whole copy of predictions, to proofread in SLEAP. */
@@ -544,7 +547,7 @@ export interface Results {
   readonly missingModels: readonly string[];
   /** A summary of each predictions file. */
   readonly predictions: readonly PublicPredictionSummary[];
-  /** Empty or inexact exports, and reduced batch sizes. In a batch, each begins with its video's name. */
+  /** Empty, inexact or stale exports, and reduced batch sizes. In a batch, each begins with its video's name. */
   readonly warnings: readonly string[];
 }
 

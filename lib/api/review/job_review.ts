@@ -96,7 +96,18 @@ async function readSources(
     signal?.throwIfAborted();
     if (file === undefined) continue;
     try {
-      const source = await labels.reviewSource({ file, sections, flags: videos.flatMap(flagsOf) });
+      const { file: current, state, versions = [] } = videos[0]?.proofreading ?? {};
+      if (state === "conflict") {
+        warnings.push(
+          `Left out ${file}, because it has different versions: ${versions.join(" and ")}.`,
+        );
+        continue;
+      }
+      const source = await labels.reviewSource({
+        file: current ?? file,
+        sections,
+        flags: videos.flatMap(flagsOf),
+      });
       const fault = skeletonFault(source, sources[0]);
       if (fault === undefined) sources.push({ ...source, file, rows: videos });
       else warnings.push(`Left out ${file}, because ${fault}.`);

@@ -1,7 +1,7 @@
 /** Finds out from provenance records how predictions were made, and which labels their model learnt. */
 
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import {
   PROVENANCE_NAME,
@@ -9,7 +9,6 @@ import {
   type RequestInfo,
   trackingRecord,
 } from "../../client/job/provenance.ts";
-import { digestFile } from "../../files/transfer/file_digest.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import type { LocalStore } from "../local/local_store.ts";
 
@@ -22,12 +21,6 @@ export type SubmittedJobs = Pick<LocalStore, "submission" | "tasks" | "published
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
   return (await trackingRecord(path))?.request;
-}
-
-/** Returns whether the predictions at `path` differ from their record, if they have one. */
-export async function isEditedSinceDownload(path: string): Promise<boolean> {
-  const saved = (await trackingRecord(path))?.results.find((file) => file.path === basename(path));
-  return saved !== undefined && saved.sha256 !== (await digestFile(path)).sha256;
 }
 
 /**

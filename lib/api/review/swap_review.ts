@@ -1,20 +1,21 @@
 /** Copies a study's predictions for proofreading in SLEAP, with the likeliest swaps as suggestions. */
 
 import { existsSync, statSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { moveIfAbsent } from "../../client/job/safe_move.ts";
-import { withStagingFile } from "../../client/job/staging_file.ts";
-import { readParts, writeFully } from "../../os/file_bytes.ts";
-import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
-import { likeliestFirst, type VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggested_swaps.ts";
+import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "../public/contract.ts";
+import { StudyState, type VideoFile, type VideoState } from "../study/study_state.ts";
+import { updateRecords } from "../study/study_upkeep.ts";
+import { versionProblem } from "../study/study_warnings.ts";
 import { assignCopies } from "./copy_names.ts";
-import { isEditedSinceDownload } from "./prediction_origin.ts";
+import { type CopyOutcome, CopyWriter } from "./copy_writer.ts";
 import {
   absentVideoWarnings,
   newProjectPath,
@@ -23,18 +24,11 @@ import {
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
 
-/** A place to suggest. `video` is a position in the file's list. */
-interface SuggestedPlace {
-  readonly video: number;
-  readonly frame: number;
-  readonly reason: string;
-}
-
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
-  readonly source: string;
+  readonly base: VideoFile;
   readonly rows: readonly VideoQuality[];
-  readonly places: readonly SuggestedPlace[];
+  readonly places: readonly SuggestedSwap[];
   readonly videos: readonly string[];
 }
 
@@ -49,6 +43,7 @@ export async function reviewSwaps(
   jobId: string,
   { output, frames, signal }: ReviewOptions,
   quality: () => Promise<readonly VideoQuality[]>,
+  known: KnownPredictions,
 ): Promise<Review> {
   const isOneFile = /\.slp$/i.test(output);
   const [path, placesMax] = [
@@ -57,54 +52,88 @@ export async function reviewSwaps(
   ];
   const all = await quality();
   requireSearched(jobId, all);
-  const byFile = Map.groupBy(all, ({ predictions }) => predictions);
-  const sources = [...byFile.keys()].filter((file) => file !== undefined);
+  const folder = isOneFile ? dirname(path) : path;
+  await using study = new StudyState(known, { copyFolders: [folder] });
+  const byFile = await rowsByPredictions(all, folder, study);
+  const sources = [...byFile.keys()];
   if (isOneFile && sources.length > 1) {
     throw new UsageError(
       `${jobId} has ${sources.length} predictions files, and each gets its own copy. Name a folder with --output.`,
     );
   }
-  const fail = (cause: unknown) => Promise.reject(reviewWriteError(output, cause));
   const targets = isOneFile
     ? new Map(sources.map((source) => [source, path]))
-    : await assignCopies(sources, path).catch(fail);
+    : await assignCopies(sources, path, study);
   const warnings = unpredictedWarnings(all);
   const copies: ReviewCopy[] = [];
   const written: WrittenCopy[] = [];
-  await using labels = new ForeignLabels();
-  for (const [source, file] of targets) {
-    signal?.throwIfAborted();
-    const rows = byFile.get(source) ?? [];
-    const places = rows.flatMap((row) => likeliestPlaces(row, placesMax));
-    try {
-      const videos = existsSync(file)
-        ? undefined
-        : await writeCopy({ source, file }, places, labels);
-      if (videos !== undefined) written.push({ source, rows, places, videos });
-      copies.push({
-        file,
-        predictions: source,
-        kept: videos === undefined,
-        suggested: videos === undefined ? 0 : places.length,
-        places: rows.reduce(
-          (sum, row) => sum + (row.figures?.possibleSwaps ?? row.possibleSwaps?.length ?? 0),
-          0,
-        ),
-      });
-    } catch (error) {
-      if (!(error instanceof LabelsRefused)) throw reviewWriteError(file, error);
-      warnings.push(`Left out ${source}: ${error.message}`);
+  try {
+    await using writer = new CopyWriter(folder, study);
+    for (const [predictions, file] of targets) {
+      signal?.throwIfAborted();
+      const rows = byFile.get(predictions) ?? [];
+      const places = rows.flatMap((row) => suggestedSwaps(row, placesMax));
+      const wanted = { predictions, reviewed: rows[0]?.predictions, file, isNew: isOneFile };
+      const outcome = await writer.copy(wanted, places).catch(
+        leftOut,
+      );
+      if (outcome.type === "left_out") {
+        warnings.push(`Left out ${predictions}: ${outcome.reason}`);
+        continue;
+      }
+      const kept = outcome.type === "kept";
+      if (!kept) written.push({ ...outcome, rows, places });
+      const counts = { suggested: kept ? 0 : places.length, places: placeCount(rows) };
+      copies.push({ file: kept ? outcome.file : file, predictions, kept, ...counts });
     }
+  } catch (error) {
+    signal?.throwIfAborted();
+    throw reviewWriteError(output, error);
   }
   if (copies.length === 0) throw nothingToReview(jobId, warnings.slice(0, 3).join(" "));
+  await using after = new StudyState(known, { copyFolders: [folder] });
+  warnings.push(...await copyWarnings(written, signal), ...await stateWarnings(copies, after));
+  const [animals, ...others] = new Set(
+    all.flatMap(({ figures }) => figures ? [figures.statedAnimals] : []),
+  );
   return {
     file: path,
     frames: written.flatMap(({ places, videos }) =>
       places.map((place) => ({ ...place, video: videos[place.video] ?? "" }))
     ),
-    warnings: [...warnings, ...await copyWarnings(written, signal), ...outdatedWarnings(copies)],
+    warnings,
     copies,
+    ...animals !== undefined && others.length === 0 && { animals },
   };
+}
+
+/** Rows may name any version of a video, or its predictions on the disk that the study was copied from. */
+async function rowsByPredictions(
+  all: readonly VideoQuality[],
+  folder: string,
+  study: StudyState,
+): Promise<Map<string, readonly VideoQuality[]>> {
+  const byFile = new Map<string, readonly VideoQuality[]>();
+  for (const [file, rows] of Map.groupBy(all, ({ predictions }) => predictions)) {
+    if (file === undefined) continue;
+    const { predictions, copies } = await study.video(file);
+    const own = copies.find((copy) => copy.folder === folder);
+    const source = (own && await study.links.sourceOf(own)) ?? predictions ?? own?.path ?? file;
+    if (!byFile.has(source)) byFile.set(source, rows);
+  }
+  return byFile;
+}
+
+function placeCount(rows: readonly VideoQuality[]): number {
+  return rows.reduce(
+    (sum, row) => sum + (row.figures?.possibleSwaps ?? row.possibleSwaps?.length ?? 0),
+    0,
+  );
+}
+
+function leftOut(error: unknown): CopyOutcome {
+  if (error instanceof LabelsRefused) return { type: "left_out", reason: error.message };
+  throw error;
 }
 
 function folderPath(output: string): string {
@@ -130,56 +159,14 @@ function nothingToReview(jobId: string, why: string): UsageError {
   return new UsageError(`${jobId} has no possible swaps to review. ${why}`, { kind: "bad_input" });
 }
 
-/**
- * Transposing in SLEAP changes the current frame and all later ones, so a suggestion is the first
- * frame after the swap. If a worker has not recorded that, only the place's last frame is surely after it.
- */
-function likeliestPlaces(
-  { possibleSwaps = [], videoIndex: video }: VideoQuality,
-  most: number,
-): SuggestedPlace[] {
-  const places = new Map<number, SuggestedPlace>();
-  for (const { kind, range, frame = range[1], tracks = [] } of likeliestFirst(possibleSwaps)) {
-    if (places.size === most) break;
-    const reason = tracks.length === 0
-      ? kind
-      : `${kind}: ${tracks.map(({ name }) => name).join(", ")}`;
-    if (!places.has(frame)) places.set(frame, { video, frame, reason });
-  }
-  return [...places.values()];
-}
-
-/** Returns the first file of each video, or `undefined` if the copy has appeared meanwhile. */
-function writeCopy(
-  { source, file }: { readonly source: string; readonly file: string },
-  frames: readonly SuggestedPlace[],
-  labels: ForeignLabels,
-): Promise<string[] | undefined> {
-  return withStagingFile(file, async (copy) => {
-    // This names the source, and not the copy, if it is unreadable.
-    await labels.requireSelfContained([source]);
-    await copyContent(source, copy);
-    const videos = await labels.addSuggestions({ copy, source, frames });
-    if (!await moveIfAbsent(copy, file)) return undefined;
-    return videos.map((video) => video ?? file);
-  });
-}
-
-/** Permissions are not copied, because people protect their predictions from changes. */
-async function copyContent(source: string, copy: string): Promise<void> {
-  using target = await Deno.create(copy);
-  for await (const part of readParts(source)) await writeFully(target, part);
-}
-
 async function copyWarnings(
   written: readonly WrittenCopy[],
   signal: AbortSignal | undefined,
 ): Promise<string[]> {
-  const edited: string[] = [];
+  const edited = written.flatMap(({ base }) => base.isCorrected ? base.path : []);
   const uneven: string[] = [];
-  for (const { source, places, videos } of written) {
+  for (const { places, videos } of written) {
     signal?.throwIfAborted();
-    if (await isEditedSinceDownload(source)) edited.push(source);
     for (const video of new Set(places.flatMap((place) => videos[place.video] ?? []))) {
       const timeline = existsSync(video) ? await readTimeline(video) : undefined;
       if (timeline && seekNumbers(timeline)) uneven.push(video);
@@ -204,13 +191,29 @@ async function copyWarnings(
   ];
 }
 
-function outdatedWarnings(copies: readonly ReviewCopy[]): string[] {
-  const changedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const older = copies.filter(({ kept, file, predictions }) =>
-    kept && changedMs(file) < changedMs(predictions)
-  );
-  return older.slice(0, 1).map(({ file }) =>
-    `The predictions are newer than ${count(older.length, "kept file")}, such as ${file}. ` +
-    "To copy them again, move that file away and repeat this command."
-  );
+/** Updates the study's records, and warns of the copies that do not count. */
+async function stateWarnings(copies: readonly ReviewCopy[], study: StudyState): Promise<string[]> {
+  const videos: VideoState[] = [];
+  const behind: { file: string; current: string }[] = [];
+  for (const { file, predictions } of copies) {
+    const video = await study.video(predictions);
+    videos.push(video);
+    // If another file counts, this one has no corrections of its own: they would be a conflict.
+    const isBehind = video.files.some(({ path }) => path === file) &&
+      !video.files.some(({ path, counts }) => counts && dirname(path) === dirname(file));
+    if (isBehind && video.file !== null) behind.push({ file, current: video.file });
+  }
+  return [
+    ...videos.flatMap((video) => versionProblem(video) ?? []),
+    ...behind.slice(0, 1).map(({ file, current }) =>
+      `${current} has changed since ${file} was made, and has all corrections. To copy it again, ` +
+      `move ${file} away and repeat this command.` +
+      (behind.length > 1
+        ? ` The same applies to ${
+          count(behind.length - 1, "more file")
+        }: see current_file in quality.csv.`
+        : "")
+    ),
+    ...await updateRecords(study, videos),
+  ];
 }

@@ -1,7 +1,7 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
 import { existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
@@ -19,8 +19,10 @@ import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { VideoPlace } from "../local/video_place.ts";
+import { StudyState } from "../study/study_state.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
+import { supersededFiles } from "./current_exports.ts";
 import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
 import { withScanProgress } from "./scan_progress.ts";
 
@@ -99,17 +101,29 @@ async function scanFiles(
       .filter(({ room_id }) => room_id === room.roomId)
       .flatMap(({ tasks }) => tasks.map((task) => [task.stem, task])),
   );
+  const exportPlaces = isExportOnly
+    ? files.map((file, at) => new ExportPlace(file, stems[at]))
+    : [];
+  await using study = new StudyState(store.predictions, { exportPlaces });
+  const superseded = isExportOnly
+    ? await supersededFiles(files, description.files, study)
+    : undefined;
   const skipped = new Set(description.skip);
   const inputs = new FileSet([...files, ...description.files]);
   const videos: (Omit<BatchVideo, "found"> & FinishedVideo)[] = [];
   const finished: FinishedVideo[] = [];
   const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
   for await (const [index, file] of withScanProgress(files, signal, report)) {
-    const place = isExportOnly
-      ? new ExportPlace(file, stems[index])
-      : new VideoPlace(stems[index] ?? file);
+    const place = exportPlaces[index] ?? new VideoPlace(stems[index] ?? file);
     if (skipped.has(place.stem)) continue;
     const { predictions, folder: outputFolder } = place;
+    const corrected = superseded?.get(predictions);
+    if (corrected !== undefined) {
+      context.tell(
+        `Skipping ${file}, because ${basename(corrected)} is the same video with corrections.`,
+      );
+      continue;
+    }
     const input = isExportOnly ? undefined : inputs.find(predictions);
     if (input !== undefined) {
       throw new UsageError(
@@ -128,7 +142,7 @@ async function scanFiles(
     if (isExportOnly ? existsSync(place.record) : await place.isFilled()) finished.push(video);
   }
   requireTaskCount(videos.length - finished.length);
-  const counts = await checkFinished(finished, plan, options);
+  const counts = await checkFinished(finished, plan, { known: store.predictions, study, signal });
   requireTaskCount(videos.length - counts.size);
   return videos.map((video) => ({ ...video, found: counts.get(video) }));
 }

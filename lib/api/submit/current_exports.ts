@@ -1,41 +1,82 @@
-/** Decides whether a file has to be exported again. */
+/** Decides which files an export has to send. */
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
+import { isWithin } from "../../os/platform/paths.ts";
 import { failedExports } from "../../protocol/compat/sentences.ts";
 import type { TrackingOptions } from "../../requests/tracking_request.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
-import { exportedInput, type ExportPlace } from "../local/export_place.ts";
+import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
+import type { StudyState } from "../study/study_state.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.
  *
+ * @param study Must know of the place.
  * @throws {UsageError} If the place has the exports of another file.
  */
 export async function hasCurrentExports(
   place: ExportPlace,
-  sha256: string,
+  study: StudyState,
   { exports, options }: Pick<TrackingOptions, "exports" | "options">,
 ): Promise<boolean> {
   const results = await place.results();
   const [{ folder, files, record }, input] = [results, exportedInput(results.record)];
   if (record === undefined || input === undefined) return false;
-  if (input.sha256 !== sha256) {
-    const isOther = !place.isBesideSource && existsSync(input.path) &&
-      await Deno.realPath(input.path) !== await Deno.realPath(place.predictions);
-    if (!isOther) return false;
+  study.folders.addProvenance(place.record, record);
+  if (input.sha256 !== await study.contents.sha256(place.predictions)) {
+    if (place.isBesideSource || !await isOtherFile(input.path, place.predictions, study)) {
+      return false;
+    }
     throw new UsageError(
       `The exports of ${place.predictions} would replace those of ${input.path} in ${folder}. ` +
         "Choose another --output, or name both files in one command.",
     );
   }
+  const sound = (await study.video(place.predictions)).exports
+    .filter((one) => one.input === input.sha256 && !one.isOutdated).map(({ file }) => file);
   return record.request.options["max_tracks"] === options["max_tracks"] &&
     files.length === record.results.length && files.some(({ path }) => isQualityFile(path)) &&
     exports.every((format) => files.some(({ path }) => exportFormatOf(path) === format)) &&
+    exportPathsIn(results).every((path) => sound.includes(path)) &&
     // The user may have moved an edited export away, to make room for the current one.
     files.every(({ path }) => existsSync(place.usualPathOf(join(folder, path)))) &&
     failedExports(await readWarnings(results)).length === 0;
+}
+
+/**
+ * Returns the files of the named folders that Save As has left behind, each with its corrected
+ * version. Their tables would have the usual names, and lack the corrections.
+ */
+export async function supersededFiles(
+  files: readonly string[],
+  named: readonly string[],
+  study: StudyState,
+): Promise<Map<string, string>> {
+  const paths = new Set(files.map((file) => resolve(file)));
+  const given = new Set(named.map((path) => resolve(path)));
+  const superseded = new Map<string, string>();
+  for (const path of paths.difference(given)) {
+    const { file, files: versions } = await study.video(path);
+    const isLeft = file !== null && dirname(file) === dirname(path) && paths.has(file) &&
+      versions.some((one) => one.path === path && !one.counts);
+    if (isLeft && given.values().some((folder) => isWithin(folder, path))) {
+      superseded.set(path, file);
+    }
+  }
+  return superseded;
+}
+
+/** The recorded path may also be that of the same file on the disk that the study was copied from. */
+async function isOtherFile(recorded: string, file: string, study: StudyState): Promise<boolean> {
+  if (!existsSync(recorded) || await Deno.realPath(recorded) === await Deno.realPath(file)) {
+    return false;
+  }
+  const [then, now] = [await study.video(recorded), await study.video(file)];
+  const isSameVideo = now.tracking !== undefined && now.tracking.job_id === then.tracking?.job_id;
+  return !(isSameVideo && basename(recorded) === basename(file) &&
+    now.files.some((one) => one.path === file && one.counts));
 }

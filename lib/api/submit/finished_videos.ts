@@ -10,12 +10,12 @@ import { FOLDER_VIDEO } from "../../requests/folder_contents.ts";
 import type { PreparedJob } from "../../requests/input_option.ts";
 import { type BatchPlan, buildRequest, prepareInput } from "../../requests/job_plan.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import type { RoomOptions } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";
-import { KnownPredictions } from "../local/known_predictions.ts";
+import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
 import type { VideoPlace } from "../local/video_place.ts";
+import type { StudyState } from "../study/study_state.ts";
 import { hasCurrentExports } from "./current_exports.ts";
 import { withScanProgress } from "./scan_progress.ts";
 
@@ -43,10 +43,13 @@ interface CommonJob {
 export async function checkFinished(
   videos: readonly FinishedVideo[],
   plan: BatchPlan,
-  { jobsFolder, signal }: Pick<RoomOptions, "jobsFolder" | "signal">,
+  { known, study, signal }: {
+    readonly known: KnownPredictions;
+    readonly study: StudyState;
+    readonly signal: AbortSignal;
+  },
 ): Promise<Map<FinishedVideo, PredictionCount>> {
   const counts = new Map<FinishedVideo, PredictionCount>();
-  const known = new KnownPredictions(jobsFolder);
   await using earlier = new EarlierPredictions(known);
   const first = videos.find(isPlain);
   await using job = first && await prepareInput(plan, first.file);
@@ -60,7 +63,7 @@ export async function checkFinished(
   for await (const [, video] of withScanProgress(videos, signal, report)) {
     const { predictions } = video.place;
     if (video.place instanceof ExportPlace) {
-      if (await hasCurrentExports(video.place, await earlier.digest(predictions), plan.tracking)) {
+      if (await hasCurrentExports(video.place, study, plan.tracking)) {
         counts.set(video, await earlier.count(predictions));
       }
       continue;

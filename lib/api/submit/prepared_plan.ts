@@ -9,7 +9,6 @@ import { SECOND_MS } from "../../base/time.ts";
 import { inputFiles, type JobRequest } from "../../client/job/job_request.ts";
 import type { LinkedOptions } from "../../client/room/linked_session.ts";
 import { chooseSnapshots, isEditable } from "../../files/core/snapshot.ts";
-import type { FileDigest } from "../../files/transfer/threaded_digest.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { PreparedJob, SentJob } from "../../requests/input_option.ts";
 import type { JobDescription, JobOptions } from "../../requests/job_description.ts";
@@ -53,8 +52,8 @@ interface PreparedBatch extends BatchPlan {
   readonly videos: readonly BatchVideo[];
   /** The size of the videos that need a new task, and the request of the first. */
   readonly unsubmitted: { readonly size: BatchSize; readonly request: JobRequest } | undefined;
-  /** Shared by the requests, so that the models are hashed once. */
-  readonly digests: Map<string, FileDigest>;
+  /** Shared by the requests, so that the models are hashed and described once. */
+  readonly shared: Pick<JobRequest, "digests" | "modelDescriptions">;
 }
 
 /** A plan that is ready to submit. */
@@ -122,7 +121,12 @@ export async function prepareBatch(
   connection: RoomConnection,
 ): Promise<PreparedPlan> {
   const { description, context } = plan;
-  const prepared = { ...plan, videos, unsubmitted: undefined, digests: new Map() };
+  const prepared = {
+    ...plan,
+    videos,
+    unsubmitted: undefined,
+    shared: { digests: new Map(), modelDescriptions: new Map() },
+  };
   const open = videos.filter(({ found }) => found === undefined);
   const first = await firstUsable(open, plan, connection.options.signal);
   if (first === undefined) return prepared;
@@ -174,7 +178,7 @@ export async function requestOfInput(
   tell: (note: string) => void,
 ): Promise<PreparedRequest> {
   if (plan.videos === undefined) return planOfRequest(plan.request);
-  const { description, context, videos: { [input]: video }, digests } = plan;
+  const { description, context, videos: { [input]: video }, shared } = plan;
   if (video === undefined) throw new RangeError(`The batch has no video ${input}`);
   await using made = new AsyncDisposableStack();
   const job = made.use(await prepareInput(plan, video.file));
@@ -185,7 +189,7 @@ export async function requestOfInput(
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));
   await warnOfLinkedInputs(request, tell);
   const kept = made.move();
-  return { request: { ...request, digests }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  return { request: { ...request, ...shared }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 /**

@@ -8,14 +8,9 @@ import { parentJobId } from "../../protocol/job/task.ts";
 import { studyOf } from "../../requests/study.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
-import {
-  exportsAmong,
-  makersOf,
-  readPlacedVideos,
-  saveBatchQuality,
-} from "../follow/batch_quality.ts";
+import { exportsAmong, makersOf, readPlacedVideos } from "../follow/batch_quality.ts";
+import { reportBatch } from "../follow/batch_report.ts";
 import { saveDownloadedFlags } from "../follow/downloaded_flags.ts";
-import { withExportStatus } from "../follow/export_status.ts";
 import { Following, type FollowOptions } from "../follow/following.ts";
 import { awaitHandOver, type JobHandOver, onceStored } from "../tasks/hand_over.ts";
 import { withdrawTasks } from "../tasks/job_ending.ts";
@@ -136,14 +131,13 @@ async function finishedBatch(
   const videos = plan.videos.map(plannedView);
   observer.watch({ event: { type: "videos", from: 0, videos } });
   const placed = await readPlacedVideos(videos, plan.videos.map(({ place }) => place));
-  const quality = await saveBatchQuality(jobId, placed, { log, study: studyOf(plan.description) });
+  const table = { log, study: studyOf(plan.description), known: store.predictions };
   const makers = makersOf(placed);
   const end = {
     type: "videos",
     jobId: undefined,
     earlierJobId: localJobOf(makers.values(), store),
-    videos: await withExportStatus(videos, placed),
-    quality,
+    ...await reportBatch(jobId, { videos, placed, all: placed }, table),
     makers,
     exports: exportsAmong(placed),
   } as const;

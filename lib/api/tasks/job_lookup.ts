@@ -118,7 +118,7 @@ function newestOwnJob(jobs: readonly NamedJob[]): NamedJob | undefined {
  * A whole ID beats a name, and a name beats a prefix. Among jobs of one name, a single active one
  * wins.
  */
-function matchJobs(text: string, jobs: readonly NamedJob[]): readonly NamedJob[] {
+export function matchJobs(text: string, jobs: readonly NamedJob[]): readonly NamedJob[] {
   const exact = jobs.filter(({ jobId }) => jobOfRunId(jobId) === text);
   if (exact.length > 0) return exact;
   const named = jobs.filter((job) => hasName(job, text));

@@ -20,9 +20,11 @@ import {
 } from "../../sleap/quality/result_quality.ts";
 import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
+import { ExportPlace } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { TaskFlags } from "../local/saved_flags.ts";
 import type { VideoPlace } from "../local/video_place.ts";
+import { StudyState } from "../study/study_state.ts";
 import type { Submission } from "../view/submission_record.ts";
 import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";
 import { findTasks, isBatch } from "./job_tasks.ts";
@@ -75,7 +77,9 @@ export class JobQuality {
    * @throws {Failure} If the room is needed and unreachable, or the job is unknown.
    */
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
-    return (await this.#assess(options, "study")).rows;
+    const { rows, exportPlaces } = await this.#assess(options, "study");
+    await using study = new StudyState(this.#store.predictions, { exportPlaces });
+    return await study.addTo(rows);
   }
 
   /**
@@ -92,7 +96,7 @@ export class JobQuality {
   async #assess(
     options: QualityOptions,
     scope: "job" | "study",
-  ): Promise<{ rows: VideoQuality[]; settled: JobId[] }> {
+  ): Promise<{ rows: VideoQuality[]; settled: JobId[]; exportPlaces: ExportPlace[] }> {
     const submission = await this.#store.submission(parentJobId(this.#id));
     const isWhole = scope === "study" && options.output === undefined &&
       submission?.job_id === this.#id;
@@ -129,7 +133,12 @@ export class JobQuality {
           : await read(predictionOf({ id: entry.id, name, place, entry })),
       );
     }
-    return { rows: assessQuality(inputs, studyOf(submission?.description).ignoredFlags), settled };
+    const rows = assessQuality(inputs, studyOf(submission?.description).ignoredFlags);
+    return {
+      rows,
+      settled,
+      exportPlaces: study.flatMap(({ place }) => place instanceof ExportPlace ? place : []),
+    };
   }
 
   /** Reads the predictions at a place of the study, whichever task has made them. */

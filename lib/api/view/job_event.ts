@@ -25,6 +25,8 @@ export interface BatchVideoView {
   readonly found?: PredictionCount;
   /** The warnings among its results, such as a missing export or a smaller batch. */
   readonly warnings?: readonly string[];
+  /** The one of them that says which of its files and exports no longer count. */
+  readonly studyWarning?: string;
   /** Why it has no predictions. */
   readonly error?: unknown;
   /** Set if it has failed only because its results cannot be downloaded. */

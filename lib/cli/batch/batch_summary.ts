@@ -25,7 +25,7 @@ import type { VideoProgress } from "./batch_progress.ts";
 
 /** Maximum number of videos named in one sentence. The table lists them all. */
 const NAMED_MAX = 5;
-/** Maximum number of distinct prediction warnings to list. */
+/** Maximum number of warnings of one kind to list. */
 const WARNINGS_MAX = 10;
 
 const COLUMNS: readonly Column<BatchVideoView>[] = [
@@ -88,7 +88,14 @@ export function printBatchSummary(
         "Try a lower --peak-threshold, more epochs, or more labels with `sleap-rtc review`.",
     );
   }
-  for (const warning of batchWarnings(videos)) io.err(warning);
+  const unlisted = new Set(videos.filter(({ studyWarning }) => studyWarning).slice(WARNINGS_MAX));
+  for (const warning of batchWarnings(videos, unlisted)) io.err(warning);
+  if (unlisted.size > 0) {
+    io.err(
+      `Files or exports are out of date for ${count(unlisted.size, "more video")}. ` +
+        "See the last columns of the quality table, or add --json.",
+    );
+  }
   for (const { name, error, state } of videos) {
     if (state === "failed") io.err(`${cleanText(name)}: ${cleanText(errorMessage(error))}`);
   }
@@ -158,9 +165,16 @@ export function batchNotice(
   return batchReport(videos, false).replace(/\.?$/, (end) => warnings ? `. ${warnings}` : end);
 }
 
-function batchWarnings(videos: readonly BatchVideoView[]): string[] {
-  const saved = videos.flatMap(({ name, warnings = [] }) =>
-    warnings.map((warning) => `${cleanText(name)}: ${warning}`)
+/** @param unlisted The videos whose `studyWarning` is left out. */
+function batchWarnings(
+  videos: readonly BatchVideoView[],
+  unlisted?: ReadonlySet<BatchVideoView>,
+): string[] {
+  const saved = videos.flatMap((video) =>
+    (video.warnings ?? []).filter((warning) =>
+      !unlisted?.has(video) || warning !== video.studyWarning
+    )
+      .map((warning) => `${cleanText(video.name)}: ${warning}`)
   );
   return [...saved, ...predictionWarnings(videos)];
 }

@@ -4,6 +4,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import type { LocalJobs } from "../../api/local_jobs.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
@@ -58,9 +59,8 @@ export async function resolveJobId(
   flags: JobSessionFlags & { readonly job: string | undefined },
   io: Io,
 ): Promise<JobId> {
-  const { installationFolder, loadConfig } = await import("../../settings/config.ts");
-  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
-  return await new LocalJobs(jobsFolderIn(installationFolder(io.env))).find(
+  const { loadConfig } = await import("../../settings/config.ts");
+  return await (await localJobsOf(io)).find(
     flags.job,
     io.err,
     async () => {
@@ -70,6 +70,12 @@ export async function resolveJobId(
       return await withRoom({ ...flags, keepsRights: true }, io, (room) => room.list());
     },
   );
+}
+
+export async function localJobsOf(io: Io): Promise<LocalJobs> {
+  const { installationFolder } = await import("../../settings/config.ts");
+  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
+  return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
 }
 
 export function reattachMsOf({ reattach }: { readonly reattach: number }): number {

@@ -42,14 +42,13 @@ export async function fetchAndOpen(
   const { code } = await child.status;
   interruption.removeEventListener("abort", forwardSignal);
   if (code !== EXIT.ok) return code;
-  const { folder, files: downloaded } = await new LocalJobs(
-    jobsFolderIn(installationFolder(io.env)),
-  )
-    .results(jobId, flags.output);
+  const jobs = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const { folder, files: downloaded } = await jobs.results(jobId, flags.output);
+  const corrected = downloaded && (await jobs.resultState(downloaded)).proofreading?.file;
   const [file] = downloaded === undefined
     ? [join(folder, "predictions.slp")]
     : predictionsIn(downloaded);
   if (file === undefined) io.err(`${jobId} has no predictions to open`);
-  else await openInSleap(file, io);
+  else await openInSleap(corrected ?? file, io);
   return EXIT.ok;
 }

@@ -1,6 +1,7 @@
 /** Prints the summary, warnings and advice for downloaded results. Reads only local files. */
 
 import { dirname, join } from "node:path";
+import type { ResultState } from "../../api/study/single_result.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
 import type { JobId } from "../../base/id.ts";
@@ -34,6 +35,7 @@ export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
   readonly isDiverged?: true;
   /** How its job was submitted, if that was on this computer. */
   readonly description?: unknown;
+  readonly state?: ResultState;
 }
 
 /** Returns the last line for results. `found` counts their predictions. */
@@ -61,7 +63,11 @@ export async function printResults<Result extends LocalResults>(
   const predictionWarnings = found === undefined
     ? []
     : foundWarnings(found).map((text) => cleanText(text));
-  const warnings = [...await readWarnings(result), ...predictionWarnings];
+  const warnings = [
+    ...await readWarnings(result),
+    ...predictionWarnings,
+    ...result.state?.warnings ?? [],
+  ];
   const measured = { ...metrics.length > 0 && { metrics }, ...warnings.length > 0 && { warnings } };
   const pair = isJson ? [] : await pairTrainings(result, io);
   const study = studyOf(result.description);
@@ -132,7 +138,8 @@ async function resultQuality(results: LocalResults, study: Study): Promise<Video
   if (results.files.some(({ path }) => marksModelFolder(path))) return [];
   const { downloadedQuality } = await import("../../sleap/quality/result_quality.ts");
   const { assessQuality } = await import("../../sleap/quality/quality_rules.ts");
-  const found = await downloadedQuality(results);
+  const { proofreading } = results.state ?? {};
+  const found = { ...await downloadedQuality(results), ...proofreading && { proofreading } };
   return assessQuality([{ video: undefined, taskId: undefined, ...found }], study.ignoredFlags);
 }
 

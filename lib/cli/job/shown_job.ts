@@ -18,7 +18,7 @@ import {
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { Detachment } from "./detachment.ts";
-import { requireNewFolder } from "./job_option.ts";
+import { localJobsOf, requireNewFolder } from "./job_option.ts";
 import { type DisplayFlags, JobScreens } from "./job_screens.ts";
 import { doneReporter, printResults, type ResultsReport } from "./result_summary.ts";
 
@@ -75,18 +75,21 @@ export async function printJobEnd(
   io: Io,
 ): Promise<number> {
   switch (end.type) {
-    case "results":
+    case "results": {
+      const jobs = await localJobsOf(io);
       await printResults(
         {
           ...end.result,
           missing: end.missing,
-          description: await (await localJobsOf(io)).description(id),
+          description: await jobs.description(id),
+          state: await jobs.resultState(end.result),
         },
         report ?? doneReporter(json, io),
         json,
         io,
       );
       return EXIT.ok;
+    }
     case "videos": {
       const { videos, jobId, quality } = end;
       const reason = batchStartError(videos);
@@ -118,12 +121,6 @@ export async function printJobEnd(
   }
 }
 
-async function localJobsOf(io: Io) {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
-  return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
-}
-
 /**
  * Checks that an existing job's results folder is free, after a warning about any stale exports.
  *
@@ -135,8 +132,7 @@ export async function requireFreeResultsFolder(
   output: string | undefined,
   io: Io,
 ): Promise<void> {
-  const warning = await (await localJobsOf(io)).exportWarning(job.id);
-  if (warning !== undefined) io.err(warning);
+  for (const warning of await (await localJobsOf(io)).exportWarnings(job.id)) io.err(warning);
   try {
     await job.keep();
   } finally {

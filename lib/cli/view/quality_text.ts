@@ -1,6 +1,9 @@
 /** Names the videos that the quality table flags, and those that it lacks. */
 
+import { dirname } from "node:path";
 import { count, formatShare } from "../../base/text/amount.ts";
+import { commonFolder } from "../../os/platform/paths.ts";
+import { shellWord } from "../../os/shell_word.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { flagsText } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
@@ -24,7 +27,7 @@ export function flaggedLines(rows: readonly VideoQuality[]): string[] {
 /** Returns the lines that end a summary. `file` is the saved table. */
 export function qualityLines(
   rows: readonly VideoQuality[],
-  { file, jobId = "JOB", isExport }: {
+  { file, jobId, isExport }: {
     readonly isExport?: boolean | undefined;
     readonly file?: string | undefined;
     readonly jobId?: string | undefined;
@@ -37,9 +40,16 @@ export function qualityLines(
   const verdict = flagged === 0 ? "no flags" : `${flagged} of ${count(measured, "video")} flagged`;
   const partial = rows.filter(({ figures }) => figures?.framesLeftOut !== undefined).length;
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
+  const isProofread = rows.every((row) =>
+    !row.figures?.possibleSwaps || row.proofreading?.state === "corrected"
+  );
   return [
     ...flaggedLines(rows),
-    ...figureLines(rows, isExport ? "Corrected places still count." : swapAdvice(jobId)),
+    ...figureLines(
+      rows,
+      isExport || isProofread ? "Corrected places still count." : swapAdvice(jobId, rows),
+    ),
+    ...proofreadingLines(predicted, isExport),
     ...[...unmeasured].map(([reason, { length }]) =>
       `Quality was not measured for ${count(length, "video")}: ${reason}.`
     ),
@@ -52,9 +62,29 @@ export function qualityLines(
   ];
 }
 
-function swapAdvice(jobId: string): string {
-  return "See them with `sleap-rtc top --web`, " +
-    `or fix them in SLEAP with \`sleap-rtc review ${jobId} --swaps --output FOLDER\`.`;
+/** A colleague's computer knows no job of the study, so its folder stands for it. */
+function swapAdvice(jobId: string | undefined, rows: readonly VideoQuality[]): string {
+  const command = (study: string) => `\`sleap-rtc review ${study} --swaps --output FOLDER\``;
+  if (jobId !== undefined) {
+    return `See them with \`sleap-rtc top --web\`, or fix them in SLEAP with ${command(jobId)}.`;
+  }
+  const folder = commonFolder([
+    ...new Set(rows.flatMap(({ predictions }) => predictions ? dirname(predictions) : [])),
+  ]);
+  return `Fix them in SLEAP with ${command(folder ? cleanText(shellWord(folder)) : "JOB")}.`;
+}
+
+function proofreadingLines(rows: readonly VideoQuality[], isExport: boolean | undefined): string[] {
+  const states = rows.flatMap(({ proofreading }) => proofreading ?? []);
+  const corrected = states.filter(({ state }) => state === "corrected").length;
+  const conflicts =
+    new Set(states.flatMap((one) => one.state === "conflict" ? one.versions.join() : [])).size;
+  if (corrected + conflicts === 0) return [];
+  return [
+    `Proofreading: ${corrected} of ${count(rows.length, isExport ? "file" : "video")} corrected` +
+    (conflicts === 0 ? "" : `, and ${count(conflicts, "video")} with differing versions`) +
+    (isExport ? "." : ". The figures here are from before the corrections."),
+  ];
 }
 
 /** Returns the figures that deserve a look, although they raise no flag. */

@@ -20,6 +20,7 @@ import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
 import type { SplitInfo } from "./provenance.ts";
+import type { FileGroup } from "./provenance.ts";
 import type { ResultLayout } from "./result_layout.ts";
 import type { WorkerConstraints } from "./worker_choice.ts";
 
@@ -61,6 +62,8 @@ export interface JobRequest {
   readonly earlyDigest?: Pick<ThreadedDigest, "path" | "result"> | undefined;
   /** Digests of the other inputs by their local paths, shared by the requests of a batch. */
   readonly digests?: Map<string, FileDigest>;
+  /** The provenance of the models that have those digests, shared in the same way. */
+  readonly modelDescriptions?: Map<string, FileGroup>;
   /** Results of other tasks that are among its inputs. */
   readonly after?: readonly Dependency[] | undefined;
   /** Folders that workers may share. Files in them are also identified by mount and path. */

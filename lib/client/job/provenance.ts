@@ -29,6 +29,8 @@ const fileGroupSchema = z.object({
     path: z.string(),
     bytes: z.number(),
     modified: z.string().nullable(),
+    /** On the computer that submitted the job. It only saves `--resume` a read. */
+    inode: z.number().exactOptional(),
     fingerprint: z.string(),
     /** Null for a video that was not uploaded, and so was never read completely. */
     sha256: z.string().nullable(),

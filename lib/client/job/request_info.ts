@@ -53,7 +53,7 @@ export async function describeRequest(
     submitted_at: new Date().toISOString(),
     sleap_rtc_version: SOFTWARE_VERSION,
     inputs: await describeFiles(inputs, job, digests),
-    models: await describeFiles(models, job, digests),
+    models: await describeModelsOnce(request, models, () => describeFiles(models, job, digests)),
     ...(job.modelJob && { model_job: job.modelJob }),
     ...(job.published && { model_name: job.published.name }),
     ...(job.models && { labelled_frames: job.models.labelledFrames, ...job.models.split }),
@@ -64,6 +64,18 @@ export async function describeRequest(
     options: optionsOf(job.spec),
     records_completion: true,
   };
+}
+
+/** Workers keep using the weights that a batch has hashed, even if the files are replaced meanwhile. */
+async function describeModelsOnce(
+  { modelDescriptions: known }: JobRequest,
+  paths: readonly string[],
+  describe: () => Promise<FileGroup>,
+): Promise<FileGroup> {
+  const key = JSON.stringify(paths);
+  const models = known?.get(key) ?? await describe();
+  known?.set(key, models);
+  return models;
 }
 
 /** Returns the files on this computer that `job` reads. */
@@ -110,11 +122,18 @@ export class RequestComparison {
           return recorded.model_job ? `with the model of ${recorded.model_job}` : "without a model";
         }
       }
-      if (areUntouched(files[group], recorded[group], recorded.submitted_at)) continue;
+      // Earlier releases could record the digest of one model with the date of its replacement.
+      const trustsDates = group !== "models";
+      if (trustsDates && areUntouched(files[group], recorded[group], recorded.submitted_at)) {
+        continue;
+      }
       const current = await (group === "models"
         ? this.#describeModels(files.models, job)
         : describeFiles(files[group], job));
-      const changed = await this.#changedFile(recorded[group], current, files[group]);
+      const changed = await this.#changedFile(recorded[group], current, {
+        paths: files[group],
+        trustsDates,
+      });
       if (changed !== undefined) {
         return `${words} (${changed})`;
       }
@@ -139,14 +158,15 @@ export class RequestComparison {
   async #changedFile(
     recorded: FileGroup,
     current: FileGroup,
-    paths: readonly string[],
+    { paths, trustsDates }: { readonly paths: readonly string[]; readonly trustsDates: boolean },
   ): Promise<string | undefined> {
     for (const [index, then] of recorded.files.entries()) {
       const now = current.files[index];
       const name = now?.path === then.path ? `an earlier version of ${then.path}` : then.path;
       if (now?.fingerprint !== then.fingerprint) return name;
       // Samples can miss a small edit, so a file that was moved or written to is read completely.
-      const isUntouched = now.path === then.path && now.modified === then.modified;
+      const isUntouched = trustsDates && now.path === then.path && now.modified === then.modified &&
+        now.inode === (then.inode ?? now.inode);
       if (isUntouched || then.sha256 === null) continue;
       if (await this.#digest(paths[index] ?? "") !== then.sha256) return name;
     }
@@ -156,8 +176,9 @@ export class RequestComparison {
   }
 
   async #digest(path: string): Promise<string> {
-    const digest = this.#digests.get(path) ?? (await digestFile(path)).sha256;
-    this.#digests.set(path, digest);
+    const stamp = fileStampSync(path);
+    const digest = this.#digests.get(`${path} ${stamp}`) ?? (await digestFile(path)).sha256;
+    if (stamp !== undefined) this.#digests.set(`${path} ${stamp}`, digest);
     return digest;
   }
 }
@@ -165,8 +186,8 @@ export class RequestComparison {
 /** Returns whether these are the recorded files, and not even their status has changed since `date`. */
 function areUntouched(paths: readonly string[], { files, more }: FileGroup, date: string): boolean {
   return more === undefined && paths.length === files.length && paths.every((path, at) => {
-    const [{ size, mtime, ctime }, then] = [Deno.statSync(path), files[at]];
-    return resolve(path) === then?.path && size === then.bytes &&
+    const [{ size, mtime, ctime, ino }, then] = [Deno.statSync(path), files[at]];
+    return resolve(path) === then?.path && size === then.bytes && ino === then.inode &&
       mtime?.toISOString() === then.modified &&
       ctime !== null && ctime.getTime() + STAMP_TICK_MS < Date.parse(date);
   });
@@ -188,11 +209,12 @@ async function describeFiles(
 ): Promise<FileGroup> {
   const files: FileGroup["files"] = [];
   for (const path of paths.slice(0, LISTED_FILES_MAX)) {
-    const { size, mtime } = await Deno.stat(path);
+    const { size, mtime, ino } = await Deno.stat(path);
     files.push({
       path: userPathOf(path, unpacked),
       bytes: size,
       modified: mtime?.toISOString() ?? null,
+      ...ino !== null && { inode: ino },
       fingerprint: await fingerprintFile(path),
       sha256: digests?.get(path) ?? null,
     });

@@ -8,18 +8,19 @@ const ABSENT = "absent";
 
 /**
  * Returns a text that changes whenever the file does. Take it before reading the file. It includes the
- * time of the last status change, which a program that restores the modification time cannot set.
+ * time of the last status change, which a program that restores the modification time cannot set, and
+ * the inode, because renaming a folder puts other files at a path without changing their times.
  *
  * Returns `undefined` if the file has changed so recently that another change could get the same time.
  */
 export function stampOf(
-  { size, mtime, ctime }: Pick<Deno.FileInfo, "size" | "mtime" | "ctime">,
+  { size, mtime, ctime, ino }: Pick<Deno.FileInfo, "size" | "mtime" | "ctime" | "ino">,
   nowMs = Date.now(),
 ): string | undefined {
   if (mtime === null) return undefined;
   const times = [mtime.getTime(), (ctime ?? mtime).getTime()];
   const isRecent = (ms: number) => Math.abs(nowMs - ms) <= STAMP_TICK_MS;
-  return times.some(isRecent) ? undefined : `${size} ${times[0]} ${times[1]}`;
+  return times.some(isRecent) ? undefined : `${size} ${times[0]} ${times[1]} ${ino}`;
 }
 
 /** Returns the stamp of a path. It has none if it cannot be examined, which its reader will report. */

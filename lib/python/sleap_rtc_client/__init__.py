@@ -9,7 +9,7 @@
 from .error import SleapRtcError
 from .job import Job
 from .model import Epoch, ModelProgress
-from .quality import PossibleSwap, QualityFlag, QualityTable, SwapTrack, VideoQuality
+from .quality import PossibleSwap, Proofreading, QualityFlag, QualityTable, SwapTrack, VideoExport, VideoQuality
 from .report import Explanation, JobInfo, JobTable, LogLine, TaskFailure
 from .result import Metrics, Result
 from .review import Review, ReviewCopy, ReviewFrame
@@ -29,6 +29,7 @@ __all__ = [
     "ModelTable",
     "Publication",
     "PossibleSwap",
+    "Proofreading",
     "QualityFlag",
     "QualityTable",
     "Result",
@@ -40,6 +41,7 @@ __all__ = [
     "SwapTrack",
     "TaskFailure",
     "TrainedModel",
+    "VideoExport",
     "VideoQuality",
     "Worker",
     "WorkerTable",

@@ -48,6 +48,7 @@ class PossibleSwap:
         rank: 1 for the video's likeliest place. Older workers record only the kind and range.
         frame: The frame from which the identities are most likely exchanged.
         tracks: The animals concerned, the most doubtful first.
+        likely: The first frame after each likely swap in it, the likeliest first.
     """
 
     kind: str
@@ -56,6 +57,38 @@ class PossibleSwap:
     rank: int | None = field(default=None, compare=False)
     frame: int | None = field(default=None, compare=False)
     tracks: tuple[SwapTrack, ...] = field(default=(), compare=False)
+    likely: tuple[int, ...] = field(default=(), compare=False)
+
+
+@dataclass(frozen=True)
+class VideoExport:
+    """A table or rendered video that a job has saved.
+
+    Attributes:
+        file: Its path.
+        state: ``current`` if it has the poses of the file that counts. Otherwise ``stale``,
+            ``outdated``, ``changed`` or ``missing``.
+    """
+
+    file: Path
+    state: str
+
+
+@dataclass(frozen=True)
+class Proofreading:
+    """Which of a video's ``.slp`` files counts, and whether its exports were made from that file.
+
+    Attributes:
+        state: ``untouched``, ``corrected``, ``conflict`` or ``unrecorded``.
+        file: The file that counts. ``None`` in a conflict, or if it was moved away.
+        versions: The files in a conflict, or the corrected file that was moved away.
+        exports: The exports of all the video's files.
+    """
+
+    state: str
+    file: Path | None
+    versions: list[Path]
+    exports: list[VideoExport]
 
 
 @dataclass(frozen=True)
@@ -72,6 +105,8 @@ class VideoQuality:
         possible_swaps: The number of places where identities may have swapped.
         swap_places: At most 1,000 of those places, in the order of their frames.
         swap_frames: The share of frames that lie in a place.
+        proofreading: The state of its files when this ``Job`` ended. To read it again after
+            corrections, call ``room.follow(job.id).quality()``.
     """
 
     video: str
@@ -92,6 +127,7 @@ class VideoQuality:
     possible_swaps: int | None = None
     swap_places: list[PossibleSwap] | None = None
     swap_frames: float | None = None
+    proofreading: Proofreading | None = field(default=None, compare=False)
 
 
 class QualityTable(Table[VideoQuality]):
@@ -126,9 +162,17 @@ def _video_quality(row: dict[str, Any]) -> VideoQuality:
     ]
     if (places := row.get("swap_places")) is not None:
         values["swap_places"] = [_possible_swap(one) for one in places]
+    if (found := row.get("proofreading")) is not None:
+        values["proofreading"] = Proofreading(
+            found["state"],
+            found["file"] and Path(found["file"]),
+            [Path(one) for one in found["versions"]],
+            [VideoExport(Path(one["file"]), one["state"]) for one in found["exports"]],
+        )
     return VideoQuality(**values)
 
 
 def _possible_swap(place: dict[str, Any]) -> PossibleSwap:
     tracks = tuple(SwapTrack(one["index"], one["name"]) for one in place.get("tracks", ()))
-    return PossibleSwap(place["kind"], tuple(place["range"]), place.get("rank"), place.get("frame"), tracks)
+    rank, frame, likely = place.get("rank"), place.get("frame"), tuple(place.get("likely", ()))
+    return PossibleSwap(place["kind"], tuple(place["range"]), rank, frame, tracks, likely)

@@ -17,6 +17,7 @@ import {
   type SuggestionQuery,
 } from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
+import { type PoseSignature, poseSignatureSchema } from "./pose_signature.ts";
 import type { PredictionCount } from "./prediction_summary.ts";
 import {
   type PoseRange,
@@ -133,6 +134,10 @@ export class ForeignLabels implements AsyncDisposable {
   /** Counts the predictions in `file`, ignoring user labels. */
   async countPredictions(file: string): Promise<PredictionCount> {
     return await this.#ask({ type: "count_predictions", file }, predictionsSchema);
+  }
+
+  async poseSignature(file: string): Promise<PoseSignature> {
+    return await this.#ask({ type: "pose_signature", file }, poseSignatureSchema);
   }
 
   /** Returns the poses of `file` in a range of frames. */

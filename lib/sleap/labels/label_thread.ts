@@ -43,6 +43,8 @@ export type LabelQuery =
   | SuggestionQuery & { readonly type: "add_suggestions" }
   /** Count the predictions in `file`. */
   | { readonly type: "count_predictions"; readonly file: string }
+  /** What identifies the poses of `file`. */
+  | { readonly type: "pose_signature"; readonly file: string }
   /** The poses of `file` in a range of frames. */
   | { readonly type: "poses"; readonly file: string; readonly range: PoseRange }
   /** The first video of `file`, and its number of animals over time. */
@@ -81,6 +83,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await (await import("./review/swap_suggestions.ts")).addSuggestions(query);
     case "count_predictions":
       return await countPredictions(query.file);
+    case "pose_signature":
+      return await (await import("./pose_hashing.ts")).readPoseSignature(query.file);
     case "poses":
       return await readPoses(query.file, query.range);
     case "preview_predictions":

@@ -40,7 +40,8 @@ const AGREEING_SHARE_MIN = 0.66;
 const DEVIATIONS_MIN = 3;
 
 /** One predictions file of a job. */
-export interface QualityInput extends Pick<VideoQuality, "taskId" | "predictions"> {
+export interface QualityInput
+  extends Pick<VideoQuality, "taskId" | "predictions" | "proofreading"> {
   /** The input as it was submitted. Defaults to the file names of its videos. */
   readonly video: string | undefined;
   readonly record: QualityRecord;

@@ -58,8 +58,9 @@ export function columnsOf(table: string): QualityColumns {
 /** Returns the table as CSV. The worst range has two columns: spreadsheets read `1-12` as a date. */
 export function qualityCsv(
   rows: readonly VideoQuality[],
-  { hasFlagNames, laterFigures } = ALL_COLUMNS,
+  columns = ALL_COLUMNS,
 ): string {
+  const { hasFlagNames, laterFigures } = columns;
   const later = LATER_FIGURES.slice(0, laterFigures);
   const head = [
     "video",
@@ -71,18 +72,24 @@ export function qualityCsv(
     ...hasFlagNames ? ["flag_names"] : [],
     ...later.map(([name]) => name),
   ];
-  const body = rows.map(({ video, figures, flags, unmeasured }) =>
-    [
-      video,
-      ...FIGURES.map(([, key]) => figures?.[key] ?? null),
-      flagsText(flags) || null,
-      ...flags.flatMap(({ ranges }) => ranges)[0] ?? [null, null],
-      unmeasured ?? null,
-      ...hasFlagNames ? [flags.map(({ kind }) => kind).join(" ") || null] : [],
-      ...later.map(([, key]) => figures?.[key] ?? null),
-    ].map(csvCell)
-  );
-  return [head, ...body].map((cells) => `${cells.join(",")}\r\n`).join("");
+  return `${head.join(",")}\r\n${rows.map((row) => qualityLine(row, columns)).join("")}`;
+}
+
+/** Returns one row of the CSV, with its line ending. */
+export function qualityLine(
+  { video, figures, flags, unmeasured }: VideoQuality,
+  { hasFlagNames, laterFigures } = ALL_COLUMNS,
+): string {
+  const cells = [
+    video,
+    ...FIGURES.map(([, key]) => figures?.[key] ?? null),
+    flagsText(flags) || null,
+    ...flags.flatMap(({ ranges }) => ranges)[0] ?? [null, null],
+    unmeasured ?? null,
+    ...hasFlagNames ? [flags.map(({ kind }) => kind).join(" ") || null] : [],
+    ...LATER_FIGURES.slice(0, laterFigures).map(([, key]) => figures?.[key] ?? null),
+  ];
+  return `${cells.map(csvCell).join(",")}\r\n`;
 }
 
 /** Returns a row for JSON output. */
@@ -96,6 +103,7 @@ export function qualityJson(row: VideoQuality): Readonly<Record<string, unknown>
     flags: row.flags,
     swap_places: row.possibleSwaps ?? null,
     unmeasured: row.unmeasured ?? null,
+    proofreading: row.proofreading ?? null,
   };
 }
 

@@ -1,5 +1,7 @@
 /** Defines a row of the quality table, which every front end and both APIs show. */
 
+import type { Proofreading } from "./proofreading.ts";
+
 /** The first and last frame of a stretch, counted from 0. */
 export type QualityRange = readonly [first: number, last: number];
 
@@ -105,6 +107,8 @@ export interface VideoQuality {
    * worker measured it.
    */
   readonly possibleSwaps?: readonly PossibleSwap[];
+  /** Absent unless its predictions are on this computer. The figures do not include later corrections. */
+  readonly proofreading?: Proofreading;
   /** Higher is worse, and 0 means no flags. Only for sorting. */
   readonly severity: number;
 }

@@ -9,9 +9,12 @@ import {
   saveBatchQuality,
   saveQualityTable,
 } from "../../../lib/api/follow/batch_quality.ts";
+import { reportBatch } from "../../../lib/api/follow/batch_report.ts";
 import { saveDownloadedFlags } from "../../../lib/api/follow/downloaded_flags.ts";
 import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
+import { withoutStudyColumns } from "../../../lib/api/study/study_columns.ts";
+import { StudyState } from "../../../lib/api/study/study_state.ts";
 import { type Provenance, provenancePathOf } from "../../../lib/client/job/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { studyOf } from "../../../lib/requests/study.ts";
@@ -82,7 +85,10 @@ Deno.test("a released table gets the new column when resumed, and keeps its own 
       `${RELEASED}"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,\r\n`,
     );
     equal(await save(folder, NEST, A, B), "quality.csv");
-    match(await Deno.readTextFile(path), /,swap_frames\r\n"nest.*,0,299,,"lost_animal",0,,,\r\n/);
+    match(
+      withoutStudyColumns(await Deno.readTextFile(path)),
+      /,swap_frames\r\n"nest.*,0,299,,"lost_animal",0,,,\r\n/,
+    );
   }));
 
 Deno.test("a table that ends with the flag names is appended to, and resumed", () =>
@@ -107,7 +113,10 @@ Deno.test("a released table that took a rare animal for absent is corrected", ()
       `${head}\r\n"a.mp4",1000,1000,2,0.05,0.9,0.7,0,2,0,,,,,,1,,\r\n`,
     );
     equal(await save(folder, measured("a.mp4", { max_tracks: 3 }), B), "quality.csv");
-    match(await Deno.readTextFile(path), /,swap_frames\r\n"a\.mp4".*,"lost_animal",0,,,\r\n/);
+    match(
+      withoutStudyColumns(await Deno.readTextFile(path)),
+      /,swap_frames\r\n"a\.mp4".*,"lost_animal",0,,,\r\n/,
+    );
   }));
 
 Deno.test("an unedited table is replaced when a rule is turned off or on", () =>
@@ -142,7 +151,8 @@ for (const [name, given, results, tables] of LAYOUTS) {
       const output = "output" in given ? join(folder, "out") : undefined;
       const study = studyOf({ files: [join(folder, "study")], recursive: true, ...given, output });
       const videos = results.map((name) => ({ name, state: "succeeded" as const }));
-      const options = { study, log: { write: () => fail("a table was not written") } };
+      await using state = new StudyState(new LocalStore(folder).predictions);
+      const options = { study, state, log: { write: () => fail("a table was not written") } };
       const id = jobIdSchema.parse("job-12345678");
       const placed = await readPlacedVideos(videos, places);
       const { file, studyFile } = await saveBatchQuality(id, placed, options);
@@ -192,7 +202,8 @@ Deno.test("a resumed batch examines each record once, and saves flags under the 
     using _syncSpy = spyOn(Deno, "statSync", ([path]) => examined.push(path));
     const log = { write: () => fail("a file was not written") };
     const placed = await readPlacedVideos([{ name: "a.mp4", state: "succeeded" }], [place]);
-    const quality = await saveBatchQuality(id, placed, { log, study: studyOf(undefined) });
+    const options = { log, study: studyOf(undefined), known: store.predictions };
+    const { quality } = await reportBatch(id, { videos: [], placed, all: placed }, options);
     const makers = makersOf(placed);
     await saveDownloadedFlags(
       id,

@@ -1,75 +1,40 @@
 /** Tests how exports of existing files are named, renewed and reported, with text in place of poses. */
 
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
-import { basename, dirname, join } from "node:path";
-import { plannedView } from "../../../lib/api/follow/batch_delivery.ts";
-import { ExportFolder } from "../../../lib/api/follow/export_folder.ts";
-import { withExportStatus } from "../../../lib/api/follow/export_status.ts";
+import { basename, join } from "node:path";
 import { renewQualityTable } from "../../../lib/api/follow/renewed_table.ts";
-import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
 import { ExportPlace } from "../../../lib/api/local/export_place.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
+import { StudyState } from "../../../lib/api/study/study_state.ts";
 import { hasCurrentExports } from "../../../lib/api/submit/current_exports.ts";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { saveProvenance } from "../../../lib/client/job/provenance.ts";
-import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
-import { newJobId } from "../../../lib/os/random_ids.ts";
 import { filesToExport, requireExportOptions } from "../../../lib/requests/export_files.ts";
 import { parseDescription } from "../../../lib/requests/job_description.ts";
 import { exportStems } from "../../../lib/requests/result_stems.ts";
 import { isRenderedVideo, QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { withFolder } from "../../support/condition.ts";
-import { ADA } from "../../worker/core/slot/slot_scene.ts";
+import { Laptop, write } from "../study/study_scene.ts";
 
 const read = Deno.readTextFileSync;
 
-function write(path: string, text: string): string {
-  Deno.mkdirSync(dirname(path), { recursive: true });
-  Deno.writeTextFileSync(path, text);
-  return path;
-}
+const laptop = () => new Laptop("home");
 
 /** Saves the results of a job, each of which has the text of its input. */
-async function download(place: VideoPlace, endings = ["csv"], input = place.predictions) {
-  const jobId = newJobId();
-  const folder = place instanceof ExportPlace
-    ? new ExportFolder(place, jobId)
-    : new VideoFolder(place, jobId);
-  const digest = await digestFile(input);
-  const files = [...endings.map((ending) => `predictions.${ending}`), QUALITY_NAME].map((path) => ({
-    path,
-    ...digest,
-  }));
-  for (const { path } of files) write(join(folder.files, path), read(input));
-  const request_facts = {
-    submitted_at: new Date().toISOString(),
-    sleap_rtc_version: "1",
-    inputs: { files: [{ path: input, ...digest, modified: null, fingerprint: "" }] },
-    models: { files: [] },
-    videos: { files: [] },
-    worker_videos: [],
-    options: { max_tracks: 2 },
-  };
-  const saved = { jobId, worker: ADA, ...await folder.complete({ files }) };
-  await saveProvenance(saved, { request_facts }, {
-    isShared: true,
-    log: SILENT_LOG,
-    save: folder.saveRecord,
-  });
-  await folder.finish();
+function download(place: VideoPlace, endings = ["csv"], input = place.predictions) {
+  const names = [...endings.map((ending) => `predictions.${ending}`), QUALITY_NAME];
+  return laptop().download(
+    place,
+    input,
+    Object.fromEntries(names.map((name) => [name, read(input)])),
+  );
 }
 
 async function isCurrent(place: ExportPlace, format: "csv" | "h5" = "csv", max_tracks = 2) {
-  const { sha256 } = await digestFile(place.predictions);
-  return await hasCurrentExports(place, sha256, { exports: [format], options: { max_tracks } });
+  await using study = new StudyState(laptop().store.predictions, { exportPlaces: [place] });
+  return await hasCurrentExports(place, study, { exports: [format], options: { max_tracks } });
 }
 
-async function warningsOf(place: VideoPlace): Promise<string> {
-  const view = plannedView({ file: "a", bytes: 0, place, found: undefined });
-  const [video] = await withExportStatus([view], [{ place, results: await place.results() }]);
-  return video?.warnings?.join("\n") ?? "";
-}
+const warningsOf = (place: VideoPlace) => laptop().report(place);
 
 function test(name: string, body: (at: (name: string) => string) => Promise<void>): void {
   Deno.test(`exports: ${name}`, () => withFolder((folder) => body((name) => join(folder, name))));
@@ -153,9 +118,11 @@ test("one file's exports never replace another's", async (at) => {
 });
 
 test("the quality table keeps other files' rows, and an edited one stays", async (at) => {
+  await using state = new StudyState(laptop().store.predictions);
   const renew = (name: string) =>
     renewQualityTable(at("."), [{ name, predictions: write(at(name), ""), measured: at("none") }], {
       ignored: [],
+      state,
       recognize: () => Promise.resolve(undefined),
     });
   for (const name of ["a", "b", "a"]) equal(await renew(name), at("quality.csv"));

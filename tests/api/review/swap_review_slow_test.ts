@@ -2,13 +2,15 @@
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
+import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { reviewSwaps } from "../../../lib/api/review/swap_review.ts";
 import type { PossibleSwap, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
+import { edit, posesIn, savePoses } from "../study/study_scene.ts";
 
 function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality {
   const rest = { figures: undefined, unmeasured: undefined, severity: 0, flags: [], videoIndex: 0 };
@@ -22,7 +24,12 @@ function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality 
 }
 
 function review(output: string, ...rows: VideoQuality[]) {
-  return reviewSwaps("job-1", { output, frames: 3 }, () => Promise.resolve(rows));
+  return reviewSwaps(
+    "job-1",
+    { output, frames: 3 },
+    () => Promise.resolve(rows),
+    new KnownPredictions("home"),
+  );
 }
 
 Deno.test("a growing study gets one copy of each video, and none is replaced", () =>
@@ -30,32 +37,32 @@ Deno.test("a growing study gets one copy of each video, and none is replaced", (
     const output = join(folder, "proofread");
     const source = (day: string) => join(folder, day, "predictions/a.predictions.slp");
     for (const day of ["study/day1", "study/day2", "other"]) {
-      await Deno.mkdir(dirname(source(day)), { recursive: true });
-      await Deno.copyFile(fixture("predictions.slp"), source(day));
+      savePoses(source(day), { video: basename(day), edits: [] });
     }
     const copied = async (...days: string[]) =>
       (await review(output, ...days.map((day) => row(source(day), [])))).copies
         ?.map(({ file, kept }) => [dirname(relative(output, file)), kept]);
     deepEqual(await copied("study/day1"), [[".", false]]);
-    await Deno.writeTextFile(join(output, "a.predictions.slp"), "proofread");
+    edit(join(output, "a.predictions.slp"), [1]);
     deepEqual(await copied("study/day1", "study/day2"), [[".", true], ["day2", false]]);
     deepEqual(await copied("other"), [["other", false]]);
     await Deno.rename(join(folder, "study"), join(folder, "moved"));
     deepEqual(await copied("moved/day1", "moved/day2"), [[".", true], ["day2", true]]);
-    equal(await Deno.readTextFile(join(output, "a.predictions.slp")), "proofread");
+    deepEqual(posesIn(join(output, "a.predictions.slp")).edits, [1]);
   }));
 
 Deno.test("a review of swaps refuses what it cannot do, and names what it leaves out", () =>
   withFolder(async (folder) => {
     const [output, damaged] = [join(folder, "out"), join(folder, "damaged.slp")];
     await Deno.writeTextFile(damaged, "text");
-    const rows = [row(fixture("predictions.slp"), []), row(damaged, [])];
+    await Deno.copyFile(fixture("predictions.slp"), join(folder, "good.slp"));
+    const rows = [row(join(folder, "good.slp"), []), row(damaged, [])];
     await rejects(review(output, row(damaged)), /not searched/);
     await rejects(review(`${output}.slp`, ...rows), /2 predictions files.* folder/);
     await rejects(review(damaged, ...rows), /already exists/);
     await rejects(review(folder, ...rows), /contains the predictions themselves/);
     await rejects(review(join(damaged, "out"), ...rows), /Cannot write/);
-    deepEqual(readdirSync(folder), ["damaged.slp"]);
+    deepEqual(readdirSync(folder).sort(), ["damaged.slp", "good.slp"]);
     const { copies, warnings } = await review(output, ...rows);
     equal(copies?.length, 1);
     match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);

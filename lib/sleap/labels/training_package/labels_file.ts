@@ -65,7 +65,7 @@ function isOfLibrary(error: unknown): boolean {
 function checkOnce(file: File, path: string): void {
   const info = Deno.statSync(path);
   const stamp = stampOf(info);
-  const version = [path, info.dev, info.ino, stamp].join();
+  const version = [path, info.dev, stamp].join();
   if (checked.has(version)) return;
   requireOneFile(file, path);
   if (checked.size === CHECKED_MAX) checked.clear();

@@ -1,0 +1,74 @@
+/** Ends a batch: saves its quality table, and warns of files and exports that no longer count. */
+
+import type { JobId } from "../../base/id.ts";
+import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
+import type { KnownPredictions } from "../local/known_predictions.ts";
+import { downloadedDigest } from "../study/study_folders.ts";
+import { proofreadingOf, StudyState } from "../study/study_state.ts";
+import { updateRecords } from "../study/study_upkeep.ts";
+import { mixedModelWarning, type ReportedVideo, studyWarnings } from "../study/study_warnings.ts";
+import type { BatchQuality } from "../view/follow_result.ts";
+import type { BatchVideoView } from "../view/job_event.ts";
+import { saveBatchQuality, type TableOptions, type VideoAtPlace } from "./batch_quality.ts";
+
+interface BatchVideos {
+  readonly videos: readonly BatchVideoView[];
+  /** The place of each of `videos`. */
+  readonly placed: readonly VideoAtPlace[];
+  /** All videos of the table. */
+  readonly all: readonly VideoAtPlace[];
+}
+
+/** Returns the videos with their warnings, and exported files also with their exports. */
+export async function reportBatch(
+  id: JobId,
+  { videos, placed, all }: BatchVideos,
+  options: TableOptions & { readonly known: KnownPredictions },
+): Promise<{ videos: BatchVideoView[]; quality: BatchQuality }> {
+  const exportPlaces = all.flatMap(({ place }) => place instanceof ExportPlace ? place : []);
+  await using study = new StudyState(options.known, { exportPlaces });
+  const finished = all.filter(({ results }) => results !== undefined);
+  for (const { place, results } of finished) {
+    study.folders.addProvenance(place.record, results?.record);
+  }
+  const reported = new Map<string, ReportedVideo>();
+  for (const { place: { stem, predictions: file }, results } of finished) {
+    reported.set(stem, { file, video: await study.video(file), record: results?.record });
+  }
+  const rows = all.map((one) => withState(one, reported.get(one.place.stem)));
+  const quality = await saveBatchQuality(id, rows, { ...options, state: study });
+  const list = [...reported.values()];
+  const changed = list.map(({ video }) => video).filter(({ state, files, copies }) =>
+    exportPlaces.length > 0 || state !== "untouched" || files.length + copies.length > 1
+  );
+  for (const warning of [...await updateRecords(study, changed), mixedModelWarning(list)]) {
+    if (warning !== undefined) options.log.write("warning", warning);
+  }
+  const texts = studyWarnings(list);
+  const warnings = new Map([...reported.keys()].map((stem, at) => [stem, texts[at]]));
+  return {
+    quality,
+    videos: videos.map((video, at) => {
+      const { place, results } = placed[at] ?? {};
+      if (place === undefined || results === undefined) return video;
+      const studyWarning = warnings.get(place.stem);
+      return {
+        ...video,
+        ...place instanceof ExportPlace && { exports: exportPathsIn(results) },
+        ...studyWarning && { studyWarning, warnings: [...video.warnings ?? [], studyWarning] },
+      };
+    }),
+  };
+}
+
+function withState(row: VideoAtPlace, reported: ReportedVideo | undefined): VideoAtPlace {
+  if (reported === undefined) return row;
+  const { video, file, record } = reported;
+  const downloaded = downloadedDigest(record, file);
+  return {
+    ...row,
+    input: { ...row.input, proofreading: proofreadingOf(video) },
+    isEditedSince: downloaded !== undefined &&
+      video.files.some(({ path, sha256 }) => path === file && sha256 !== downloaded),
+  };
+}

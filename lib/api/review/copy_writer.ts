@@ -1,0 +1,109 @@
+/** Writes the proofreading copies of one folder, and records what each was made from. */
+
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { moveIfAbsent } from "../../client/job/safe_move.ts";
+import { withStagingFile } from "../../client/job/staging_file.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
+import { readParts, writeFully } from "../../os/file_bytes.ts";
+import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
+import { type CopyRecord, recordedPath } from "../study/study_records.ts";
+import type { StudyState, VideoFile } from "../study/study_state.ts";
+import { describeCopy } from "../study/study_upkeep.ts";
+import { versionProblem } from "../study/study_warnings.ts";
+
+interface WantedCopy {
+  readonly predictions: string;
+  /** The version that the user has named. Its own suggestions are kept if it has the poses that count. */
+  readonly reviewed: string | undefined;
+  readonly file: string;
+  /** Whether the user has asked for a new file of this name. */
+  readonly isNew: boolean;
+}
+
+/** What became of one video. */
+export type CopyOutcome =
+  /** `videos` has the first file of each of the copy's videos. */
+  | { readonly type: "written"; readonly base: VideoFile; readonly videos: readonly string[] }
+  | { readonly type: "kept"; readonly file: string }
+  | { readonly type: "left_out"; readonly reason: string };
+
+/** Disposal saves the record, so an interrupted review also records the copies that it has written. */
+export class CopyWriter implements AsyncDisposable {
+  readonly #folder: string;
+  readonly #study: StudyState;
+  readonly #reader = borrowResultReader();
+  readonly #records = new Map<string, CopyRecord>();
+
+  constructor(folder: string, study: StudyState) {
+    this.#folder = folder;
+    this.#study = study;
+  }
+
+  /**
+   * Copies the version that counts, unless the video has its copy.
+   *
+   * @throws {LabelsRefused} If that version is unreadable.
+   */
+  async copy(
+    { predictions, reviewed, file, isNew }: WantedCopy,
+    frames: readonly SuggestedSwap[],
+  ): Promise<CopyOutcome> {
+    const [folder, study] = [this.#folder, this.#study];
+    const video = { ...await study.video(predictions), predictions };
+    const isListed = !isNew && study.links.listedIn(folder).byPath.has(file);
+    if (existsSync(file)) {
+      const base = video.files.find(({ path, isCorrected }) =>
+        path === predictions && !isCorrected
+      );
+      if (!isListed) this.#records.set(file, await describeCopy(study, video, { folder, base }));
+      return { type: "kept", file };
+    }
+    const renamed = isListed && video.files.find(({ path }) => dirname(path) === dirname(file));
+    if (renamed) return { type: "kept", file: renamed.path };
+    // A new folder starts over, but one from which a corrected copy was archived gets no twin of it.
+    const startsOver = video.superseded.length > 0 && !isListed;
+    const base = video.files.find(({ path, counts }) => counts && path === reviewed) ??
+      video.files.find(({ path }) => path === (startsOver ? video.superseded[0] : video.file));
+    if (base === undefined) {
+      return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
+    }
+    const written = await this.#write(base.path, file, frames);
+    if (written === undefined) return { type: "kept", file };
+    this.#records.set(file, {
+      ...await describeCopy(study, video, { folder, base }),
+      sha256: written.sha256,
+      ...startsOver && { lacks_corrections: true },
+    });
+    return { type: "written", base, videos: written.videos };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#reader[Symbol.asyncDispose]();
+    if (this.#records.size === 0) return;
+    await this.#study.folders.update(this.#folder, ({ copies }) => {
+      for (const [file, record] of this.#records) copies[recordedPath(this.#folder, file)] = record;
+    });
+  }
+
+  /** Returns `undefined` if the copy has appeared meanwhile. */
+  #write(source: string, file: string, frames: readonly SuggestedSwap[]) {
+    const { labels } = this.#reader;
+    return withStagingFile(file, async (copy) => {
+      // This names the source, and not the copy, if it is unreadable.
+      await labels.requireSelfContained([source]);
+      await copyContent(source, copy);
+      const videos = await labels.addSuggestions({ copy, source, frames });
+      const { sha256 } = await digestFile(copy);
+      if (!await moveIfAbsent(copy, file)) return undefined;
+      return { sha256, videos: videos.map((video) => video ?? file) };
+    });
+  }
+}
+
+/** Permissions are not copied, because people protect their predictions from changes. */
+async function copyContent(source: string, copy: string): Promise<void> {
+  using target = await Deno.create(copy);
+  for await (const part of readParts(source)) await writeFully(target, part);
+}

@@ -1,0 +1,79 @@
+/** Identifies a study's files by their content. A file whose stamp is unchanged is not read again. */
+
+import { memoized } from "../../base/memoized.ts";
+import { digestFile } from "../../files/transfer/file_digest.ts";
+import { stampOf } from "../../os/disk/file_stamp.ts";
+import { type PoseSignature, sharePoses } from "../../sleap/labels/pose_signature.ts";
+import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { nameOf } from "../../sleap/runner/foreign_path.ts";
+import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
+import { fileInfo } from "./study_folders.ts";
+
+/** A snapshot of files. Each answer is `undefined` for a file that is absent or unreadable. */
+export class FileContents implements AsyncDisposable {
+  readonly #known: KnownPredictions;
+  readonly #reader = borrowResultReader();
+
+  constructor(known: KnownPredictions) {
+    this.#known = known;
+  }
+
+  readonly sha256 = memoized((path: string): Promise<string | undefined> =>
+    this.#fact(path, "sha256", async () => (await digestFile(path)).sha256)
+  );
+
+  readonly signature = memoized((path: string): Promise<PoseSignature | undefined> =>
+    this.#fact(path, "signature", () => this.#reader.labels.poseSignature(path))
+  );
+
+  /** Returns the name of a file's first video. Its folder and format may differ between computers. */
+  readonly videoName = memoized(async (path: string): Promise<string | undefined> => {
+    const [first] = await this.#fact(path, "videos", async () => {
+      const [listed = []] = await this.#reader.labels.listVideos([path]);
+      return listed.map(({ files: [first = ""] }) => first);
+    }) ?? [];
+    return first && recordingName(first);
+  });
+
+  /** Returns a digest of a file's poses, or of its bytes if those cannot be compared. */
+  async poses(path: string): Promise<string | undefined> {
+    return (await this.signature(path))?.digest ?? await this.sha256(path);
+  }
+
+  /** Returns whether two files come from the same predictions. */
+  async areRelated(one: string, other: string): Promise<boolean | undefined> {
+    const first = await this.signature(one);
+    const second = first && await this.signature(other);
+    if (first === undefined || second === undefined) return undefined;
+    if (first.sample.length > 0 && second.sample.length > 0) {
+      return sharePoses(first.sample, second.sample);
+    }
+    return await this.videoName(one) === await this.videoName(other);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#known.save();
+    await this.#reader[Symbol.asyncDispose]();
+  }
+
+  async #fact<Name extends keyof KnownPrediction>(
+    path: string,
+    name: Name,
+    read: () => Promise<NonNullable<KnownPrediction[Name]>>,
+  ): Promise<KnownPrediction[Name] | undefined> {
+    const info = fileInfo(path);
+    try {
+      return info && await this.#known.fact({ path, stamp: stampOf(info) }, name, read);
+    } catch (error) {
+      const { NotFound, PermissionDenied } = Deno.errors;
+      if ([LabelsRefused, NotFound, PermissionDenied].some((kind) => error instanceof kind)) return;
+      throw error;
+    }
+  }
+}
+
+/** Returns `cage1` for the path of `cage1.mp4` or of `cage1.predictions.slp`, from any system. */
+export function recordingName(path: string): string {
+  return nameOf(path).replace(/\.predictions\.slp$|\.[^.]+$/i, "").normalize();
+}

@@ -1,0 +1,170 @@
+/** Reads the folders of a study and the records in them, each at most once. */
+
+import { basename, dirname, join } from "node:path";
+import type { z } from "zod";
+import { memoized } from "../../base/memoized.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import {
+  type Provenance,
+  PROVENANCE_NAME,
+  provenancePathOf,
+  readProvenance,
+} from "../../client/job/provenance.ts";
+import { replaceText } from "../../client/job/staging_file.ts";
+import { readTextInline, readTextSync, TextFileError } from "../../os/disk/text_file.ts";
+import { ancestorsOf } from "../../os/platform/paths.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import {
+  CORRECTION_ENDING,
+  type CorrectionRecord,
+  correctionSchema,
+  FOLDER_RECORD,
+  type FolderRecord,
+  folderRecordSchema,
+  OLD_COPY_RECORD,
+  oldCopyRecordSchema,
+} from "./study_records.ts";
+
+const RECORD_TEXT = { what: "study record", bytesMax: 256 * 1024 ** 2 };
+/** Levels above a folder that are searched for a renamed one. Three reach over `study/day1/predictions`. */
+const LEVELS_MAX = 3;
+/** A folder with more subfolders is not searched. Higher: a study with a folder per video is slower. */
+const SUBFOLDERS_MAX = 256;
+
+/** The names in a folder. A link is among the files, and may also be a folder. */
+interface Listing {
+  readonly files: ReadonlySet<string>;
+  readonly folders: ReadonlySet<string>;
+}
+
+/** A snapshot of folders. All paths are absolute. */
+export class StudyFolders {
+  /** A sentence for each record that cannot be read, by its folder. */
+  readonly problems = new Map<string, string>();
+  readonly #provenances = new Map<string, Promise<Provenance | undefined>>();
+
+  readonly list = memoized((folder: string): Listing => {
+    const [files, folders] = [new Set<string>(), new Set<string>()];
+    try {
+      for (const { name, isFile, isDirectory } of Deno.readDirSync(folder)) {
+        if (!isDirectory) files.add(name);
+        if (!isFile && !name.startsWith(".")) folders.add(name);
+      }
+    } catch (error) {
+      if (!isUnreachable(error)) throw error;
+    }
+    return { files, folders };
+  });
+
+  /** Returns the folders in which the rest of a study may lie, the nearest first. */
+  readonly neighbours = memoized((folder: string): string[] => {
+    const above = ancestorsOf(folder);
+    // Looking into everything in `/home` or `/mnt` would mount other people's shares.
+    const levels = Math.max(1, Math.min(LEVELS_MAX, above.length - 3));
+    return [...new Set(above.slice(0, levels + 1).flatMap(this.#withSubfolders))];
+  });
+
+  readonly #withSubfolders = memoized((folder: string): string[] => {
+    const { folders } = this.list(folder);
+    const names = folders.size > SUBFOLDERS_MAX ? [] : [...folders].sort();
+    return [folder, ...names.map((name) => join(folder, name))];
+  });
+
+  readonly record = memoized((folder: string): FolderRecord => this.#readRecord(folder));
+
+  /** Returns the name of the copy of each predictions file, as version 0.3.0 has recorded it. */
+  oldCopies(folder: string): Record<string, string> {
+    return this.#read(join(folder, OLD_COPY_RECORD), oldCopyRecordSchema) ?? {};
+  }
+
+  /** Returns whether its folder lists a file. */
+  has(path: string): boolean {
+    return this.list(dirname(path)).files.has(basename(path));
+  }
+
+  correction(file: string): CorrectionRecord | undefined {
+    const path = file + CORRECTION_ENDING;
+    return this.has(path) ? this.#read(path, correctionSchema) : undefined;
+  }
+
+  provenance(path: string): Promise<Provenance | undefined> {
+    const known = this.#provenances.get(path);
+    if (known !== undefined || !this.has(path)) return known ?? Promise.resolve(undefined);
+    const reading = readProvenance(path, readTextInline);
+    this.#provenances.set(path, reading);
+    return reading;
+  }
+
+  /** Saves a second read of a record that the caller has. */
+  addProvenance(path: string, record: Provenance | undefined): void {
+    this.#provenances.set(path, Promise.resolve(record));
+  }
+
+  /** Returns the record of the job that has made `file`, in a shared folder or in its own. */
+  async tracking(file: string): Promise<Provenance | undefined> {
+    const record = await this.provenance(provenancePathOf(file)) ??
+      await this.provenance(join(dirname(file), PROVENANCE_NAME));
+    return downloadedDigest(record, file) === undefined ? undefined : record;
+  }
+
+  /**
+   * Changes the record of a folder as it is on the disk now. The snapshot keeps the old one.
+   *
+   * @throws {UsageError} If a record in the folder is damaged.
+   */
+  async update(folder: string, change: (record: FolderRecord) => void): Promise<void> {
+    const record = this.#readRecord(folder);
+    this.requireReadable(folder);
+    const before = JSON.stringify(record);
+    change(record);
+    const text = JSON.stringify(record);
+    if (text !== before) await replaceText(join(folder, FOLDER_RECORD), text);
+  }
+
+  /** @throws {UsageError} If a record that was read in the folder is damaged. */
+  requireReadable(folder: string): void {
+    const problem = this.problems.get(folder);
+    if (problem !== undefined) throw new UsageError(problem, { kind: "bad_input" });
+  }
+
+  #readRecord(folder: string): FolderRecord {
+    return this.#read(join(folder, FOLDER_RECORD), folderRecordSchema) ??
+      { format: 1, copies: {}, copy_folders: [], exports: {} };
+  }
+
+  #read<Value>(path: string, schema: z.ZodType<Value>): Value | undefined {
+    if (fileInfo(path) === undefined) return undefined;
+    try {
+      const decoded = decodeJson(readTextSync(path, RECORD_TEXT), schema);
+      if (decoded.ok) return decoded.value;
+      const advice = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.";
+      this.problems.set(dirname(path), `${path} is damaged or from a later release. ${advice}`);
+    } catch (error) {
+      if (!(error instanceof TextFileError)) throw error;
+      this.problems.set(dirname(path), error.message);
+    }
+    return undefined;
+  }
+}
+
+/** Returns the digest that a result had when it was downloaded. */
+export function downloadedDigest(record: Provenance | undefined, file: string): string | undefined {
+  const name = basename(file).normalize();
+  return record?.results.find(({ path }) => path.normalize() === name)?.sha256;
+}
+
+/** Returns `undefined` unless `path` leads to a file that this user may see. */
+export function fileInfo(path: string): Deno.FileInfo | undefined {
+  try {
+    const info = Deno.statSync(path);
+    return info.isFile ? info : undefined;
+  } catch (error) {
+    if (isUnreachable(error)) return undefined;
+    throw error;
+  }
+}
+
+/** A neighbouring folder may be a colleague's, or a share that has gone. Each has its own error code. */
+function isUnreachable(error: unknown): boolean {
+  return error instanceof Error && "code" in error;
+}

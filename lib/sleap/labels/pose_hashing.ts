@@ -1,0 +1,114 @@
+/**
+ * Computes the signature of a file's poses, in constant memory. Saving a file changes its bytes even
+ * without an edit, so the digest leaves out the layout, the order of rows, suggestions and paths.
+ *
+ * Studies record these digests, so the computation must never change.
+ */
+
+import { createHash } from "node:crypto";
+import type { File } from "h5wasm/node";
+import { type PoseSignature, SAMPLED_POSES } from "./pose_signature.ts";
+import { reviewMarkSchema } from "./review/review_source.ts";
+import { LabelTable, rowsOf } from "./training_package/label_table.ts";
+import { withLabelsFile } from "./training_package/labels_file.ts";
+import { LabelsRefused } from "./training_package/refusal.ts";
+import { skeletonsOf, storedMetadata, trackNames } from "./training_package/skeleton_list.ts";
+
+const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
+const POSE_COLUMNS = ["instance_type", "track", "from_predicted", "point_id_start", "point_id_end"];
+const OTHER_TABLES = ["masks", "bboxes", "centroids"];
+/** A tracker without a limit may start this many tracks in a long video. */
+const TRACKS_MAX = 1_000_000;
+
+const coordinates = new Float32Array(2);
+const coordinateBits = new Int32Array(coordinates.buffer);
+
+/** @throws {LabelsRefused} If the file is not as SLEAP writes it. */
+export function readPoseSignature(path: string): Promise<PoseSignature> {
+  return withLabelsFile(path, "r", (file) => {
+    const { sums, sample } = hashPoses(file);
+    const text = JSON.stringify([sums, trackNames(file, TRACKS_MAX), skeletonsOf(file)]);
+    const hasOthers = OTHER_TABLES.some((name) => LabelTable.open(file, name)?.rows);
+    return {
+      digest: hasOthers ? null : createHash("sha256").update(text).digest("hex").slice(0, 32),
+      sample,
+      isSelection: reviewMarkSchema.safeParse(storedMetadata(file)).success,
+    };
+  });
+}
+
+/** Gives each pose two 32-bit hashes, whose sums do not depend on the order of the poses. */
+function hashPoses(file: File): { sums: number[]; sample: number[] } {
+  const poses = new RowCursor(file, "instances", POSE_COLUMNS);
+  const labelled = new RowCursor(file, "points", ["x", "y", "visible"]);
+  const predicted = new RowCursor(file, "pred_points", ["x", "y", "visible"]);
+  const sample: number[] = [];
+  let [lowSum, highSum] = [0, 0];
+  const frames = rowsOf(LabelTable.open(file, "frames"), FRAME_COLUMNS);
+  for (const [video = 0, frame = 0, start = 0, end = 0] of frames) {
+    for (let pose = start; pose < end; pose++) {
+      poses.seek(pose);
+      const points = poses.value(0) === 0 ? labelled : predicted;
+      let [low, high, isEmpty] = [mix(1, frame), mix(2, frame), true];
+      for (let point = poses.value(3), last = poses.value(4); point < last; point++) {
+        points.seek(point);
+        const isShown = points.value(2) !== 0 && Number.isFinite(points.value(0) + points.value(1));
+        coordinates[0] = isShown ? points.value(0) : Infinity;
+        coordinates[1] = isShown ? points.value(1) : Infinity;
+        const x = coordinateBits[0] ?? 0, y = coordinateBits[1] ?? 0;
+        low = mix(mix(low, x), y);
+        high = mix(mix(high, y), x);
+        isEmpty &&= !isShown;
+      }
+      if (!isEmpty) keepSmallest(sample, low >>> 0);
+      const role = 4 * video + 2 * poses.value(0) + Number(poses.value(2) >= 0);
+      lowSum = (lowSum + mix(mix(low, poses.value(1)), role)) >>> 0;
+      highSum = (highSum + mix(mix(high, role), poses.value(1))) >>> 0;
+    }
+  }
+  return { sums: [lowSum, highSum], sample };
+}
+
+/** Adds a word to a hash, with the constants of MurmurHash3's finalizer. */
+function mix(hash: number, word: number): number {
+  let bits = (Math.imul(hash, 0x9e3779b1) + word) | 0;
+  bits = Math.imul(bits ^ bits >>> 16, 0x85ebca6b);
+  bits = Math.imul(bits ^ bits >>> 13, 0xc2b2ae35);
+  return bits ^ bits >>> 16;
+}
+
+function keepSmallest(sample: number[], hash: number): void {
+  if (hash >= (sample[SAMPLED_POSES - 1] ?? Infinity) || sample.includes(hash)) return;
+  sample.push(hash);
+  sample.sort((one, other) => one - other).splice(SAMPLED_POSES);
+}
+
+/** Reads rows by their number. It is fast if the numbers rise, as they do in SLEAP's files. */
+class RowCursor {
+  readonly #table: LabelTable | undefined;
+  readonly #names: readonly string[];
+  #slice: readonly Float64Array[] = [];
+  #from = 0;
+  #at = 0;
+
+  constructor(file: File, table: string, names: readonly string[]) {
+    this.#table = LabelTable.open(file, table, Infinity);
+    this.#names = names;
+  }
+
+  seek(row: number): void {
+    this.#at = row - this.#from;
+    if (this.#at >= 0 && this.#at < (this.#slice[0]?.length ?? 0)) return;
+    const [slice] = this.#table?.slicesBetween([row, Infinity], ...this.#names) ?? [];
+    if (slice === undefined || row < 0) {
+      throw new LabelsRefused(
+        "The labels refer to a pose that they lack. Save them again in SLEAP.",
+      );
+    }
+    [this.#slice, this.#from, this.#at] = [slice, row, 0];
+  }
+
+  value(column: number): number {
+    return this.#slice[column]?.[this.#at] ?? NaN;
+  }
+}

@@ -1,0 +1,238 @@
+/** Tests a study against seeded sequences of its owner's habits. Each file and table lists its own edits. */
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import fc from "fast-check";
+import { proofreadingOf } from "../../../lib/api/study/study_state.ts";
+import { UsageError } from "../../../lib/base/usage_error.ts";
+import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { withFolder } from "../../support/condition.ts";
+import { edit, Laptop, type Poses, posesIn, write } from "./study_scene.ts";
+
+const tableIn = (path: string): Poses => JSON.parse(Deno.readTextFileSync(path));
+const hasAll = (edits: readonly number[], wanted: readonly number[]) =>
+  wanted.every((one) => edits.includes(one));
+
+class Owner {
+  readonly #top: string;
+  /** The edits of each video's file that counted when it was archived. Further work replaces them. */
+  readonly #archived = new Map<string, readonly number[]>();
+  #laptop: Laptop;
+  #root: string;
+  #folders = ["tracked", "proofread"];
+  #serial = 0;
+
+  constructor(top: string) {
+    this.#top = top;
+    this.#root = join(top, "study");
+    this.#laptop = new Laptop(join(top, "home"));
+  }
+
+  /** Each takes a number that chooses among the files. */
+  readonly habits = {
+    // Every day's recording has the same name.
+    track: async (pick: number) => {
+      const video = `cage${++this.#serial}`;
+      await this.#laptop.track(
+        join(this.#folder(0), pick % 2 ? video : `day${this.#serial}/video`),
+        video,
+      );
+    },
+    review: () => this.#review(),
+    correct: (pick: number) => this.#edit(pick, (path) => path),
+    saveAs: (pick: number) =>
+      this.#edit(pick, (path) => path.replace(/\.slp$/, `${" copy".repeat(1 + pick % 2)}.slp`)),
+    saveAsAnything: (pick: number) =>
+      this.#edit(pick, (path) => join(dirname(path), `final${this.#serial}.slp`)),
+    saveUnchanged: (pick: number) => this.#pick(".slp", pick).forEach((path) => edit(path, [])),
+    export: async (pick: number) => {
+      const folder = this.#folder(pick);
+      const files = this.#files(".slp").filter((path) => path.startsWith(folder));
+      if (files.length === 0) return;
+      await this.#laptop.export(folder);
+      deepEqual(await this.#laptop.export(folder), [], "a repeated export has work to do");
+      for (const path of files) {
+        const { file, exports } = await this.#laptop.state(path);
+        ok(
+          file !== path || exports.some(({ state }) => state === "current"),
+          `${path} has no current table`,
+        );
+      }
+    },
+    putTableBack: (pick: number) => {
+      const [[from], [to]] = [this.#pick(".csv", pick), this.#pick(".csv", pick >> 3)];
+      if (from && to && from !== to) copyFileSync(from, to);
+    },
+    archive: (pick: number) => this.#archive(pick),
+    move: () =>
+      this.#unchangedBy(() =>
+        renameSync(this.#root, this.#root = join(this.#top, `moved${++this.#serial}`))
+      ),
+    copyWithoutDates: () =>
+      this.#unchangedBy(() => {
+        const disk = join(this.#top, `disk${++this.#serial}`);
+        for (const path of this.#files("")) {
+          write(path.replace(this.#root, disk), Deno.readFileSync(path));
+        }
+        this.#root = disk;
+      }),
+    renameFolder: (pick: number) => {
+      const old = this.#folder(pick);
+      this.#folders = this.#folders.with(pick % 2, `${basename(old)}_`);
+      if (existsSync(old)) renameSync(old, this.#folder(pick));
+    },
+    colleague: () =>
+      this.#unchangedBy(() => this.#laptop = new Laptop(join(this.#top, `home${++this.#serial}`))),
+  };
+
+  /** Checks the answer for each file against the edits that the files and tables really have. */
+  async check(): Promise<void> {
+    for (const [video, paths] of Map.groupBy(this.#files(".slp"), (path) => posesIn(path).video)) {
+      const versions = paths.map((path) => posesIn(path).edits);
+      const wanted = [...versions.flat(), ...this.#archived.get(video) ?? []];
+      for (const path of paths) {
+        const { state, file, files, exports } = await this.#laptop.state(path);
+        deepEqual(files.map((one) => one.path).sort(), paths, `the versions of ${path}`);
+        ok(
+          file === null || hasAll(posesIn(file).edits, wanted),
+          `${file} counts without all edits`,
+        );
+        ok(state !== "untouched" || wanted.length === 0, `${path} is called untouched`);
+        ok(
+          state !== "conflict" || new Set(versions.map(String)).size > 1,
+          `${path} has a conflict`,
+        );
+        for (const { file } of exports.filter((one) => one.state === "current")) {
+          ok(
+            tableIn(file).video === video && hasAll(tableIn(file).edits, wanted),
+            `${file} is stale`,
+          );
+        }
+      }
+    }
+  }
+
+  async #review(): Promise<void> {
+    const before = this.#files(".slp").map((path) => ({ path, poses: posesIn(path) }));
+    try {
+      const { warnings, copies = [] } = await this.#laptop.review(this.#folder(0), this.#folder(1));
+      for (const { file } of copies.filter(({ kept }) => !kept)) {
+        const twin = before.find(({ path, poses }) =>
+          path.startsWith(this.#folder(1)) && poses.video === posesIn(file).video
+        );
+        equal(twin, undefined, `${file} is a second copy`);
+      }
+      for (const [, path = ""] of warnings.join("\n").matchAll(/move (.*) away/g)) {
+        const { video, edits } = posesIn(path);
+        const other = before.find((one) =>
+          one.path !== path && one.poses.video === video && hasAll(one.poses.edits, edits)
+        );
+        ok(other, `the advice would discard ${path}`);
+      }
+    } catch (error) {
+      // Every video may be archived, or have a conflict.
+      if (
+        !(error instanceof UsageError &&
+          /has no results|Left out|Cannot read the folder/.test(error.message))
+      ) throw error;
+    }
+    for (const { path, poses } of before) deepEqual(posesIn(path), poses);
+  }
+
+  #edit(pick: number, targetOf: (path: string) => string): void {
+    for (const path of this.#pick(".slp", pick)) {
+      this.#archived.delete(posesIn(path).video);
+      edit(path, [++this.#serial], targetOf(path));
+    }
+  }
+
+  /** Exports a file and takes it away: alone, or with all of the video's files in its folder. */
+  async #archive(pick: number): Promise<void> {
+    for (const path of this.#pick(".slp", pick)) {
+      await this.#laptop.export(path);
+      const [{ file }, { video }] = [await this.#laptop.state(path), posesIn(path)];
+      if (file !== null) this.#archived.set(video, posesIn(file).edits);
+      const gone = this.#files(".slp").filter((one) =>
+        dirname(one) === dirname(path) && posesIn(one).video === video
+      );
+      for (const one of this.#files("")) {
+        if (pick & 8 ? one === path : gone.some((slp) => one.startsWith(slp.slice(0, -3)))) {
+          rmSync(one);
+        }
+      }
+    }
+  }
+
+  async #unchangedBy(change: () => void): Promise<void> {
+    const answers = async () => {
+      const all = [];
+      for (const path of this.#files(".slp")) {
+        all.push(proofreadingOf(await this.#laptop.state(path)));
+      }
+      return JSON.stringify(
+        all,
+        (_, value) => typeof value === "string" ? value.replace(this.#root, "") : value,
+        1,
+      );
+    };
+    const before = await answers();
+    change();
+    equal(await answers(), before);
+  }
+
+  #folder(pick: number): string {
+    return join(this.#root, this.#folders[pick % 2] ?? "");
+  }
+
+  #files(ending: string): string[] {
+    return readdirSync(this.#root, { recursive: true, encoding: "utf8" }).map((name) =>
+      join(this.#root, name)
+    )
+      .filter((path) => path.endsWith(ending) && statSync(path).isFile()).sort();
+  }
+
+  #pick(ending: string, pick: number): string[] {
+    const files = this.#files(ending).filter((path) => !basename(path).startsWith("quality"));
+    return files.splice(pick % files.length, 1);
+  }
+}
+
+const HABITS = [
+  "track",
+  "review",
+  "review",
+  "correct",
+  "correct",
+  "saveAs",
+  "saveAsAnything",
+  "saveUnchanged",
+  "export",
+  "export",
+  "putTableBack",
+  "archive",
+  "move",
+  "copyWithoutDates",
+  "renameFolder",
+  "colleague",
+] as const;
+
+Deno.test("no stale table is called current, and no advice discards a correction", async () => {
+  await using _reader = borrowResultReader();
+  const steps = fc.array(fc.tuple(fc.constantFrom(...HABITS), fc.nat(63)), {
+    maxLength: 16,
+    size: "max",
+  });
+  await fc.assert(
+    fc.asyncProperty(fc.nat(1), steps, (first, sequence) =>
+      withFolder(async (folder) => {
+        const owner = new Owner(folder);
+        await owner.habits.track(first);
+        for (const [habit, pick] of sequence) {
+          await owner.habits[habit](pick);
+          await owner.check();
+        }
+      })),
+    { numRuns: 200 },
+  );
+});
