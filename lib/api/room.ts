@@ -39,6 +39,7 @@ import type {
 import { localRow, publishedRow, publishedRows } from "./public/model_rows.ts";
 import { publicStatus } from "./public/public_form.ts";
 import { describeJob } from "./public/public_options.ts";
+import { type StudyStep, studySteps } from "./study/study_jobs.ts";
 import { findTrainingFault, findTrainingModels } from "./submit/awaited_training.ts";
 import {
   planOfRequest,
@@ -199,6 +200,11 @@ export class Room implements PublicRoom {
    */
   withFlags(jobs: readonly JobView[], waitMs?: number): Promise<JobView[]> {
     return this.#flags.addTo(jobs, waitMs);
+  }
+
+  /** Returns the part that each of this computer's batches plays in its study. */
+  studySteps(): Promise<ReadonlyMap<JobId, StudyStep>> {
+    return studySteps(this.#connection.store);
   }
 
   /**

@@ -1,13 +1,16 @@
 /** Sends results to the browser, from this computer or straight from their worker. */
 
-import { basename, join } from "node:path";
+import { basename, dirname } from "node:path";
 import { pathNames, sharedFolders } from "../api/view/job_names.ts";
 import { Failure } from "../base/failure.ts";
-import type { JobId } from "../base/id.ts";
+import { isJobId, type JobId } from "../base/id.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import { predictionsIn } from "../sleap/labels/result_contents.ts";
+import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { JobSource } from "./job_source.ts";
+import { isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { RemoteJobs } from "./remote_jobs.ts";
 import type { ShownJob } from "./shown_job.ts";
 
@@ -17,51 +20,121 @@ export interface ResultSources {
   readonly remote: RemoteJobs;
 }
 
-/** Returns the response for file `number` of a task's results, or `undefined` if there is none. */
-export async function fileDownload(
-  id: JobId,
-  { results, number }: { readonly results: ResultFiles; readonly number: number },
-  { remote }: ResultSources,
-): Promise<Response | undefined> {
-  const path = results.files[number]?.path;
-  if (path === undefined) return undefined;
-  return attachment(basename(path), await openResult(id, results, path, remote));
+/** A task, or a video that another job of its study has tracked. */
+interface ArchivedTask {
+  readonly id: JobId | undefined;
+  readonly input: string;
+  /** Why it has no results. */
+  readonly problem: string | undefined;
+  readonly row: VideoQuality | undefined;
 }
 
-/** Returns a ZIP file of a job's results. With several tasks, each has a folder. */
-export function archiveDownload(shown: ShownJob, sources: ResultSources): Response {
+/** Returns the response for one of a task's files. */
+export async function fileDownload(
+  id: JobId,
+  file: OfferedFile,
+  { remote }: ResultSources,
+): Promise<Response> {
+  return attachment(basename(file.name), await openResult(id, file, remote));
+}
+
+/**
+ * Returns a ZIP file of a job's results. With several tasks, each has a folder.
+ *
+ * @param study For a batch, the rows of its whole study.
+ */
+export function archiveDownload(
+  shown: ShownJob,
+  study: readonly VideoQuality[],
+  sources: ResultSources,
+): Response {
   const { title, runName, jobId } = shown.job;
   const name = safeName(pathNames(title ?? runName ?? jobId).at(-1) ?? jobId);
-  return attachment(`${name}.zip`, zipStream(membersOf(shown, sources)));
+  return attachment(
+    `${name}.zip`,
+    zipStream(membersOf(jobId, archivedTasks(shown, study), sources)),
+  );
+}
+
+function archivedTasks({ job, tasks }: ShownJob, study: readonly VideoQuality[]): ArchivedTask[] {
+  const rows = Map.groupBy(study, (row) => row.taskId ?? row.predictions ?? row.video);
+  const names = new Set(study.map(({ video }) => video));
+  const own = tasks.filter((task) => task === job || task.role !== "shard")
+    .map(({ jobId, state, input = jobId }) => {
+      const id = jobOfRunId(jobId);
+      return {
+        id,
+        input,
+        problem: state === "succeeded" ? undefined : `it is ${state}`,
+        row: rows.get(id)?.[0],
+      };
+    })
+    // A later job may have tracked a video again.
+    .filter(({ row, input }) => row !== undefined || !names.has(input));
+  for (const { id } of own) rows.delete(id);
+  const others = [...rows].flatMap(([key, [row]]) =>
+    row === undefined ? [] : {
+      id: isJobId(key) ? key : undefined,
+      input: row.video,
+      problem: row.predictions === undefined ? row.unmeasured : undefined,
+      row,
+    }
+  );
+  return [...others, ...own];
 }
 
 async function* membersOf(
-  { job, tasks }: ShownJob,
-  { jobs, remote }: ResultSources,
+  jobId: JobId,
+  tasks: readonly ArchivedTask[],
+  sources: ResultSources,
 ): AsyncGenerator<ZipMember, void> {
-  const delivering = tasks.filter((task) => task === job || task.role !== "shard");
-  const shared = sharedFolders(delivering.map(({ input = "" }) => input));
+  const shared = sharedFolders(tasks.map(({ input }) => input));
   const missing: string[] = [];
+  const stale: string[] = [];
   const folders = new Set<string>();
-  for (const { jobId, state, input = jobId } of delivering) {
-    const id = jobOfRunId(jobId);
-    const name = pathNames(input).slice(shared.length).map(safeName).join("/");
+  for (const [at, task] of tasks.entries()) {
+    const name = pathNames(task.input).slice(shared.length).map(safeName).join("/");
     // Two names may differ only in unsafe characters or case, which some file systems ignore.
-    const folder = folders.has(name.toLowerCase()) ? `${name}.${id}` : name;
+    const folder = folders.has(name.toLowerCase()) ? `${name}.${task.id ?? at}` : name;
     folders.add(name.toLowerCase());
-    const results = state !== "succeeded"
-      ? `it is ${state}`
-      : await jobs.downloaded(id) ?? await remoteResults(id, remote);
-    if (typeof results === "string") {
-      missing.push(`${input}: ${results}\n`);
+    const files = task.problem ?? await filesOf(task, sources);
+    if (typeof files === "string") {
+      missing.push(`${task.input}: ${files}\n`);
       continue;
     }
-    for (const { path } of results.files) {
-      const readable = await openResult(id, results, path, remote);
-      yield { path: delivering.length > 1 ? `${folder}/${path}` : path, content: { readable } };
+    for (const file of files) {
+      const path = tasks.length > 1 ? `${folder}/${file.name}` : file.name;
+      if (file.warning !== "") stale.push(`${path}: ${file.warning}\n`);
+      yield {
+        path,
+        content: { readable: await openResult(task.id ?? jobId, file, sources.remote) },
+      };
     }
   }
   if (missing.length > 0) yield { path: "not-included.txt", content: missing.join("") };
+  if (stale.length > 0) yield { path: "STALE-FILES.txt", content: stale.join("") };
+}
+
+/** Returns a task's files, or why they are not available. */
+async function filesOf(
+  { id, row }: ArchivedTask,
+  { jobs, remote }: ResultSources,
+): Promise<OfferedFile[] | string> {
+  const downloaded = id && await jobs.downloaded(id);
+  const [file, folder] = [row?.predictions, dirname(row?.predictions ?? "")];
+  // The task's own records may have expired, or name the disk that the study was copied from.
+  const isHere = file !== undefined && downloaded?.folder !== folder &&
+    (downloaded === undefined || predictionsIn(downloaded).length > 0) &&
+    await isPlainFile(file, folder);
+  if (isHere) {
+    return await offeredFiles({ folder, files: [{ path: basename(file) }] }, row?.proofreading);
+  }
+  if (id === undefined) return "its task is not known";
+  if (downloaded) {
+    return await offeredFiles(downloaded, row?.proofreading ?? await jobs.proofreading(id));
+  }
+  const results = await remoteResults(id, remote);
+  return typeof results === "string" ? results : await offeredFiles(results);
 }
 
 /** Returns the results, or why they are not available. */
@@ -76,12 +149,12 @@ async function remoteResults(id: JobId, remote: RemoteJobs): Promise<ResultFiles
 
 async function openResult(
   id: JobId,
-  { folder, readText }: ResultFiles,
-  path: string,
+  { name, local }: OfferedFile,
   remote: RemoteJobs,
 ): Promise<ReadableStream<Uint8Array>> {
-  if (readText !== undefined) return await remote.resultStream(id, path, Infinity);
-  return (await Deno.open(join(folder, path))).readable;
+  return local === undefined
+    ? await remote.resultStream(id, name, Infinity)
+    : (await Deno.open(local)).readable;
 }
 
 /** Makes a user's text one name that every file system accepts. */

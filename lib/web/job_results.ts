@@ -1,6 +1,7 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
 import { join } from "node:path";
+import { videoTitle } from "../api/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
@@ -10,14 +11,17 @@ import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
 import { readTrainings } from "../sleap/labels/result_contents.ts";
+import type { Proofreading } from "../sleap/quality/proofreading.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { pageMetricsOf } from "./model_figures.ts";
+import { type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
 import { type PlayedVideo, playedVideo, type SubmittedFiles } from "./played_video.ts";
 
 /** Results, and the absolute paths of the files that belong to them. */
 export interface ShownResults {
   readonly page: PageResults;
+  readonly offered: readonly OfferedFile[];
   readonly images: readonly string[];
   readonly video: string | undefined;
   readonly predictions: ShownPredictions | undefined;
@@ -34,8 +38,9 @@ export interface ResultContext {
   /** The task's files, if this computer submitted it. No other video is served. */
   readonly submitted: SubmittedFiles | undefined;
   readonly labels: ForeignLabels;
-  /** Returns the path of a result on this computer, which may take a copy from its worker. */
-  localPath(path: string): Promise<string>;
+  readonly proofreading: Proofreading | undefined;
+  /** Returns the path of a temporary copy of a result. */
+  copyFromWorker(path: string): Promise<string>;
 }
 
 /** Reads what the page shows of `results`. */
@@ -65,17 +70,22 @@ export async function readResults(
       )),
     };
   });
-  const path = results.files.map(({ path }) => path).find(isPredictionsFile);
-  const predictions = path === undefined ? undefined : await readPredictions(path, context)
-    .catch((error: unknown) => unread(`Cannot show ${path}: ${errorMessage(error)}`));
+  const { proofreading } = context;
+  const offered = await offeredFiles(results, proofreading);
+  const played = offered.find(({ local }) => local !== undefined && local === proofreading?.file) ??
+    offered.find(({ name }) => isPredictionsFile(name));
+  const predictions = played && await readPredictions(played, context)
+    .catch((error: unknown) => unread(`Cannot show ${played.name}: ${errorMessage(error)}`));
   return {
     page: {
       folder: cleanText(results.folder),
-      files: results.files.map(({ path }) => cleanText(path)),
+      files: offered.map(({ name }) => cleanText(name)),
+      fileWarnings: offered.map(({ warning }) => warning),
       problems,
       trainings,
-      predictions: predictions ? pagePredictionsOf(predictions) : null,
+      predictions: predictions ? pagePredictionsOf(predictions, proofreading) : null,
     },
+    offered,
     images,
     video: predictions && "path" in predictions.video ? predictions.video.path : undefined,
     predictions,
@@ -83,10 +93,10 @@ export async function readResults(
 }
 
 async function readPredictions(
-  path: string,
-  { submitted, labels, localPath }: ResultContext,
+  { name, local }: OfferedFile,
+  { submitted, labels, copyFromWorker }: ResultContext,
 ): Promise<ShownPredictions> {
-  const file = await localPath(path);
+  const file = local ?? await copyFromWorker(name);
   const preview = await labels.previewPredictions(file);
   if (preview === undefined) throw new Error("it has no predicted frames");
   const video = await playedVideo(submitted, preview.videoPath);
@@ -96,10 +106,28 @@ async function readPredictions(
   return { file, preview: { ...preview, shape, size: shape ?? preview.size }, video };
 }
 
-function pagePredictionsOf({ preview, video: played }: ShownPredictions): PagePredictions {
+function versionText(played: string, { state, file, versions }: Proofreading): string {
+  if (state === "conflict") {
+    return `${versions.map(videoTitle).join(" and ")} differ, so none counts. This is ${
+      videoTitle(played)
+    }.`;
+  }
+  if (state !== "corrected") return "";
+  return played === file
+    ? `This is the corrected file, ${videoTitle(file)}.`
+    : `This lacks the corrections in ${
+      videoTitle(file ?? versions.join())
+    }, which the dashboard cannot read.`;
+}
+
+function pagePredictionsOf(
+  { file, preview, video: played }: ShownPredictions,
+  proofreading: Proofreading | undefined,
+): PagePredictions {
   const { video, videos, shape, size: { width, height }, first, last, windowFrames } = preview;
   const { tracks, trackCount, labelledFrames } = preview;
   return {
+    version: proofreading ? cleanText(versionText(file, proofreading)) : "",
     notes: [
       ...videos > 1 ? [`This is video ${video + 1} of ${videos} in the labels.`] : [],
       ...labelledFrames > 0

@@ -117,14 +117,18 @@ export class JobRoutes implements AsyncDisposable {
       })
       .get("/files/:number{[0-9]+}", async ({ req }) => {
         const id = await this.#savable(req.param("id"));
-        const file = {
-          results: (await this.#cached(id)).files,
-          number: Number(req.param("number")),
-        };
-        return required(await fileDownload(id, file, sources));
+        const file = (await this.#cached(id)).offered[Number(req.param("number"))];
+        return await fileDownload(id, required(file), sources);
       })
       .get("/archive", async ({ req }) => {
-        return archiveDownload(await this.#find(await this.#savable(req.param("id"))), sources);
+        const id = await this.#savable(req.param("id"));
+        const { qualityVersion, sources: own } = await this.#detail(id);
+        const isBatch = qualityVersion !== "" && own.length === 0;
+        return archiveDownload(
+          await this.#find(id),
+          isBatch ? await quality.study(id) : [],
+          sources,
+        );
       })
       .post(
         "/:action",
@@ -216,7 +220,14 @@ export class JobRoutes implements AsyncDisposable {
       if (!(error instanceof Failure)) throw error;
       if (source?.download !== "") return null;
       const problems = [cleanText(`Cannot read the results from a worker: ${error.message}`)];
-      return { folder: "", files: [], problems, trainings: [], predictions: null };
+      return {
+        folder: "",
+        files: [],
+        fileWarnings: [],
+        problems,
+        trainings: [],
+        predictions: null,
+      };
     }
   }
 

@@ -1,9 +1,12 @@
 /** Reads jobs, their logs and their downloaded results from the job API, for all of the dashboard. */
 
 import type { Room } from "../api/room.ts";
+import type { StudyStep } from "../api/study/study_jobs.ts";
 import type { JobView } from "../api/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
+import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { Proofreading } from "../sleap/quality/proofreading.ts";
 import type { LogSource } from "./log_tails.ts";
 import type { SubmittedFiles } from "./played_video.ts";
 import { type ShownJob, shownJob } from "./shown_job.ts";
@@ -19,6 +22,8 @@ export interface FoundJob extends ShownJob {
 export class JobSource {
   readonly #room: Room;
   readonly #computer: Room;
+  /** Has every listed prediction, so that only a new one causes a read. */
+  readonly #steps = new Map<JobId, StudyStep | undefined>();
 
   /** @param computer Has this computer's downloads and submissions, if `room` has its own records. */
   constructor(room: Room, computer = room) {
@@ -36,10 +41,11 @@ export class JobSource {
     // The view of a finished job stays the same object until it changes.
     const shown = new WeakMap<JobView, ShownJob>();
     for await (const jobs of this.#room.watch({}, (note) => log.write("info", note))) {
+      await this.#readSteps(jobs);
       yield (await this.#computer.withFlags(jobs, 0)).map((job) => {
         const known = shown.get(job);
         if (known !== undefined) return known;
-        const made = shownJob(job);
+        const made = { ...shownJob(job), step: this.#steps.get(job.jobId) };
         shown.set(job, made);
         return made;
       });
@@ -51,8 +57,10 @@ export class JobSource {
     const job = this.#room.jobWithId(id);
     const watched = await job.watchedView();
     const [view] = await this.#computer.withFlags(watched ? [watched] : [], 0);
+    await this.#readSteps(view ? [view] : []);
     return view && {
       ...shownJob(view),
+      step: this.#steps.get(view.jobId),
       description: (await job.submission())?.description,
       isRoomOwner: (await this.#room.enter()).membership.pass === undefined,
     };
@@ -71,10 +79,26 @@ export class JobSource {
     return await (await this.#computer.jobWithId(id).lastDownload())?.files();
   }
 
+  /** Returns the state of a downloaded prediction's files. */
+  async proofreading(id: JobId): Promise<Proofreading | undefined> {
+    const job = this.#computer.jobWithId(id);
+    if ((await this.#room.jobWithId(id).watchedView())?.kind !== "track") return undefined;
+    return (await job.quality())[0]?.proofreading;
+  }
+
   /** Returns the files that a task was submitted with, if that was on this computer. */
   async submitted(id: JobId): Promise<SubmittedFiles | undefined> {
     const submission = await this.#computer.jobWithId(id).submission();
     return submission?.tasks.find((task) => task.id === id);
+  }
+
+  async #readSteps(jobs: readonly JobView[]): Promise<void> {
+    const unknown = jobs.filter(({ jobId, isOurs, kind }) =>
+      isOurs && kind === "track" && !this.#steps.has(jobId)
+    );
+    if (unknown.length === 0) return;
+    const steps = await this.#computer.studySteps();
+    for (const { jobId } of unknown) this.#steps.set(jobId, steps.get(parentJobId(jobId)));
   }
 
   async *#lines(...[id, options]: Parameters<LogSource>): AsyncGenerator<string, void> {

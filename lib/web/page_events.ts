@@ -107,8 +107,11 @@ function describeEntry(
 }
 
 function eventsOf(run: RunRecord, { titles }: ShownRoom, nameOf: NameOf): PageEvent[] {
-  const { person, state, started_at_ms: atMs, duration_ms: tookMs } = run;
-  const name = titles.get(jobOfRunId(run.job_id)) ?? run.run_name;
+  const { person, state, started_at_ms: atMs, written_at_ms: endedAtMs, batch } = run;
+  // `duration_ms` counts only the time on a GPU. A record is last written when its run ends.
+  const tookMs = Math.max(run.duration_ms, endedAtMs - atMs);
+  const title = titles.get(jobOfRunId(run.job_id)) ?? run.run_name;
+  const name = batch && batch.runs > 1 ? `${title} and ${batch.runs - 1} more` : title;
   const id = `${run.job_id} on ${run.worker} ${atMs}`;
   const text = `${person} started ${name} on ${nameOf(run.worker)}`;
   const start: PageEvent = { id, atMs, kind: "job", text };

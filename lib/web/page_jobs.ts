@@ -92,6 +92,7 @@ export function pageJobsOf(
       ),
       model: cleanText(job.model ?? ""),
       kind: cleanText(job.kind ?? ""),
+      ...shown.step && { step: shown.step },
       owner: cleanText(job.person ?? "you"),
       ...labelsOf(job),
       ...job.missing && state === "succeeded" && { state: "incomplete" },

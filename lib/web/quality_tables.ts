@@ -6,8 +6,10 @@ import type { JobId } from "../base/id.ts";
 import { formatRate, formatShare } from "../base/text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
+import { type Proofreading, staleExports } from "../sleap/quality/proofreading.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
-import type { PageQuality } from "./page/job_model.ts";
+import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
+import type { PageProofreading, PageQuality } from "./page/job_model.ts";
 import { withSwapShare } from "./page/quality_text.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
@@ -29,13 +31,25 @@ export class QualityTables {
    * @throws {Failure} If the room is unreachable.
    */
   async rows(id: JobId): Promise<PageQuality[]> {
-    const jobId = parentJobId(id);
+    const all = await this.study(parentJobId(id));
+    if (id === parentJobId(id)) return all.map(pageQualityOf);
+    const later = all.slice(all.findLastIndex(({ taskId }) => taskId === id) + 1);
+    const nextTaskId =
+      later.find((row) => row.taskId && (row.figures ?? row.predictions))?.taskId ?? "";
+    return all.filter(({ taskId }) => taskId === id).map((row) => ({
+      ...pageQualityOf(row),
+      nextTaskId,
+    }));
+  }
+
+  /** Returns a row for each video of a job's study. */
+  study(jobId: JobId): Promise<VideoQuality[]> {
     const { job = this.#room.jobWithId(jobId), turn } = this.#jobs.get(jobId) ?? {};
     const rows = Promise.resolve(turn).then(() => job.quality());
     this.#jobs.delete(jobId);
     this.#jobs.set(jobId, { job, turn: Promise.allSettled([rows]) });
     for (const old of [...this.#jobs.keys()].slice(0, -JOBS_MAX)) this.#jobs.delete(old);
-    return (await rows).filter(({ taskId }) => id === jobId || taskId === id).map(pageQualityOf);
+    return rows;
   }
 }
 
@@ -47,7 +61,9 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
   const percent = (share: number | null) => share === null ? "" : `${(100 * share).toFixed(1)}%`;
   return {
     taskId,
+    nextTaskId: "",
     video: cleanText(row.video),
+    proofreading: row.proofreading ? pageProofreadingOf(row.proofreading) : null,
     videoIndex,
     severity,
     score: figures?.scoreMean ?? null,
@@ -70,5 +86,25 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
       ...place,
       ...tracks && { tracks: tracks.map(({ index, name }) => ({ index, name: cleanText(name) })) },
     })),
+  };
+}
+
+function pageProofreadingOf(video: Proofreading): PageProofreading {
+  const { state, file, versions } = video;
+  const stale = staleExports(video).map(({ file }) => file);
+  const current = video.exports.flatMap((one) => one.state === "current" ? one.file : []);
+  const formats = new Set(current.map(exportFormatOf));
+  const isStale = stale.some((path) => !formats.has(exportFormatOf(path)));
+  const facts = {
+    "Corrected in": state === "corrected" && file !== null ? [file] : [],
+    [state === "conflict" ? "Differing versions" : "Corrections moved away from"]: versions,
+    "Current exports": state === "untouched" && stale.length === 0 ? [] : current,
+    "Stale exports": stale,
+  };
+  return {
+    state,
+    exports: isStale ? "stale" : current.length > 0 ? "current" : "",
+    facts: Object.entries(facts).filter(([, paths]) => paths.length > 0)
+      .map(([name, paths]) => [name, cleanText(paths.join(", "))]),
   };
 }

@@ -70,8 +70,8 @@ export class ResultCache implements AsyncDisposable {
       const shown = await readResults(files, {
         submitted: await this.#jobs.submitted(id),
         labels: this.#labels,
-        localPath: async (path) =>
-          downloaded ? join(files.folder, path) : await this.#copy(id, path, cleanup),
+        proofreading: downloaded && await this.#jobs.proofreading(id),
+        copyFromWorker: (path) => this.#copy(id, path, cleanup),
       });
       return { ...shown, files };
     };

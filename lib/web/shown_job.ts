@@ -1,5 +1,6 @@
 /** Defines the dashboard server's view of a job, before it is converted for the page. */
 
+import type { StudyStep } from "../api/study/study_jobs.ts";
 import { type JobView, taskAsJob, type TaskView } from "../api/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
@@ -10,6 +11,8 @@ import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 export interface ShownJob {
   readonly job: JobView;
   readonly tasks: readonly JobView[];
+  /** Set for a batch that this computer has submitted. */
+  readonly step?: StudyStep | undefined;
 }
 
 /** A snapshot of the room, with the progress that workers no longer report. */

@@ -107,7 +107,14 @@ Deno.test("a job's results folder is the deepest one that has those of all its t
         folders.map((
           folder,
           index,
-        ) => [index, { folder, files: [], problems: [], trainings: [], predictions: null }]),
+        ) => [index, {
+          folder,
+          files: [],
+          fileWarnings: [],
+          problems: [],
+          trainings: [],
+          predictions: null,
+        }]),
       ),
     );
   equal(common("/lab/models/a.1", "/lab/models/a.10", ""), "/lab/models");

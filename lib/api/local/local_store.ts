@@ -38,9 +38,14 @@ const summarySchema = z.object({
   isTraining: z.boolean(),
   /** The folders of a batch's predictions. */
   folders: z.array(z.string()),
+  isResumed: z.boolean(),
+  /** The folder of the first file, if it only exports. */
+  exportedFolder: z.string().nullable(),
 });
 /** Enough of a submission to tell whether it has to be read. */
 export type SubmissionSummary = z.infer<typeof summarySchema>;
+
+const resumedSchema = z.object({ resume: z.literal(true) });
 
 const SUMMARIES = cacheFormat("submitted", summarySchema);
 
@@ -143,6 +148,8 @@ export class LocalStore {
         runName: job.run_name,
         submittedAtMs: job.submitted_at_ms,
         isTraining: job.tasks[0]?.request_facts?.options["kind"] === "train",
+        isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
+        exportedFolder: job.tasks[0]?.is_export ? dirname(resolve(job.tasks[0].package)) : null,
         folders: [
           ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
         ],

@@ -94,8 +94,15 @@ export class SavedAs {
     const copy = this.#links.lyingIn(folder).get(original);
     const copies = copy ? [copy] : await this.#links.copiesOf(original);
     const source = copy && await this.#links.sourceOf(copy);
-    return copies.some(({ record }) => sharePoses(signature.sample, record.base?.sample ?? [])) ||
-      source !== undefined && await this.#contents.areRelated(file, source) === true;
+    const samples = [
+      source && await this.#contents.signature(source),
+      ...copies.map(({ record }) => record.base),
+    ]
+      .flatMap((one) => one ? [one.sample] : []);
+    if (samples.length > 0) return samples.some((sample) => sharePoses(signature.sample, sample));
+    // Nothing is left of its poses, so only the video can be compared.
+    const ofVideo = (await this.#byVideo(folder)).get(await this.#contents.videoName(file));
+    return ofVideo?.includes(original) ?? false;
   }
 
   /** Returns the predictions and copies that have a record, whether or not they still exist. */

@@ -17,10 +17,13 @@ import type { VideoState } from "./study_state.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;
-const HEAD = qualityCsv([]).replace("\r\n", ",file,proofreading,current_file,stale_exports\r\n");
+const HEAD = qualityCsv([]).replace(
+  "\r\n",
+  ",file,proofreading,current_file,current_exports,stale_exports\r\n",
+);
 const TEXT = '"(?:[^"]|"")*"';
 const CELLS = new RegExp(
-  `,(?:(${TEXT}),"(?:untouched|corrected|conflict|unrecorded)",(?:${TEXT})?,(?:${TEXT})?|,,,)\r\n`,
+  `,(?:(${TEXT}),"(?:untouched|corrected|conflict|unrecorded)"(?:,(?:${TEXT})?){3}|,,,,)\r\n`,
   "g",
 );
 
@@ -33,7 +36,7 @@ export function studyLine(row: VideoQuality, folder: string): string {
   const { predictions, proofreading } = row;
   const cells = predictions && proofreading
     ? stateCells(predictions, proofreading, folder)
-    : ",,,,\r\n";
+    : ",,,,,\r\n";
   return qualityLine(row).slice(0, -2) + cells;
 }
 
@@ -84,6 +87,7 @@ function stateCells(file: string, video: Proofreading, folder: string): string {
   const pathOf = (path: string) => recordedPath(folder, path).replace(/^[=+\-@\t\r]/, "./$&");
   const own = pathOf(file);
   const current = video.file === file ? own : video.file && pathOf(video.file);
-  const stale = staleExports(video).map((one) => pathOf(one.file)).join("; ");
-  return `,${[own, video.state, current, stale || null].map(csvCell).join(",")}\r\n`;
+  const exports = [video.exports.filter(({ state }) => state === "current"), staleExports(video)]
+    .map((some) => some.map((one) => pathOf(one.file)).join("; ") || null);
+  return `,${[own, video.state, current, ...exports].map(csvCell).join(",")}\r\n`;
 }

@@ -177,11 +177,15 @@ function isLasting({ frames, peak = 0 }: Stretches, { frames_read: read }: Video
 }
 
 /** Ranks by the most serious flag, and then by the share of frames that it affects. */
-function severityOf([worst]: readonly QualityFlag[], frames: number): number {
-  if (worst === undefined) return 0;
-  const affected = worst.ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
-  const rank = QUALITY_FLAG_KINDS.length - QUALITY_FLAG_KINDS.indexOf(worst.kind);
-  return rank + Math.min(0.99, affected / Math.max(1, frames));
+function severityOf(flags: readonly QualityFlag[], frames: number): number {
+  const severities = flags.map(({ kind, ranges }) => {
+    const affected = ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+    // Unusable identities spoil a whole video, unlike an animal that is missing for a while.
+    const ranked = kind === "unusable_identities" ? "no_animals" : kind;
+    const rank = QUALITY_FLAG_KINDS.length - QUALITY_FLAG_KINDS.indexOf(ranked);
+    return rank + Math.min(0.99, affected / Math.max(1, frames));
+  });
+  return Math.max(0, ...severities);
 }
 
 function flag(kind: QualityFlagKind, reason: string, ranges: QualityFlag["ranges"] = []) {

@@ -7,6 +7,14 @@ import type { TaskResults } from "./shown_models.ts";
 
 const POLL_MS = 1_000;
 
+let visits = 0;
+addEventListener("focus", () => visits++);
+
+/** Returns a version that also changes when the reader returns, perhaps from proofreading in SLEAP. */
+export function sinceReturn(version: string): string {
+  return version && `${version} ${visits}`;
+}
+
 /** A job, as far as it has been loaded. */
 export interface LoadedJob {
   readonly detail?: PageDetail;
@@ -81,10 +89,16 @@ export function useJobs(ids: readonly string[], isLive: boolean): readonly Loade
         const detail = await fetchJson<PageDetail>(jobUrl(id), { signal });
         update(() => ({ detail, problem: "" }));
         for (const { taskId, download, hasRemoteResults } of detail.sources) {
-          const version = download || (hasRemoteResults ? "worker" : "");
+          const version = (detail.job.kind === "track" ? sinceReturn(download) : download) ||
+            (hasRemoteResults ? "worker" : "");
           if (version === (loaded.get(taskId) ?? "")) continue;
           const found = await fetchJson<PageResults | null>(jobUrl(taskId, "/results"), { signal });
-          update(({ results }) => ({ results: { ...results, [taskId]: found } }));
+          // New objects would restart the player.
+          update(({ results }) =>
+            JSON.stringify(results[taskId]) === JSON.stringify(found)
+              ? {}
+              : { results: { ...results, [taskId]: found } }
+          );
           loaded.set(taskId, version);
         }
         return true;

@@ -1,7 +1,9 @@
 /** Offers a job's results for download to the browser. */
 
 import type { VNode } from "preact";
+import { count } from "../../base/text/amount.ts";
 import { jobUrl } from "./api.ts";
+import type { PageQuality } from "./job_model.ts";
 import { Panel, usePaging } from "./panel.tsx";
 import type { ShownModel, TaskResults } from "./shown_models.ts";
 
@@ -9,11 +11,12 @@ interface FilesProps {
   readonly id: string;
   readonly results: TaskResults;
   readonly models: readonly ShownModel[];
+  readonly quality: readonly PageQuality[];
 }
 
 /** A batch has only the archive. Each of its videos lists its files on its own page. */
 export function FilesPanel(
-  { id, results, models }: FilesProps,
+  { id, results, models, quality }: FilesProps,
 ): VNode {
   const [files, more] = usePaging(
     Object.entries(results).flatMap(([taskId, found]) => {
@@ -22,21 +25,34 @@ export function FilesPanel(
       return (found?.files ?? []).map((name, number) => ({
         name: model && !name.includes("/") ? `${model.name}: ${name}` : name,
         url: jobUrl(taskId, `/files/${number}`),
+        warning: found?.fileWarnings[number],
       }));
     }),
     20,
   );
+  const stale = quality.filter(({ proofreading }) => proofreading?.exports === "stale").length;
+  const isCorrected = quality.some(({ proofreading }) => proofreading?.state === "corrected");
   return (
     <Panel id="files" title="Save to this device">
+      {(stale > 0 || isCorrected) && (
+        <p class="cause stale">
+          {stale > 0 &&
+            `The exports of ${
+              count(stale, "video")
+            } are stale. "sleap-rtc results ${id}" says how to renew them. `}
+          In the ZIP, STALE-FILES.txt lists any files that you should not analyse.
+        </p>
+      )}
       <ul class="files">
         <li>
           <a href={jobUrl(id, "/archive")} download>
             <b>All results (ZIP)</b>
           </a>
         </li>
-        {files.map(({ name, url }) => (
+        {files.map(({ name, url, warning }) => (
           <li key={url}>
-            <a href={url} download>{name}</a>
+            <a href={url} download>{name}</a>{" "}
+            {warning && <span class="dot stale muted">{warning}</span>}
           </li>
         ))}
       </ul>

@@ -1,5 +1,6 @@
 /** Defines the data of a job's page, shared by `top --web` and the browser. */
 
+import type { Proofreading } from "../../sleap/quality/proofreading.ts";
 import type { PossibleSwap } from "../../sleap/quality/video_quality.ts";
 import type { PageJob, PagePoint } from "./model.ts";
 
@@ -81,6 +82,8 @@ export interface PageResults {
   readonly folder: string;
   /** `GET /api/jobs/ID/files/NUMBER` has each, counted from 0. */
   readonly files: readonly string[];
+  /** For each of `files`, why it must not be analysed. Empty if it may be. */
+  readonly fileWarnings: readonly string[];
   /** Why some files are not shown. */
   readonly problems: readonly string[];
   readonly trainings: readonly PageTraining[];
@@ -112,6 +115,8 @@ export interface PageMetrics {
 
 /** An overview of one video's predictions. */
 export interface PagePredictions {
+  /** Says which file is played, unless the video is untouched. */
+  readonly version: string;
   /** Sentences about the videos and tracks that are left out. */
   readonly notes: readonly string[];
   readonly videoIndex: number;
@@ -150,7 +155,11 @@ export interface PageTrack {
 export interface PageQuality {
   /** It may belong to another job of the study. Empty if it is not known. */
   readonly taskId: string;
+  /** In the answer for one task, the study's next video that has results. Otherwise empty. */
+  readonly nextTaskId: string;
   readonly video: string;
+  /** Null unless its predictions are on this computer. */
+  readonly proofreading: PageProofreading | null;
   /** Its index among the videos of the predictions. */
   readonly videoIndex: number;
   /** Higher is worse. */
@@ -167,6 +176,15 @@ export interface PageQuality {
   readonly flags: readonly PageFlag[];
   /** In order. There may be fewer than `possibleSwaps`. */
   readonly swaps: readonly PossibleSwap[];
+}
+
+/** How far a video has been proofread. */
+export interface PageProofreading {
+  readonly state: Proofreading["state"];
+  /** `stale` if some format has exports, but no current one. Empty if there are none at all. */
+  readonly exports: "current" | "stale" | "";
+  /** The paths of the files that count, and of those that do not. */
+  readonly facts: readonly (readonly [name: string, value: string])[];
 }
 
 /** A reason to check a video, and the frames that it concerns, worst first. */

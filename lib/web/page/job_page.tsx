@@ -13,6 +13,7 @@ import { QualityPanel, useQuality } from "./quality.tsx";
 import { resultsFolder, shownModels, type TaskResults } from "./shown_models.ts";
 import { TasksPanel } from "./tasks.tsx";
 import { CurvesPanel, MetricsPanel, ModelsPanel } from "./training.tsx";
+import { nextVideo } from "./video_order.ts";
 
 const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: string]>> = {
   stop: ["Stop", "Stop this job early, and keep its results so far?"],
@@ -42,17 +43,23 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       {Object.entries(results).map(([taskId, found]) =>
         found?.predictions && (
           <PlayerPanel
-            key={taskId}
+            key={`${taskId} ${found.predictions.version}`}
             id={taskId}
             job={detail.job}
             isDownloadChanged={found.folder === "" &&
               detail.sources.some((one) => one.taskId === taskId && one.download !== "")}
             predictions={found.predictions}
+            next={quality.rows[0] ? nextVideo(quality.rows[0]) : ""}
             quality={quality.rows.find((row) => row.videoIndex === found.predictions?.videoIndex)}
           />
         )
       )}
-      <StatePanel detail={detail} results={results} problem={problem || quality.problem} />
+      <StatePanel
+        isPartOfStudy={isBatch && quality.rows.some(({ taskId }) => !taskId.startsWith(id))}
+        detail={detail}
+        results={results}
+        problem={problem || quality.problem}
+      />
       {models.length > 1 && <ModelsPanel id={id} models={models} />}
       {detail.tasks.length > 0 && (
         <TasksPanel tasks={detail.tasks} quality={isBatch ? quality.rows : []} />
@@ -61,7 +68,9 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       <CurvesPanel models={models} />
       <PreviewsPanel models={models} isLive={isLive} />
       {!isBatch && <QualityPanel rows={quality.rows} />}
-      {detail.maySave && <FilesPanel id={id} results={results} models={models} />}
+      {detail.maySave && (
+        <FilesPanel id={id} results={results} models={models} quality={quality.rows} />
+      )}
       {detail.mayReadLog ? <LogPanel id={id} isLive={isLive} /> : (
         <Panel id="log" title="Log">
           <p class="empty">Only this job's owner and the room's owner can read its log</p>
@@ -83,12 +92,14 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
 }
 
 interface StateProps {
+  /** Whether the table below also has the videos of other jobs. */
+  readonly isPartOfStudy: boolean;
   readonly detail: PageDetail;
   readonly results: TaskResults;
   readonly problem: string;
 }
 
-function StatePanel({ detail, results, problem }: StateProps): VNode {
+function StatePanel({ detail, results, problem, isPartOfStudy }: StateProps): VNode {
   const { job, parent, input, submittedAtMs, causes, sources, actions } = detail;
   const notes = [
     ...new Set(Object.values(results).flatMap((found) => found?.problems ?? [])),
@@ -116,11 +127,11 @@ function StatePanel({ detail, results, problem }: StateProps): VNode {
         facts={[
           ["ID", job.jobId],
           ["Part of", parent && <JobLink key="parent" id={parent.id}>{parent.name}</JobLink>],
-          ["Kind", job.kind],
+          ["Kind", job.step?.kind ?? job.kind],
           ["Model", job.model],
           ["Owner", job.owner],
           ["Worker", job.worker],
-          ["Progress", job.progress],
+          [isPartOfStudy ? "This job's part of the study" : "Progress", job.progress],
           ["Time", job.time],
           ["Submitted", submittedAtMs !== null && <Time key="start" atMs={submittedAtMs} />],
           ["Ended", job.endedAtMs !== null && <Time key="end" atMs={job.endedAtMs} />],

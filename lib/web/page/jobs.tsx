@@ -26,7 +26,7 @@ export function JobsPanel(
   const found = jobs.filter((job) => searchedText(job).includes(filter.trim().toLowerCase()));
   const hasCard = (job: PageJob) => (job.isActive && job.state !== "queued") || hasCurve(job);
   const [cards, moreCards] = usePaging(found.filter(hasCard), 12);
-  const [rows, moreRows] = usePaging(found.filter((job) => !hasCard(job)), 20);
+  const [rows, moreRows] = usePaging(byStudy(found.filter((job) => !hasCard(job))), 20);
   const tools = (
     <>
       {chosen.length > 1 && (
@@ -59,10 +59,18 @@ export function JobsPanel(
   );
 }
 
+/** Puts the later jobs of a study below its first, at the position of the latest. */
+function byStudy(jobs: readonly PageJob[]): PageJob[] {
+  return [...Map.groupBy(jobs, ({ id, step }) => step?.first ?? id)].flatMap(([first, all]) =>
+    all.toSorted((one, other) => Number(other.jobId === first) - Number(one.jobId === first))
+  );
+}
+
 function searchedText(job: PageJob): string {
-  const { id, name, model, kind, owner, worker, models } = job;
+  const { id, name, model, kind, step, owner, worker, models } = job;
   const trained = models.map((one) => `${one.name} ${one.worker}`);
-  return [id, name, model, kind, owner, worker, stateText(job), trained].join(" ").toLowerCase();
+  return [id, name, model, step?.kind ?? kind, owner, worker, stateText(job), trained].join(" ")
+    .toLowerCase();
 }
 
 function JobCard({ job, chosen, choose }: { readonly job: PageJob } & Choice): VNode {
@@ -135,9 +143,14 @@ function JobTable({ jobs, ...choice }: { readonly jobs: readonly PageJob[] } & C
   return (
     <Table
       heads={["Job", "Kind", "Model", "State", "Progress", "Owner", "Worker", "Duration", "Ended"]}
-      rows={jobs.map((job) => [
-        <JobName key="name" job={job} {...choice} />,
-        job.kind,
+      rows={jobs.map((job, at) => [
+        <div
+          key="name"
+          class={job.step && job.step.first === jobs[at - 1]?.step?.first ? "later" : undefined}
+        >
+          <JobName job={job} {...choice} />
+        </div>,
+        job.step?.kind ?? job.kind,
         job.model,
         <JobStateDot key="state" job={job} />,
         job.progress && <Phrases key="progress" text={job.progress} />,

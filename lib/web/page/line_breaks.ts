@@ -4,15 +4,20 @@
 export const WORD_LENGTH_MAX = 14;
 
 const LONG_WORD = new RegExp(`(\\S{${WORD_LENGTH_MAX + 1},})`, "u");
-const AFTER_SEPARATORS = /(?<=[./\\_=,-])(?![./\\_=,-])/u;
+const AFTER_SEPARATORS = /(?<=[./\\_=,-])(?![./\\_=,-]|(?<=\.)\w{2,4}$)/u;
+const EXTENSION = /\.\w{2,4}$/;
 const CHUNK = new RegExp(`(?:\\P{M}\\p{M}*){1,${WORD_LENGTH_MAX}}|\\p{M}+`, "gu");
 
 /**
- * Splits a text where a line may end, besides at its spaces: after the separators in a long word, and
- * within any part that is still too long.
+ * Splits a text where a line may end, besides at its spaces: after the separators in a long word, except
+ * before an extension, and within any part that is still too long.
  */
 export function wrappablePieces(text: string): string[] {
   return text.split(LONG_WORD).flatMap((part, index) =>
-    index % 2 === 0 ? part : part.split(AFTER_SEPARATORS).flatMap((one) => one.match(CHUNK) ?? [])
+    index % 2 === 0
+      ? part
+      : part.split(AFTER_SEPARATORS).flatMap((one) =>
+        one.replace(EXTENSION, "").length <= WORD_LENGTH_MAX ? one : one.match(CHUNK) ?? []
+      )
   ).filter((piece) => piece !== "");
 }

@@ -45,6 +45,9 @@ export function MeshPanel({ workers, links }: MeshProps): VNode {
             ))}
             <li class="dot busy">GPU busy</li>
             <li class="dot free">GPU free</li>
+            {workers.some(({ gpus }) => gpus.some(({ totalMb }) => totalMb === 0)) && (
+              <li class="dot no-gpu">No GPU</li>
+            )}
           </ul>
         </>
       )}

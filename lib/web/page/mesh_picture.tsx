@@ -112,10 +112,10 @@ function Ring(
   return (
     <g transform={`scale(${radius / 25})`}>
       <circle class="disc" r={29} />
-      {gpus.map(({ state }, index) => (
+      {gpus.map(({ state, totalMb }, index) => (
         <circle
           key={index}
-          class={`segment ${state}`}
+          class={`segment ${totalMb === 0 && state !== "down" ? "no-gpu" : state}`}
           r={23}
           pathLength={gpus.length}
           stroke-dasharray={`${1.01 - gap} ${gpus.length}`}

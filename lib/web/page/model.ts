@@ -78,6 +78,8 @@ export interface PageJob {
   readonly model: string;
   /** `train`, `track` or `run`; empty for other people's jobs. */
   readonly kind: string;
+  /** For a batch of this computer: the job that began its study, and `track`, `resume` or `export`. */
+  readonly step?: { readonly first: string; readonly kind: string };
   readonly owner: string;
   /** Empty if it has none, or several. */
   readonly worker: string;

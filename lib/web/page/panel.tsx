@@ -106,22 +106,59 @@ export function Facts(
 interface TableProps {
   readonly heads: readonly string[];
   readonly rows: readonly (readonly ComponentChildren[])[];
+  /** The heads of the columns with numbers, which are aligned right. */
+  readonly numeric?: readonly string[];
+  readonly sorting?: Sorting;
+}
+
+/** The column that a table is sorted by. A click on any head calls `sortBy`. */
+interface Sorting {
+  readonly head: string;
+  readonly isDescending: boolean;
+  sortBy(head: string): void;
 }
 
 /** A table. In a narrow panel, each row becomes a block of labelled values. */
-export function Table({ heads, rows }: TableProps): VNode {
-  const classOf = (cell: ComponentChildren) =>
-    typeof cell === "string" && cell.length <= WORD_LENGTH_MAX ? "short" : undefined;
+export function Table({ heads, rows, numeric = [], sorting }: TableProps): VNode {
+  const classOf = (cell: ComponentChildren, column: number) =>
+    numeric.includes(heads[column] ?? "")
+      ? "number"
+      : typeof cell === "string" && cell.length <= WORD_LENGTH_MAX
+      ? "short"
+      : undefined;
   return (
     <table class="stacking">
       <thead>
-        <tr>{heads.map((head, column) => <th key={column}>{wrappable(head)}</th>)}</tr>
+        <tr>
+          {heads.map((head, column) => (
+            <th
+              key={column}
+              class={classOf(null, column)}
+              aria-sort={head !== sorting?.head
+                ? undefined
+                : sorting.isDescending
+                ? "descending"
+                : "ascending"}
+            >
+              {sorting
+                ? (
+                  <button
+                    type="button"
+                    onClick={() => sorting.sortBy(head)}
+                  >
+                    {head}
+                  </button>
+                )
+                : wrappable(head)}
+            </th>
+          ))}
+        </tr>
       </thead>
       <tbody>
         {rows.map((cells, row) => (
           <tr key={row}>
             {cells.map((cell, column) => (
-              <td key={column} class={classOf(cell)} data-head={heads[column]}>
+              <td key={column} class={classOf(cell, column)} data-head={heads[column]}>
                 {wrappable(cell) || null}
               </td>
             ))}

@@ -9,7 +9,7 @@ import { useCamera } from "./camera.ts";
 import { useFullScreen } from "./full_screen.ts";
 import type { PagePredictions, PageQuality } from "./job_model.ts";
 import type { PageJob } from "./model.ts";
-import { JobStateDot, Panel } from "./panel.tsx";
+import { JobLink, JobStateDot, Panel } from "./panel.tsx";
 import { FlagList, PlaceSteps } from "./place_steps.tsx";
 import { usePlaceTour } from "./place_tour.ts";
 import { usePlayback } from "./playback.ts";
@@ -32,12 +32,14 @@ interface PlayerProps {
   /** Whether these are the worker's predictions, although they were downloaded. */
   readonly isDownloadChanged: boolean;
   readonly predictions: PagePredictions;
+  /** The task of the next video, if there is one. */
+  readonly next: string;
   readonly quality: Pick<PageQuality, keyof typeof UNMEASURED> | undefined;
 }
 
 /** The skeletons are drawn over the video if the browser can play it, and alone otherwise. */
 export function PlayerPanel(
-  { id, job, isDownloadChanged, predictions, quality = UNMEASURED }: PlayerProps,
+  { id, job, isDownloadChanged, predictions, next, quality = UNMEASURED }: PlayerProps,
 ): VNode {
   const { width, height, frames, tracks, windowFrames } = predictions;
   const [start] = useState(() => readBookmark(location.href, predictions));
@@ -113,6 +115,7 @@ export function PlayerPanel(
   const followedName = trackNames.get(camera.followedTrack ?? null) ?? "an animal";
   const isLost = camera.followed === undefined && poses !== undefined;
   const notes = [
+    predictions.version,
     isDownloadChanged &&
     "The downloaded results were edited or moved. This is the worker's copy, without your edits.",
     playback.problem && `Skeletons only. ${playback.problem}.`,
@@ -133,6 +136,7 @@ export function PlayerPanel(
     <>
       <b class="clip">{job.name}</b>
       <JobStateDot job={job} />
+      {next && <JobLink id={next}>Next video</JobLink>}
     </>
   );
   return (

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { fetchJson, jobUrl, poll } from "./api.ts";
+import { fetchJson, jobUrl, poll, sinceReturn } from "./api.ts";
 import type { PageQuality } from "./job_model.ts";
 import { Facts, Panel, wrappable } from "./panel.tsx";
 
@@ -20,10 +20,13 @@ export function useQuality(id: string, version: string): LoadedQuality {
   useEffect(() => {
     let loaded = "";
     return poll(async (signal) => {
-      const wanted = latest.current;
+      const wanted = sinceReturn(latest.current);
       if (wanted === loaded) return true;
       const rows = await fetchJson<PageQuality[]>(jobUrl(id, "/quality"), { signal });
-      setQuality({ rows, problem: "" });
+      setQuality((old) => ({
+        rows: JSON.stringify(old.rows) === JSON.stringify(rows) ? old.rows : rows,
+        problem: "",
+      }));
       loaded = wanted;
       return true;
     }, (problem) => setQuality(({ rows }) => ({ rows, problem })));
@@ -51,6 +54,8 @@ export function QualityLimits({ rows }: Pick<LoadedQuality, "rows">): VNode | nu
       Accuracy itself is not checked, so a video with no flags can still have wrong points.
       {rows.some(({ possibleSwaps }) => possibleSwaps) &&
         " Possible swaps are places to check in the player, not flags."}
+      {rows.some(({ proofreading }) => proofreading?.state === "corrected") &&
+        " Figures and flags do not change with later corrections."}
     </p>
   );
 }
@@ -65,7 +70,7 @@ export function QualityPanel({ rows }: Pick<LoadedQuality, "rows">): VNode | nul
           <p>
             <QualityVerdict row={row} />
           </p>
-          <Facts facts={row.figures} />
+          <Facts facts={[...row.figures, ...row.proofreading?.facts ?? []]} />
         </div>
       ))}
       <QualityLimits rows={rows} />

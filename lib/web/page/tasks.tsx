@@ -1,11 +1,21 @@
-/** Lists the tasks of a job. The videos of a batch can be sorted by quality. */
+/** Lists the tasks of a job, or all videos of a batch's study. */
 
-import type { VNode } from "preact";
-import { useState } from "preact/hooks";
-import { formatRate, formatShare } from "../../base/text/amount.ts";
+import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { count } from "../../base/text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
+import {
+  FIGURES,
+  matchingRows,
+  proofreadText,
+  sortedRows,
+  type TaskOrder,
+  type TaskRow,
+  taskRows,
+} from "./task_rows.ts";
+import { rememberOrder } from "./video_order.ts";
 
 interface TasksProps {
   readonly tasks: readonly PageTask[];
@@ -13,126 +23,118 @@ interface TasksProps {
   readonly quality: readonly PageQuality[];
 }
 
-type Order = (one: PageQuality | undefined, other: PageQuality | undefined) => number;
+const WORST_FIRST: TaskOrder = { head: "Details", isDescending: true };
+/** A phone shows no heads to click. */
+const ORDERS = new Map<string, TaskOrder>([
+  ["Worst first", WORST_FIRST],
+  ["Lowest score first", { head: "Score", isDescending: false }],
+  ["Most possible swaps first", { head: "Possible swaps", isDescending: true }],
+  ["As submitted", { head: "", isDescending: false }],
+]);
 
-const byScore: Order = (one, other) =>
-  (one?.score ?? Number.MAX_VALUE) - (other?.score ?? Number.MAX_VALUE);
-const byFlags: Order = (one, other) =>
-  (other?.severity ?? 0) - (one?.severity ?? 0) || byScore(one, other);
-const ORDERS: Readonly<Record<string, Order>> = {
-  "Worst first": byFlags,
-  "Lowest score first": byScore,
-  "Most possible swaps first": (one, other) =>
-    (other?.possibleSwaps ?? 0) - (one?.possibleSwaps ?? 0),
-  "As submitted": () => 0,
-};
+type Column = readonly [head: string, cell: (row: TaskRow) => ComponentChildren];
 
-type Figure = "score" | "completeFrames" | "droppedDetections" | "possibleSwaps" | "swapFrames";
-
-/** The columns of figures. Each is shown if any video has its figure. */
-const FIGURES: readonly (readonly [head: string, Figure, format: (value: number) => string])[] = [
-  ["Score", "score", formatRate],
-  ["Frames with all animals", "completeFrames", formatShare],
-  ["Dropped detections", "droppedDetections", String],
-  ["Possible swaps", "possibleSwaps", String],
-  ["Frames in possible swaps", "swapFrames", formatShare],
+/** Each is shown if any row has something in it. */
+const COLUMNS: readonly Column[] = [
+  [
+    "Input",
+    ({ jobId, name, quality }) =>
+      quality?.taskId === "" ? name : <JobLink key="link" id={jobId}>{name}</JobLink>,
+  ],
+  ["State", (row) => <JobStateDot key="state" job={row} />],
+  ...FIGURES.map(([head, figure, format]): Column => [head, ({ quality }) => {
+    const value = quality?.[figure] ?? null;
+    return value !== null && format(value);
+  }]),
+  [
+    "Proofread",
+    (row) =>
+      mark(proofreadText(row), row.quality?.proofreading?.state === "conflict" ? "down" : "free"),
+  ],
+  ["Exports", ({ quality }) => {
+    const state = quality?.proofreading?.exports;
+    return state === "stale" ? mark(state, "stale") : state;
+  }],
+  ["Worker", ({ worker }) => worker],
+  ["Time", ({ time }) => time],
+  [
+    "Details",
+    ({ failure, isActive, progress, state, quality }) =>
+      failure || (isActive && progress) ||
+      (state === "done" && quality && <QualityVerdict key="verdict" row={quality} />),
+  ],
 ];
+const NUMERIC = [...FIGURES.map(([head]) => head), "Time"];
 
-/** A task with several videos is shown by its worst, with the counts of all and the highest share of swaps. */
-function rowsByTask(quality: readonly PageQuality[]): Map<string, PageQuality> {
-  const tasks = new Map<string, PageQuality>();
-  for (const row of quality.toSorted(byFlags)) {
-    const worst = tasks.get(row.taskId || row.video);
-    const sum = (figure: Figure) =>
-      row[figure] === null ? worst?.[figure] ?? null : row[figure] + (worst?.[figure] ?? 0);
-    tasks.set(row.taskId || row.video, {
-      ...worst ?? row,
-      droppedDetections: sum("droppedDetections"),
-      possibleSwaps: sum("possibleSwaps"),
-      swapFrames: (worst?.swapFrames ?? -1) > (row.swapFrames ?? -1)
-        ? worst?.swapFrames ?? null
-        : row.swapFrames,
-    });
-  }
-  return tasks;
-}
-
-/** Adds the videos that other jobs of the study have submitted. Only their quality is known. */
-function withOtherVideos(tasks: readonly PageTask[], rows: ReadonlyMap<string, PageQuality>) {
-  const own = new Set(tasks.map(({ jobId }) => jobId));
-  const others = [...rows].filter(([id]) => !own.has(id)).map(([jobId, row]) => ({
-    jobId,
-    name: row.video,
-    state: row.unmeasured === "" ? "done" : "not measured",
-    failure: row.unmeasured,
-    ...{ worker: "", time: "", progress: "", isActive: false, isFlagged: false },
-  }));
-  return [...others, ...tasks];
-}
-
-export function TasksPanel({ tasks: own, quality }: TasksProps): VNode {
-  const [state, choose] = useState("");
-  const [order, setOrder] = useState("Worst first");
-  const worst = rowsByTask(quality);
-  const tasks = withOtherVideos(own, worst);
-  const figures = FIGURES.filter(([, figure]) => quality.some((row) => row[figure] !== null));
-  const [shown, more] = usePaging(
-    tasks.filter((task) => state === "" || task.state === state)
-      .toSorted((one, other) => ORDERS[order]?.(worst.get(one.jobId), worst.get(other.jobId)) ?? 0),
-    25,
-  );
-  const states = [...new Set([state, ...tasks.map((task) => task.state)])].filter(Boolean).sort();
-  const flagged = [...worst.values()].filter(({ flags }) => flags.length > 0).length;
-  const isMeasured = flagged > 0 || quality.some(({ unmeasured }) => unmeasured === "");
-  const hasQuality = quality.length > 0;
+export function TasksPanel({ tasks, quality }: TasksProps): VNode {
+  const [search, setSearch] = useState("");
+  const [order, setOrder] = useState(WORST_FIRST);
+  const all = taskRows(tasks, quality);
+  const found = sortedRows(matchingRows(all, search), order);
+  const [shown, more] = usePaging(found, 25);
+  const playable = found.flatMap((row) => row.state === "done" && row.quality?.taskId || []);
+  useEffect(() => rememberOrder(playable), [playable.join()]);
+  const columns = COLUMNS.filter(([, cell]) => all.some(cell));
+  const [named] =
+    [...ORDERS].find(([, { head, isDescending }]) =>
+      head === order.head && isDescending === order.isDescending
+    ) ?? [];
+  const sortBy = (head: string) =>
+    setOrder({ head, isDescending: head === order.head && !order.isDescending });
   const tools = (
     <>
-      {hasQuality && (
+      {quality.length > 0 && (
         <>
-          <p class="muted">
-            {isMeasured ? `${flagged} of ${tasks.length} flagged` : "Not measured, so none flagged"}
-          </p>
-          <select aria-label="Order" onChange={(event) => setOrder(event.currentTarget.value)}>
-            {Object.keys(ORDERS).map((name) => <option key={name}>{name}</option>)}
+          <p class="muted">{summary(all, all.length > tasks.length)}</p>
+          <select
+            aria-label="Order"
+            value={named ?? ""}
+            onChange={(event) => setOrder(ORDERS.get(event.currentTarget.value) ?? order)}
+          >
+            {named === undefined && <option value="">By column</option>}
+            {[...ORDERS.keys()].map((name) => <option key={name}>{name}</option>)}
           </select>
         </>
       )}
-      <select
-        aria-label="Show tasks that are"
-        value={state}
-        onChange={(event) => choose(event.currentTarget.value)}
-      >
-        <option value="">All states</option>
-        {states.map((one) => <option key={one}>{one}</option>)}
-      </select>
+      <input
+        type="search"
+        aria-label="Search tasks"
+        placeholder="Search name, state, flag"
+        onInput={(event) => setSearch(event.currentTarget.value)}
+      />
     </>
   );
   return (
     <Panel id="tasks" title="Tasks" tools={tools}>
       <Table
-        heads={["Input", "State", ...figures.map(([head]) => head), "Worker", "Time", "Details"]}
-        rows={shown.map((task) => {
-          const row = worst.get(task.jobId);
-          // The table is more recent than a task's own state while its batch runs.
-          const isFlagged = row ? task.state === "done" && row.flags.length > 0 : task.isFlagged;
-          return [
-            row?.taskId === ""
-              ? task.name
-              : <JobLink key={task.jobId} id={task.jobId}>{task.name}</JobLink>,
-            <JobStateDot key="state" job={{ ...task, isFlagged }} />,
-            ...figures.map(([, figure, format]) => {
-              const value = row?.[figure] ?? null;
-              return value !== null && format(value);
-            }),
-            task.worker,
-            task.time,
-            task.failure || (task.isActive && task.progress) ||
-            (task.state === "done" && row && <QualityVerdict key="verdict" row={row} />),
-          ];
-        })}
+        heads={columns.map(([head]) => head)}
+        rows={shown.map((row) => columns.map(([, cell]) => cell(row)))}
+        numeric={NUMERIC}
+        sorting={{ ...order, sortBy }}
       />
+      {found.length === 0 && <p class="empty">No matching tasks</p>}
       {more}
       <QualityLimits rows={quality} />
     </Panel>
   );
+}
+
+function mark(text: string, tone: string): ComponentChildren {
+  return text && <span class={`dot ${tone}`}>{text}</span>;
+}
+
+function summary(rows: readonly TaskRow[], hasOtherJobs: boolean): string {
+  const among = (matches: (row: PageQuality) => boolean) =>
+    rows.filter(({ quality }) => quality && matches(quality)).length;
+  const flagged = among(({ flags }) => flags.length > 0);
+  const corrected = among(({ proofreading }) => proofreading?.state === "corrected");
+  const conflicts = among(({ proofreading }) => proofreading?.state === "conflict");
+  const stale = among(({ proofreading }) => proofreading?.exports === "stale");
+  const isMeasured = flagged + among(({ unmeasured }) => unmeasured === "") > 0;
+  return (hasOtherJobs ? "Whole study: " : "") + [
+    isMeasured ? `${flagged} of ${rows.length} flagged` : "Not measured, so none flagged",
+    corrected > 0 && `${corrected} corrected`,
+    conflicts > 0 && count(conflicts, "conflict"),
+    stale > 0 && `${stale} with stale exports`,
+  ].filter(Boolean).join(", ");
 }

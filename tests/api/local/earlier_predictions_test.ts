@@ -1,12 +1,12 @@
 /** Tests that `--resume` keeps predictions only if the command would produce the same ones. */
 
-import { equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { cp, open } from "node:fs/promises";
 import { join } from "node:path";
 import { EarlierPredictions } from "../../../lib/api/local/earlier_predictions.ts";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { describeInputs, type JobRequest } from "../../../lib/client/job/job_request.ts";
-import { describeRequest } from "../../../lib/client/job/request_info.ts";
+import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
 import { writePredictions } from "../../../lib/sleap/labels/training_package/label_writer.ts";
@@ -73,6 +73,44 @@ Deno.test("earlier predictions are checked by content", (test) =>
       await rejects(
         earlier.verify(predictions, requestIn(day, { frames: "1", options: { tracking: true } })),
         /different options \(frames, tracking\)/,
+      );
+    });
+
+    await test.step("a swapped folder is noticed, although its files have the same sizes and dates", async () => {
+      const [one, other] = [join(folder, "one"), join(folder, "other")];
+      for (const [place, text] of [[one, "cage 1"], [other, "cage 2"]] as const) {
+        await cp(day, place, { recursive: true });
+        await Deno.writeTextFile(join(place, "mounted.mp4"), text);
+        await Deno.utime(join(place, "mounted.mp4"), 5, 5);
+      }
+      const given = requestIn(one);
+      const recorded = {
+        ...await describeRequest(given, await describeInputs(given)),
+        submitted_at: "2999-01-01",
+      };
+      await Deno.rename(one, `${one}.old`);
+      await Deno.rename(other, one);
+      match(
+        await new RequestComparison().difference(recorded, given.original ?? given) ?? "",
+        /different video/,
+      );
+    });
+
+    await test.step("weights that are replaced during a batch get no credit for its results", async () => {
+      const batch = {
+        ...requestIn(join(folder, "one")),
+        digests: new Map(),
+        modelDescriptions: new Map(),
+      };
+      const describe = async () => await describeRequest(batch, await describeInputs(batch));
+      const first = await describe();
+      await Deno.writeFile(join(folder, "one/best.ckpt"), new Uint8Array(4e6).fill(1));
+      deepEqual((await describe()).models, first.models);
+      // Version 0.3.0 recorded the old digest with the new fingerprint.
+      batch.modelDescriptions.clear();
+      match(
+        await new RequestComparison().difference(await describe(), batch.original ?? batch) ?? "",
+        /different model/,
       );
     });
 

@@ -36,9 +36,15 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.export(at("proofread"));
     deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
     const cells = (folder: string) =>
-      Deno.readTextFileSync(at(`${folder}/quality.csv`)).trim().split(",").slice(-3).join();
-    equal(cells("tracked"), `"corrected","../${COPY}","cage1.predictions.csv"`);
-    equal(cells("proofread"), `"corrected","cage1.predictions.slp","../${tableOf(TRACKED)}"`);
+      Deno.readTextFileSync(at(`${folder}/quality.csv`)).trim().split(",").slice(-4).join();
+    equal(
+      cells("tracked"),
+      `"corrected","../${COPY}","../${tableOf(COPY)}","cage1.predictions.csv"`,
+    );
+    equal(
+      cells("proofread"),
+      `"corrected","cage1.predictions.slp","cage1.predictions.csv","../${tableOf(TRACKED)}"`,
+    );
     match(
       await laptop.report(at(TRACKED)),
       /csv is out of date\. The current export is .*proofread.cage1\.predictions\.csv\.$/,

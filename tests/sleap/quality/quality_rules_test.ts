@@ -2,7 +2,9 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import fc from "fast-check";
+import { resolve } from "node:path";
 import { qualityLines } from "../../../lib/cli/view/quality_text.ts";
+import { shellWord } from "../../../lib/os/shell_word.ts";
 import {
   readQualityRecord,
   type VideoMeasures,
@@ -265,8 +267,10 @@ Deno.test("a summary without flags has the doubts that remain, which an older wo
   deepEqual(qualityLines(assessQuality([measured("a.mp4", change)])), [
     "94% of the frames have all animals.",
     "The tracker dropped 3 detections.",
-    "Identities may have swapped at 1 place. See them with `sleap-rtc top --web`, " +
-    "or fix them in SLEAP with `sleap-rtc review JOB --swaps --output FOLDER`.",
+    "Identities may have swapped at 1 place. " +
+    `Fix them in SLEAP with \`sleap-rtc review ${
+      shellWord(resolve("/out"))
+    } --swaps --output FOLDER\`.`,
     "Quality: no flags",
     "Accuracy itself is not checked, so compare some predictions with the video.",
   ]);

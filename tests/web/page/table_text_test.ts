@@ -7,7 +7,7 @@ Deno.test("only long words may wrap, at their separators if they have any", () =
   const table: [text: string, pieces: string[]][] = [
     ["", []],
     ["track on bench-1", ["track on bench-1"]],
-    ["day1/cage_2.0001.mp4", ["day1/", "cage_", "2.", "0001.", "mp4"]],
+    ["day1/cage_2.0001.mp4", ["day1/", "cage_", "2.", "0001.mp4"]],
     ["in C:\\lab\\..\\videos now", ["in ", "C:\\", "lab\\..\\", "videos", " now"]],
     ["x".repeat(30), ["x".repeat(14), "x".repeat(14), "xx"]],
     ["e\u0301".repeat(15), ["e\u0301".repeat(14), "e\u0301"]],

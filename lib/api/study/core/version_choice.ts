@@ -1,7 +1,5 @@
 /** Decides which of a video's files counts, from their poses and ancestry. Dates play no part. */
 
-import type { Proofreading } from "../../../sleap/quality/proofreading.ts";
-
 /** One `.slp` file of a video. */
 export interface Version {
   readonly path: string;
@@ -15,7 +13,7 @@ export interface Version {
 
 /** The version that counts, or all that compete. */
 export interface VersionChoice {
-  readonly state: Proofreading["state"];
+  readonly state: "untouched" | "corrected" | "conflict" | "unrecorded";
   readonly chosen: readonly Version[];
 }
 

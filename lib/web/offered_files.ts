@@ -1,0 +1,67 @@
+/** Lists the files of a task that the browser may save, with its corrections and a note on each stale file. */
+
+import { basename, dirname, join, relative } from "node:path";
+import { infoIfPresent } from "../os/folder_content.ts";
+import { commonFolder } from "../os/platform/paths.ts";
+import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { Proofreading, VideoExport } from "../sleap/quality/proofreading.ts";
+import { isPredictionsFile } from "../sleap/runner/result_files.ts";
+
+/** A file to save. */
+export interface OfferedFile {
+  /** Its path among the results. */
+  readonly name: string;
+  /** Its absolute path, unless only a worker has it. */
+  readonly local: string | undefined;
+  /** Why it must not be analysed. Empty if it may be. */
+  readonly warning: string;
+}
+
+const EXPORT_WARNINGS: Readonly<Record<VideoExport["state"], string>> = {
+  current: "",
+  missing: "",
+  stale: "stale: not made from the version that counts",
+  outdated: "written by an earlier release, and may be wrong",
+  changed: "edited or replaced after the export",
+};
+
+/** Returns the results in their order, and then the video's later files. */
+export async function offeredFiles(
+  { folder, files, readText }: ResultFiles,
+  proofreading?: Proofreading,
+): Promise<OfferedFile[]> {
+  if (readText !== undefined) {
+    return files.map(({ path }) => ({ name: path, local: undefined, warning: "" }));
+  }
+  const names = new Map(files.map(({ path }) => [join(folder, path), path]));
+  const { state, file, versions = [], exports = [] } = proofreading ?? {};
+  const later = [
+    ...file && (state !== "untouched" || !files.some(({ path }) => isPredictionsFile(path)))
+      ? [file]
+      : versions,
+    ...exports.filter((one) =>
+      dirname(one.file) === folder || one.state === "current" && state !== "untouched"
+    )
+      .map((one) => one.file),
+  ];
+  for (const path of later) {
+    if (names.has(path) || !await isPlainFile(path, folder)) continue;
+    const usual = dirname(path) === folder ? basename(path) : `corrected/${basename(path)}`;
+    const isTaken = names.values().some((name) => name === usual);
+    names.set(path, isTaken ? `corrected-${names.size}/${basename(path)}` : usual);
+  }
+  const warningOf = (path: string) => {
+    if (state === "conflict" && versions.includes(path)) return "one of several differing versions";
+    const isSuperseded = (state === "corrected" || state === "conflict") && path !== file;
+    if (isPredictionsFile(basename(path)) && isSuperseded) return "lacks the latest corrections";
+    return EXPORT_WARNINGS[exports.find((one) => one.file === path)?.state ?? "current"];
+  };
+  return [...names].map(([local, name]) => ({ name, local, warning: warningOf(local) }));
+}
+
+/** Other people may write to a study, and a link in it could lead to any file of this computer. */
+export async function isPlainFile(path: string, results: string): Promise<boolean> {
+  if (!(await infoIfPresent(path))?.isFile) return false;
+  const top = commonFolder([results, dirname(path)]) ?? dirname(path);
+  return relative(await Deno.realPath(top), await Deno.realPath(path)) === relative(top, path);
+}
