@@ -250,8 +250,8 @@ export class Room implements PublicRoom {
    *
    * @throws {UsageError} If an input cannot be used, or a batch would repeat work without `resume`.
    */
-  prepare(plan: JobPlan): Promise<PreparedPlan> {
-    return preparePlan(plan, this.#connection);
+  prepare(plan: JobPlan, options?: { readonly isDryRun: boolean }): Promise<PreparedPlan> {
+    return preparePlan(plan, this.#connection, options);
   }
 
   /**

@@ -26,6 +26,7 @@ import { retrackingWarnings } from "../../requests/retracking_warnings.ts";
 import { totalBytes } from "../../sleap/labels/fingerprint.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
+import { lockBatch } from "./batch_lock.ts";
 import { firstUsable, scanBatch } from "./batch_scan.ts";
 import {
   askKeeperSpace,
@@ -54,6 +55,8 @@ interface PreparedBatch extends BatchPlan {
   readonly unsubmitted: { readonly size: BatchSize; readonly request: JobRequest } | undefined;
   /** Shared by the requests, so that the models are hashed and described once. */
   readonly shared: Pick<JobRequest, "digests" | "modelDescriptions">;
+  /** Keeps a second command waiting until the batch is submitted. */
+  readonly lock?: Disposable;
 }
 
 /** A plan that is ready to submit. */
@@ -72,9 +75,18 @@ export function planOfRequest(request: JobRequest): PreparedSingle {
 export async function preparePlan(
   plan: JobPlan,
   connection: RoomConnection,
+  { isDryRun = false } = {},
 ): Promise<PreparedPlan> {
   if (plan.isBatch) {
-    return await prepareBatch(plan, await scanBatch(plan, connection), connection);
+    using locking = new DisposableStack();
+    if (!isDryRun) locking.use(await lockBatch(plan, connection.options));
+    const prepared = await prepareBatch(plan, await scanBatch(plan, connection), connection);
+    const lock = locking.move();
+    const dispose = () => {
+      lock.dispose();
+      return prepared[Symbol.asyncDispose]();
+    };
+    return { ...prepared, lock, [Symbol.asyncDispose]: dispose };
   }
   const { job, place, context, options, earlyDigest, description } = plan;
   for (const note of [...job.notes, ...await lowSpaceWarning(place.outputFolder)]) {
@@ -119,7 +131,7 @@ export async function prepareBatch(
   plan: BatchPlan,
   videos: readonly BatchVideo[],
   connection: RoomConnection,
-): Promise<PreparedPlan> {
+): Promise<PreparedBatch> {
   const { description, context } = plan;
   const prepared = {
     ...plan,

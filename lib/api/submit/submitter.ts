@@ -151,6 +151,7 @@ export class JobSubmitter {
         }
       }
     } finally {
+      if (this.plan.videos !== undefined) this.plan.lock?.[Symbol.dispose]();
       const tasks = keeper.tasksOf(this.jobId);
       const [last, job_rejected] = [tasks.at(-1)?.info, this.#numbers - tasks.length];
       const ended = last !== undefined && tasks.length < last.count ? [last.id] : [];

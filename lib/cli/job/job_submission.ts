@@ -132,7 +132,7 @@ export function sendPlanned(
     if (!plan.isBatch && !flags.dryRun && description?.output !== undefined) {
       await requireNewFolder(description.output);
     }
-    await using prepared = await room.prepare(plan);
+    await using prepared = await room.prepare(plan, { isDryRun: flags.dryRun });
     // A batch packs each video's frames when its turn comes.
     if (!plan.isBatch) await dropPermissions();
     const answer = flags.dryRun ? await room.dryRun(prepared) : undefined;

@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { RoomConnection } from "../../../lib/api/connection/job_context.ts";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { describeJob } from "../../../lib/api/public/public_options.ts";
+import { lockBatch } from "../../../lib/api/submit/batch_lock.ts";
 import { scanBatch } from "../../../lib/api/submit/batch_scan.ts";
 import { addMs } from "../../../lib/base/time.ts";
 import { describeInputs } from "../../../lib/client/job/job_request.ts";
@@ -94,7 +95,8 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     });
     return { animals, read: [...new Set([...opened.flat(), ...read])] };
   };
-  return { at, jobsFolder: options.jobsFolder, notes, predictionsOf, predict, scan };
+  const lock = async (flags = {}) => await lockBatch(await planOf(flags), options);
+  return { at, lock, jobsFolder: options.jobsFolder, notes, predictionsOf, predict, scan };
 }
 
 function test(what: string, body: (study: Awaited<ReturnType<typeof studyIn>>) => Promise<void>) {
@@ -168,4 +170,15 @@ test("only videos without predictions count toward a batch's limit", async ({ sc
   await rejects(scan({ resume: false }), /at most 10000 files.*--resume/);
   await Deno.writeTextFile(at("day/c.mp4"), "v");
   await rejects(scan(), /10001 files have no predictions/);
+});
+
+test("a second resume waits until the first has submitted its videos", async ({ lock, notes, at }) => {
+  const first = await lock();
+  const waiting = lock();
+  await until("the second command to wait", () => notes.some((note) => note.startsWith("Waiting")));
+  equal(await lock({ resume: false }), undefined);
+  using other = await lock({ output: at("other") });
+  first?.[Symbol.dispose]();
+  using second = await waiting;
+  ok(other && second);
 });

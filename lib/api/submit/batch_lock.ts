@@ -1,0 +1,38 @@
+/** Keeps two commands on this computer from submitting the same new videos at once. */
+
+import { join, resolve } from "node:path";
+import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { delay } from "../../os/pause.ts";
+import { tryLockFile } from "../../os/platform/file_lock.ts";
+import type { BatchPlan } from "../../requests/job_plan.ts";
+import type { RoomOptions } from "../connection/job_context.ts";
+
+const POLL_MS = 200;
+
+/**
+ * Locks the batch's destination. A resumed batch waits for its turn, and then finds the other
+ * command's tasks. A new batch does not wait, because its scan refuses work that has begun.
+ *
+ * @throws The signal's reason, if it is aborted.
+ */
+export async function lockBatch(
+  { files: [first = ""], description: { output, resume }, context }: BatchPlan,
+  { jobsFolder, signal }: Pick<RoomOptions, "jobsFolder" | "signal">,
+): Promise<Disposable | undefined> {
+  const key = new TextEncoder().encode(JSON.stringify([resolve(first), output && resolve(output)]));
+  const folder = join(jobsFolder, CACHE_FOLDER);
+  const path = join(folder, `batch.${sha256OfBytes(key).slice(0, 32)}.lock`);
+  for (let attempt = 0;; attempt++) {
+    try {
+      await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+      const lock = await tryLockFile(path, { isOptional: true });
+      if (lock !== undefined || !resume) return lock;
+    } catch {
+      // A finished batch can be reported on a full disk. A submission reports that disk itself.
+      return undefined;
+    }
+    if (attempt === 0) context.tell("Waiting until another command has submitted the same batch");
+    await delay(POLL_MS, signal);
+  }
+}
