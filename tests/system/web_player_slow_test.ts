@@ -603,6 +603,21 @@ Deno.test({
         deepEqual([name, new TextDecoder().decode(bytes)], ["clean.predictions.csv", "x,y\n"]);
       });
 
+      await test.step("the player leads to the next video of the searched and sorted table", async () => {
+        await page.goto(own.at(batch));
+        await browser.sees("Tasks", "2 of 4 flagged");
+        await page.getByLabel("Search tasks").fill("done");
+        for (let clicks = 0; clicks < 2; clicks++) await click("Input");
+        deepEqual(await page.locator("#tasks a").allTextContents(), [
+          "long.mp4",
+          "clean.mp4",
+          HOSTILE,
+        ]);
+        await open("long.mp4");
+        await open("Next video");
+        await browser.sees("Predictions", "clean.mp4");
+      });
+
       await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {
         await page.goto(remote.at(batch));
         await browser.sees("Tasks", /2 of 4 flagged.*blank/);

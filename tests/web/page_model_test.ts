@@ -166,3 +166,10 @@ Deno.test("patches rebuild the model, and leave out what has not changed", () =>
   });
   ok(oneEpoch < whole / 20, `${oneEpoch} of ${whole}`);
 });
+
+Deno.test("a run ends in the timeline after its work on the CPU, and not when it frees the GPU", () => {
+  const times = { started_at_ms: 1_000, duration_ms: 1, written_at_ms: 19_000 };
+  const runs = ROOM.runs.slice(0, 1).map((run) => ({ ...run, ...times, state: "done" as const }));
+  const [end] = pageWith({ timeline: [], runs }).events;
+  deepEqual([end?.atMs, end?.text.split(" finished ")[1]], [19_000, "after 18s"]);
+});

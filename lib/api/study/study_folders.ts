@@ -166,5 +166,5 @@ export function fileInfo(path: string): Deno.FileInfo | undefined {
 
 /** A neighbouring folder may be a colleague's, or a share that has gone. Each has its own error code. */
 function isUnreachable(error: unknown): boolean {
-  return error instanceof Error && "code" in error;
+  return error instanceof Deno.errors.NotCapable || error instanceof Error && "code" in error;
 }

@@ -1,7 +1,7 @@
 /** Lists the tasks of a job, or all videos of a batch's study. */
 
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { count } from "../../base/text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
@@ -73,7 +73,7 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
   const found = sortedRows(matchingRows(all, search), order);
   const [shown, more] = usePaging(found, 25);
   const playable = found.flatMap((row) => row.state === "done" && row.quality?.taskId || []);
-  useEffect(() => rememberOrder(playable), [playable.join()]);
+  useLayoutEffect(() => rememberOrder(playable), [playable.join()]);
   const columns = COLUMNS.filter(([, cell]) => all.some(cell));
   const [named] =
     [...ORDERS].find(([, { head, isDescending }]) =>

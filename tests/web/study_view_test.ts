@@ -1,0 +1,72 @@
+/** Tests what the dashboard lists and offers of a study that is being proofread. */
+
+import { deepEqual } from "node:assert/strict";
+import { join } from "node:path";
+import type { Proofreading } from "../../lib/sleap/quality/proofreading.ts";
+import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
+import { offeredFiles } from "../../lib/web/offered_files.ts";
+import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";
+import { pageQualityOf } from "../../lib/web/quality_tables.ts";
+import { framesFrom, measured } from "../sleap/quality/sample_measures.ts";
+import { withFolder } from "../support/condition.ts";
+
+Deno.test("a corrected video offers its corrections, and marks the files that lack them", () =>
+  withFolder(async (folder) => {
+    const names = ["a.predictions.slp", "a.predictions.csv"] as const;
+    for (const inner of ["tracked", "proofread"]) {
+      await Deno.mkdir(join(folder, inner));
+      for (const name of names) await Deno.writeTextFile(join(folder, inner, name), "");
+    }
+    const offered = async (inner: string) =>
+      (await offeredFiles({
+        folder: join(folder, "tracked"),
+        files: names.map((path) => ({ path })),
+      }, {
+        ...{ state: "corrected", file: join(folder, inner, names[0]), versions: [] },
+        exports: [
+          { file: join(folder, "tracked", names[1]), state: "stale" },
+          { file: join(folder, inner, names[1]), state: "current" },
+        ],
+      })).map(({ name, warning }) => [name, warning !== ""]);
+    const own = names.map((name) => [name, true]);
+    deepEqual(await offered("proofread"), [
+      ...own,
+      ...names.map((name) => [`corrected/${name}`, false]),
+    ]);
+    await Deno.symlink(join(folder, "proofread"), join(folder, "link"), { type: "junction" });
+    deepEqual(await offered("link"), own);
+  }));
+
+Deno.test("a study's table is searched by words, and sorted by any column", () => {
+  const proofreading: Proofreading = {
+    ...{ state: "corrected", file: "b.slp", versions: [] },
+    exports: [{ file: "a.csv", state: "stale" }],
+  };
+  const likely = { ...framesFrom(0, 29), peak: 30 };
+  const rows = taskRows(
+    [],
+    assessQuality([
+      measured("cage10.mp4", { animal_counts: [{ animals: 1, ...framesFrom(0, 299) }] }),
+      { ...measured("cage9.mp4", { possible_swaps: { count: 2, places: [] } }), proofreading },
+      measured("Nest.mp4", { possible_swaps: { count: 30, likely, places: [] } }),
+    ]).map((row) => pageQualityOf({ ...row, taskId: undefined })),
+  );
+  const names = (some: TaskRow[]) => some.map(({ name }) => name.slice(0, -4)).join();
+  const sorted = (head: string, isDescending = false) =>
+    names(sortedRows(rows, { head, isDescending }));
+  deepEqual(
+    [
+      sorted("Input"),
+      sorted("Details", true),
+      sorted("Possible swaps"),
+      sorted("Possible swaps", true),
+    ],
+    ["cage9,cage10,Nest", "Nest,cage10,cage9", "cage9,Nest,cage10", "Nest,cage9,cage10"],
+  );
+  deepEqual(
+    ["nest", " cage STALE", "corrected", "cage flagged", ".*"].map((words) =>
+      names(matchingRows(rows, words))
+    ),
+    ["Nest", "cage9", "cage9", "cage10", ""],
+  );
+});
