@@ -7,7 +7,6 @@ import { isJobId, type JobId } from "../base/id.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
-import { predictionsIn } from "../sleap/labels/result_contents.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { JobSource } from "./job_source.ts";
 import { isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";
@@ -27,6 +26,7 @@ interface ArchivedTask {
   /** Why it has no results. */
   readonly problem: string | undefined;
   readonly row: VideoQuality | undefined;
+  readonly isExport: boolean;
 }
 
 /** Returns the response for one of a task's files. */
@@ -56,7 +56,10 @@ export function archiveDownload(
   );
 }
 
-function archivedTasks({ job, tasks }: ShownJob, study: readonly VideoQuality[]): ArchivedTask[] {
+function archivedTasks(
+  { job, tasks, step }: ShownJob,
+  study: readonly VideoQuality[],
+): ArchivedTask[] {
   const rows = Map.groupBy(study, (row) => row.taskId ?? row.predictions ?? row.video);
   const names = new Set(study.map(({ video }) => video));
   const own = tasks.filter((task) => task === job || task.role !== "shard")
@@ -80,7 +83,7 @@ function archivedTasks({ job, tasks }: ShownJob, study: readonly VideoQuality[])
       row,
     }
   );
-  return [...others, ...own];
+  return [...others, ...own].map((task) => ({ ...task, isExport: step?.kind === "export" }));
 }
 
 async function* membersOf(
@@ -117,19 +120,17 @@ async function* membersOf(
 
 /** Returns a task's files, or why they are not available. */
 async function filesOf(
-  { id, row }: ArchivedTask,
+  { id, row, isExport }: ArchivedTask,
   { jobs, remote }: ResultSources,
 ): Promise<OfferedFile[] | string> {
-  const downloaded = id && await jobs.downloaded(id);
   const [file, folder] = [row?.predictions, dirname(row?.predictions ?? "")];
   // The task's own records may have expired, or name the disk that the study was copied from.
-  const isHere = file !== undefined && downloaded?.folder !== folder &&
-    (downloaded === undefined || predictionsIn(downloaded).length > 0) &&
-    await isPlainFile(file, folder);
+  const isHere = file !== undefined && !isExport && await isPlainFile(file, folder);
   if (isHere) {
     return await offeredFiles({ folder, files: [{ path: basename(file) }] }, row?.proofreading);
   }
   if (id === undefined) return "its task is not known";
+  const downloaded = await jobs.downloaded(id);
   if (downloaded) {
     return await offeredFiles(downloaded, row?.proofreading ?? await jobs.proofreading(id));
   }

@@ -39,15 +39,17 @@ export async function offeredFiles(
     ...file && (state !== "untouched" || !files.some(({ path }) => isPredictionsFile(path)))
       ? [file]
       : versions,
-    ...exports.filter((one) =>
-      dirname(one.file) === folder || one.state === "current" && state !== "untouched"
-    )
+    ...exports.filter((one) => dirname(one.file) === folder || one.state === "current")
       .map((one) => one.file),
   ];
   for (const path of later) {
     if (names.has(path) || !await isPlainFile(path, folder)) continue;
-    const usual = dirname(path) === folder ? basename(path) : `corrected/${basename(path)}`;
+    const usual = dirname(path) === folder || state === "untouched"
+      ? basename(path)
+      : `corrected/${basename(path)}`;
     const isTaken = names.values().some((name) => name === usual);
+    // The table of an untouched copy only repeats that of its predictions.
+    if (isTaken && state === "untouched") continue;
     names.set(path, isTaken ? `corrected-${names.size}/${basename(path)}` : usual);
   }
   const warningOf = (path: string) => {

@@ -115,7 +115,6 @@ export function PlayerPanel(
   const followedName = trackNames.get(camera.followedTrack ?? null) ?? "an animal";
   const isLost = camera.followed === undefined && poses !== undefined;
   const notes = [
-    predictions.version,
     isDownloadChanged &&
     "The downloaded results were edited or moved. This is the worker's copy, without your edits.",
     playback.problem && `Skeletons only. ${playback.problem}.`,
@@ -135,6 +134,7 @@ export function PlayerPanel(
   const tools = (
     <>
       <b class="clip">{job.name}</b>
+      {predictions.version && <span class="muted">{predictions.version}</span>}
       <JobStateDot job={job} />
       {next && <JobLink id={next}>Next video</JobLink>}
     </>
