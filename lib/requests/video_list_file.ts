@@ -11,7 +11,7 @@ import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../os/misnamed_file.ts";
 import { deepLabCutConversion, isDeepLabCutTable } from "../sleap/labels/conversion_advice.ts";
 import { headOf } from "../sleap/labels/input_bundle.ts";
-import { isMediaPath, sortListRows } from "./video_list_rows.ts";
+import { isFormulaError, isMediaPath, sortListRows } from "./video_list_rows.ts";
 
 const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
 const LINE_LENGTH_MAX = 8_192;
@@ -48,6 +48,10 @@ export async function readVideoList(
     if (file !== undefined || entry.startsWith("#")) return file ?? [];
     throw badList(`${list} names ${quote(unquote(entry))}, which does not exist. Check the path.`);
   });
+  const failed = entries.map((entry) => entry.trim()).filter((entry) =>
+    isFormulaError(entry) && !locate(entry, list)
+  );
+  tellSkipped(failed, list, tell);
   if (files.length > 0) return files;
   throw badList(`${list} names no videos. Write one path per line.`);
 }
@@ -83,12 +87,15 @@ function pathColumn(text: string, list: string, tell: (note: string) => void): s
         "Correct it if it is a video, or else remove it or put # before it.",
     );
   }
-  if (skipped.length > 0) {
-    const quoted = skipped.slice(0, QUOTED_MAX).map((text) => quote(text)).join(", ");
-    const more = skipped.length > QUOTED_MAX ? ", …" : "";
-    tell(`Skipped ${count(skipped.length, "row")} without a video in ${list}: ${quoted}${more}`);
-  }
+  tellSkipped(skipped, list, tell);
   return paths;
+}
+
+function tellSkipped(rows: readonly string[], list: string, tell: (note: string) => void): void {
+  if (rows.length === 0) return;
+  const quoted = rows.slice(0, QUOTED_MAX).map((text) => quote(text)).join(", ");
+  const more = rows.length > QUOTED_MAX ? ", …" : "";
+  tell(`Skipped ${count(rows.length, "row")} without a video in ${list}: ${quoted}${more}`);
 }
 
 /** A title may have other punctuation than the rows, so the delimiter that yields a video wins. */

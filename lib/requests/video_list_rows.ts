@@ -17,6 +17,8 @@ const TOTAL =
 /** A unit in brackets, a labelled note, a footnote, a sentence, or mere punctuation. */
 const REMARK = /^[(\[].*[)\]]$|:(\s|$)|^\*|\s.*[.!]$|^[^\p{L}\p{N}]+$/u;
 const NUMBER = /^[-+]?\d[\d.,:/ -]*%?$/;
+/** A formula's error in any language, such as `#N/A`, `#BEZUG!` or `#¿NOMBRE?`. */
+const FORMULA_ERROR = /^#[¡¿]?\p{Lu}[\p{Lu}/_]*0?[!?]?$/u;
 /** A cell with this many words is a note, unless the videos have such names too. */
 const NOTE_WORDS_MIN = 4;
 
@@ -34,6 +36,11 @@ interface SortedRows {
 /** Returns whether a cell has the extension of a video or of labels. */
 export function isMediaPath(cell: string): boolean {
   return MEDIA_PATH.test(unquote(cell));
+}
+
+/** Returns whether a cell is a spreadsheet's error. It looks like a comment, but stands for a video. */
+export function isFormulaError(cell: string): boolean {
+  return FORMULA_ERROR.test(cell);
 }
 
 /** @param exists Returns whether a cell names a file or folder. */
@@ -89,11 +96,11 @@ export function sortListRows(
   const [usual] = above.filter(({ at, cell }) =>
     (at === header || above.length === 1) && !resemblesVideo(cell)
   );
+  const failed = rows.filter((row, at) => !isPath[at] && isFormulaError(row[column] ?? ""));
   return {
     paths,
-    skipped: others.flatMap((one) =>
-      one === usual ? [] : one.row.find((cell) => cell !== "") ?? []
-    ),
+    skipped: [...failed, ...others.filter((one) => one !== usual).map(({ row }) => row)]
+      .flatMap((row) => row.find((cell) => cell !== "") ?? []),
     doubtful: others.find(({ row, cell, at }) => !isSkipped(row, cell, at))?.cell,
   };
 }

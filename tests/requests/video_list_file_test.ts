@@ -8,16 +8,16 @@ import { withFolder } from "../support/condition.ts";
 const ROWS = "trial1.mp4,1\ntrial2.mp4,2";
 const PATHS = "trial1.mp4\ntrial2.mp4";
 
-function read(text: string): Promise<[files: string[], skipped: string]> {
+function read(text: string, listName = "list.csv"): Promise<[files: string[], skipped: string]> {
   return withFolder(async (folder) => {
     for (const name of ["trial1.mp4", "trial2.mp4"]) {
       await Deno.writeTextFile(join(folder, name), "");
     }
     await Deno.mkdir(join(folder, "videos"));
-    const [list, notes] = [join(folder, "list.csv"), new Array<string>()];
+    const [list, notes] = [join(folder, listName), new Array<string>()];
     await Deno.writeTextFile(list, text);
     const files = await readVideoList(list, 100, (note) => notes.push(note));
-    return [files.map((file) => basename(file)), notes.join().replace(/.*list\.csv: /, "")];
+    return [files.map((file) => basename(file)), notes.join().replace(/.*list\.\w+: /, "")];
   });
 }
 
@@ -40,6 +40,20 @@ Deno.test("titles, notes, second headers and totals are skipped and named", asyn
       [`Trial9\nvideo\n${PATHS}`, '"Trial9"'],
     ] as const
   ) deepEqual(await read(text), [["trial1.mp4", "trial2.mp4"], skipped], text);
+});
+
+Deno.test("a failed formula is named, unlike a comment", async () => {
+  const videos = ["trial1.mp4", "trial2.mp4"];
+  for (const error of ["#N/A", "#REF!", "#DIV/0!", "#NAME?", "#NV", "#¡VALOR!", "#Н/Д"]) {
+    for (const list of ["list.csv", "list.txt"]) {
+      for (
+        const text of [`${error}\n${PATHS}`, `trial1.mp4\n# DARK\n${error}\n#M3.MP4\ntrial2.mp4`]
+      ) {
+        deepEqual(await read(text, list), [videos, `"${error}"`], text);
+      }
+    }
+  }
+  deepEqual(await read("mouse,video\nM0,#N/A\nM1,trial1.mp4\n#N/A,trial2.mp4"), [videos, '"M0"']);
 });
 
 Deno.test("a row that could name a missing video is refused, wherever it is", async () => {

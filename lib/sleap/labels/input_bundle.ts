@@ -22,6 +22,8 @@ const LISTED_MAX = 5;
 
 /** In an archive without labels, these are more likely the input than the images next to them. */
 const IS_PACKED_VIDEO = /(^|\/)[^./][^/]*\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
+/** Most of these are archives too. */
+const IS_WORKBOOK = /\.(xls[bmx]?|f?ods|numbers)$/i;
 
 /** A file to send. */
 export interface InputFile {
@@ -68,12 +70,18 @@ export class InputBundle implements AsyncDisposable {
    * Opens `path`. Any file that is not an archive is treated as labels, and its reader reports what
    * is wrong with it.
    *
-   * @throws {InputRefused} If a folder or archive has no labels or several, or is unsafe.
+   * @throws {InputRefused} If a folder or archive has no labels or several, or is unsafe, or
+   * the file is a spreadsheet.
    * @throws {Deno.errors.NotFound} If `path` does not exist.
    */
   static async open(path: string): Promise<InputBundle> {
     const { isDirectory } = await Deno.stat(path);
     if (isDirectory) return await InputBundle.#ofFolder(path, path);
+    if (IS_WORKBOOK.test(path)) {
+      throw new InputRefused(
+        `${path} is a spreadsheet. If it lists videos to track, save the sheet as CSV, and name that file.`,
+      );
+    }
     if (isZip(await headOf(path))) {
       const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-inputs-" });
       try {

@@ -128,3 +128,11 @@ Deno.test({
       deepEqual(bundle.others.map(({ path }) => path), ["own.yaml", "shared.yaml"]);
     }),
 });
+
+Deno.test("a spreadsheet is refused with the advice to save it as CSV", () =>
+  withFolder(async (folder) => {
+    for (const name of ["list.xlsx", "LIST.XLS", "list.ods"]) {
+      await write(folder, { [name]: bytesOf("PK\x03\x04") });
+      await rejects(InputBundle.open(join(folder, name)), /save the sheet as CSV/);
+    }
+  }));
