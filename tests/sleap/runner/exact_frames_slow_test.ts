@@ -28,6 +28,8 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["dropped.avi", ALL, /has 120 readable frames/],
   ["sound.mkv", ALL, /has 120 readable frames/],
   ["trimmed.mp4", ALL, /has 120 readable frames, but its header says 127/],
+  // FFmpeg's edit list hides the first two packets. That is no damage.
+  ["wrapped.mp4", [1, 2, ...ALL.slice(4)], /^[^\n]*has 118 readable frames[^\n]*\n$/],
   ["fast.mkv", ALL, /continues after the 101 frames/],
   ["av1.mkv", ALL, /continues after the 0 frames/],
   ["bad_packet.mp4", WITHOUT_67, /has 119 readable frames/],

@@ -10,12 +10,14 @@ import itertools
 import json
 import os
 import random
+import subprocess
 import sys
 import types
 from fractions import Fraction
 from pathlib import Path
 
 import av
+import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
 from sleap_io.io.video_reading import MediaVideo
@@ -122,6 +124,8 @@ def predict(line):
 os.chdir(sys.argv[1])
 for name, recipe in VIDEOS.items():
     write(name, *recipe)
+write("raw.h264", "libx264", {**B_FRAMES, "b_strategy": "0"}, "")
+subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-r", "25", "-i", "raw.h264", "-c", "copy", "wrapped.mp4"], check=True)
 damage("plain.mp4", "bad_packet.mp4", 0)
 damage("plain.mp4", "bad_frame.mp4", 4)
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")

@@ -143,8 +143,9 @@ class ExactVideo:
         times = [time for time in packets if time >= decoded[0]]
         if times[: len(decoded)] == decoded and len(set(times)) == len(times):
             self._times = times
-        # Without usable times, counting means decoding everything. That needs a reason.
-        is_plausible = not self._times and len(packets) == self.claimed > 0
+        # Without usable times, counting means decoding everything. That needs a reason. Unordered
+        # times are one: FFmpeg gives them to a raw stream with B-frames, and hides its first packets.
+        is_plausible = not self._times and len(packets) == self.claimed > 0 and decoded == sorted(decoded)
         if len(packets) == stop + EXTRA_PACKETS or is_plausible:
             self.stop = min(stop, len(packets))
             return
