@@ -53,6 +53,7 @@ const predictionsSchema = z.object({
   tracks: countSchema,
   missingParts: z.array(z.string()),
   hasOnlyCentroids: z.boolean(),
+  hasLabels: z.literal(true).exactOptional(),
 });
 
 /** A video with its index in the labels' list. */

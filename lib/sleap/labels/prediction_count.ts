@@ -51,14 +51,17 @@ export async function countPredictions(path: string): Promise<PredictionCount> {
     );
     if (count.animals === 0) {
       const labels = animalsIn(LabelTable.open(file, "instances"), ["frame_id"], LABELLED);
-      if (labels.tracks > 0) return { ...labels, missingParts: [], hasOnlyCentroids: false };
+      if (labels.tracks > 0) {
+        return { ...labels, missingParts: [], hasOnlyCentroids: false, hasLabels: true };
+      }
     }
     const hasPoses = counts.some((one) => one.name === "instances" && one.animals > 0);
     const skeletons = skeletonsOf(file) ?? [];
     // sleap-nn writes a lone centroid model's results as poses with this one body part.
     const hasOnlyCentroids = hasPoses ? skeletons.join() === "centroid" : name === "centroids";
     const missingParts = hasPoses ? missingPartsIn(file, skeletons) : [];
-    return { ...count, missingParts, hasOnlyCentroids };
+    const hasLabels = (LabelTable.open(file, "points", Infinity)?.rows ?? 0) > 0;
+    return { ...count, missingParts, hasOnlyCentroids, ...(hasLabels && { hasLabels }) };
   });
 }
 

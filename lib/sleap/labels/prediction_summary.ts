@@ -21,9 +21,11 @@ export interface PredictionCount {
   readonly missingParts: readonly string[];
   /** Whether animals were located without any body parts, as by a centroid model alone. */
   readonly hasOnlyCentroids: boolean;
+  /** Set if the file also has a person's labels. */
+  readonly hasLabels?: true;
 }
 
-type Figure = Exclude<keyof PredictionCount, "missingParts" | "hasOnlyCentroids">;
+type Figure = Exclude<keyof PredictionCount, "missingParts" | "hasOnlyCentroids" | "hasLabels">;
 
 /** Returns the count for several files together. Each has its own tracks. */
 export function joinCounts(counts: readonly PredictionCount[]): PredictionCount {
@@ -41,6 +43,7 @@ export function joinCounts(counts: readonly PredictionCount[]): PredictionCount 
     missingParts: first?.missingParts
       .filter((part) => found.every(({ missingParts }) => missingParts.includes(part))) ?? [],
     hasOnlyCentroids: first !== undefined && found.every((one) => one.hasOnlyCentroids),
+    ...(counts.some(({ hasLabels }) => hasLabels) && { hasLabels: true }),
   };
 }
 
@@ -69,7 +72,7 @@ export function foundText(
 
 /** Returns a warning for each sign that the predictions are incomplete. */
 export function foundWarnings(
-  { untrackedMax, tracks, missingParts, hasOnlyCentroids }: PredictionCount,
+  { untrackedMax, tracks, missingParts, hasOnlyCentroids, hasLabels }: PredictionCount,
 ): string[] {
   const more = missingParts.length > NAMED_MAX
     ? ` and ${missingParts.length - NAMED_MAX} more`
@@ -82,7 +85,9 @@ export function foundWarnings(
     );
   }
   if (untrackedMax > 1) {
-    const advice = tracks === 0
+    const advice = hasLabels
+      ? "Give them tracks in SLEAP."
+      : tracks === 0
       ? "Add --tracking, or run `sleap-rtc track PREDICTIONS --tracking`."
       : "Check the tracking options, such as --max-tracks.";
     warnings.push(

@@ -182,3 +182,12 @@ Deno.test("a body part is missing from several files only if every file with ani
   equal(foundText(found), "3 frames with animals (usually 1, at most 2), 3 tracks");
   deepEqual(found.missingParts, ["wing"]);
 });
+
+Deno.test("the advice for a file with corrections is not to track it again", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "predictions.slp");
+    const instances = { instance_type: [1, 1, 0], frame_id: [0, 0, 0] };
+    await writeTables(path, { videos: [], tables: { instances, points: { x: [1, 2] } } });
+    const found = joinCounts([await countPredictions(path)]);
+    match(foundWarnings(found).join(), /over time\. Give them tracks in SLEAP\.$/);
+  }));
