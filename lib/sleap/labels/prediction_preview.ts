@@ -1,11 +1,9 @@
-/**
- * Reads an overview of a predictions file of any length, and its poses in a range of frames. A frame
- * without predictions shows its user labels, because those are what a tracker follows in proofread files.
- */
+/** Reads an overview of a predictions file of any length, and the poses that SLEAP shows in some frames. */
 
 import type { File } from "h5wasm/node";
 import type { PoseRange, PoseWindow, PredictionPreview } from "./preview_schema.ts";
 import { PresenceTimeline } from "./presence_timeline.ts";
+import { shownPoses, type StoredPose } from "./shown_poses.ts";
 import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
@@ -20,13 +18,30 @@ const NAME_LENGTH_MAX = 100;
 /** Limits on what is drawn of one frame. */
 const ANIMALS_MAX = 100;
 const NODES_MAX = 200;
+/** The poses that are read of one frame. Higher: a damaged file takes more memory. */
+const STORED_POSES_MAX = 100_000;
 /** The size of a window of poses. Higher: fewer requests while playing, but slower jumps. */
 const WINDOW_FRAMES_MAX = 500;
 const WINDOW_POINTS = 50_000;
 
-/** The values of `instance_type`, which index the tables of their points. */
-const [LABELLED, PREDICTED] = [0, 1];
+/** The `instance_type` of a user label. The types index the tables of their points. */
+const LABELLED = 0;
 const POINT_TABLES = ["points", "pred_points"];
+const POSE_COLUMNS = [
+  "frame_id",
+  "instance_type",
+  "track",
+  "from_predicted",
+  "skeleton",
+  "point_id_start",
+  "point_id_end",
+];
+
+interface Pose extends StoredPose {
+  readonly skeleton: number;
+  readonly pointStart: number;
+  readonly pointEnd: number;
+}
 
 type Rows = readonly [start: number, end: number];
 const ALL: Rows = [0, Infinity];
@@ -77,21 +92,43 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
 
 /** Adds the animals of the frames that have a number. Returns how many frames show user labels. */
 function countAnimals(file: File, numbers: Float64Array, presence: PresenceTimeline): number {
-  const shownTypes = new Int8Array(numbers.length).fill(-1);
-  for (const wanted of [PREDICTED, LABELLED]) {
-    const columns = ["instance_type", "frame_id", "track"];
-    for (const [types = [], ids, tracks] of slicesOf(file, "instances", ALL, columns)) {
-      for (let row = 0; row < types.length; row++) {
-        const id = ids?.[row] ?? 0;
-        const frame = numbers[id] ?? NaN;
-        if (types[row] !== wanted || Number.isNaN(frame)) continue;
-        if (wanted === LABELLED && shownTypes[id] === PREDICTED) continue;
-        shownTypes[id] = wanted;
-        presence.addAnimal(frame, tracks?.[row] ?? -1);
+  let labelledFrames = 0;
+  for (const [id, poses] of shownFrames(file, ALL)) {
+    const frame = numbers[id] ?? NaN;
+    if (Number.isNaN(frame)) continue;
+    for (const { track } of poses) presence.addAnimal(frame, track);
+    if (poses.some(({ isLabel }) => isLabel)) labelledFrames++;
+  }
+  return labelledFrames;
+}
+
+/** Yields the ID and the shown poses of each frame among some instances, which are stored frame by frame. */
+function* shownFrames(file: File, rows: Rows): Generator<[id: number, poses: readonly Pose[]]> {
+  let poses: Pose[] = [];
+  let frameId = NaN;
+  // An instance's ID is its row in the table.
+  let id = Math.max(0, rows[0]);
+  for (const slice of slicesOf(file, "instances", rows, POSE_COLUMNS)) {
+    const [frameIds = [], types, tracks, sources, skeletons, starts, ends] = slice;
+    for (let row = 0; row < frameIds.length; row++, id++) {
+      if (frameIds[row] !== frameId && poses.length > 0) {
+        yield [frameId, shownPoses(poses)];
+        poses = [];
       }
+      frameId = frameIds[row] ?? NaN;
+      if (poses.length === STORED_POSES_MAX) continue;
+      poses.push({
+        id,
+        isLabel: types?.[row] === LABELLED,
+        track: tracks?.[row] ?? -1,
+        source: sources?.[row] ?? -1,
+        skeleton: skeletons?.[row] ?? 0,
+        pointStart: starts?.[row] ?? 0,
+        pointEnd: ends?.[row] ?? 0,
+      });
     }
   }
-  return shownTypes.filter((type) => type === LABELLED).length;
+  if (poses.length > 0) yield [frameId, shownPoses(poses)];
 }
 
 /**
@@ -103,7 +140,7 @@ function countAnimals(file: File, numbers: Float64Array, presence: PresenceTimel
 export function readPoses(path: string, { video, from, to }: PoseRange): Promise<PoseWindow> {
   return withLabelsFile(path, "r", (file) => {
     const columns = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-    const frames = new Map<number, { frame: number; byType: number[][][] }>();
+    const frames = new Map<number, { frame: number; poses: readonly Pose[] }>();
     const instanceIds: number[] = [];
     let id = 0;
     // This scans every frame for each window, so it makes no array per row.
@@ -112,46 +149,36 @@ export function readPoses(path: string, { video, from, to }: PoseRange): Promise
         const frame = indexes[row] ?? NaN;
         if (!(videos?.[row] === video && frame >= from && frame < to)) continue;
         if (frames.size >= to - from) continue;
-        frames.set(id, { frame, byType: [[], []] });
+        frames.set(id, { frame, poses: [] });
         instanceIds.push(starts?.[row] ?? 0, ends?.[row] ?? 0);
       }
     }
-    const fields = [
-      "instance_type",
-      "frame_id",
-      "track",
-      "skeleton",
-      "point_id_start",
-      "point_id_end",
-    ];
-    const instances = rowsBetween(file, "instances", boundsOf(instanceIds), fields);
-    for (const [type = -1, id = 0, ...animal] of instances) {
-      const animals = frames.get(id)?.byType[type];
-      if (animals !== undefined && animals.length < ANIMALS_MAX) animals.push(animal);
+    for (const [id, poses] of shownFrames(file, boundsOf(instanceIds))) {
+      const found = frames.get(id);
+      if (found !== undefined) found.poses = poses.slice(0, ANIMALS_MAX);
     }
-    const found = [...frames.values()].map(({ frame, byType }) => {
-      const type = byType[PREDICTED]?.length ? PREDICTED : LABELLED;
-      return { frame, type, animals: byType[type] ?? [] };
-    });
-    const points = POINT_TABLES.map((name, type) => {
-      const animals = found.flatMap((one) => one.type === type ? one.animals : []);
-      return pointsIn(file, name, animals.flatMap(pointIds));
+    const all = [...frames.values()].flatMap(({ poses }) => poses);
+    const [labelled, predicted] = POINT_TABLES.map((name, type) => {
+      const own = all.filter(({ isLabel }) => isLabel === (type === LABELLED));
+      return pointsIn(file, name, own.flatMap(pointIds));
     });
     return {
       edges: skeletonEdges(file).map((edges) => edges.slice(0, 2 * NODES_MAX)),
-      frames: found.map(({ frame, type, animals }) => ({
+      frames: [...frames.values()].map(({ frame, poses }) => ({
         frame,
-        animals: animals.map((animal) => {
-          const [track = -1, skeleton = 0] = animal;
-          const own = pointIds(animal).map((id) => points[type]?.get(id) ?? null);
-          return { track: track < 0 ? null : track, skeleton, points: own };
+        animals: poses.map((pose) => {
+          const { isLabel, track, skeleton } = pose;
+          const points = pointIds(pose).map((id) =>
+            (isLabel ? labelled : predicted)?.get(id) ?? null
+          );
+          return { track: track < 0 ? null : track, skeleton, points };
         }),
-      })),
+      })).sort((one, other) => one.frame - other.frame),
     };
   });
 }
 
-function pointIds([, , start = 0, end = 0]: readonly number[]): number[] {
+function pointIds({ pointStart: start, pointEnd: end }: Pose): number[] {
   return Array.from({ length: Math.min(end - start, NODES_MAX) }, (_, node) => start + node);
 }
 

@@ -34,7 +34,7 @@ export const predictionPreviewSchema = z.object({
   last: z.int().min(0),
   /** How many frames to read at a time. */
   windowFrames: z.int().min(1),
-  /** How many frames have only user labels. */
+  /** How many frames have a user label. */
   labelledFrames: z.int(),
   /** A frame, and the mean number of animals from there to the next. Null if none was saved. */
   timeline: z.array(z.tuple([z.number(), z.number().nullable()])),

@@ -40,7 +40,10 @@ export function posesOf(frames: readonly string[], video = 0): Record<string, Co
       instance_id_start: frames.map((_, frame) => ends[frame - 1] ?? 0),
       instance_id_end: ends,
     },
-    instances: { instance_type: [...frames.join("")].map((kind) => kind === "u" ? 0 : 1) },
+    instances: {
+      instance_type: [...frames.join("")].map((kind) => kind === "u" ? 0 : 1),
+      from_predicted: [...frames.join("")].map(() => -1),
+    },
   };
 }
 

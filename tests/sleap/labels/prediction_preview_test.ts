@@ -30,7 +30,7 @@ Deno.test("a window has the poses of its frames, and is empty beyond the end", a
   deepEqual((await read(100, 600)).frames, []);
 });
 
-Deno.test("a preview averages a long video, leaves gaps, and ignores other videos and labels beside predictions", () =>
+Deno.test("a preview averages a long video, leaves gaps, and ignores other videos and corrected predictions", () =>
   withFolder(async (folder) => {
     const path = join(folder, "predictions.slp");
     const [zeros, ones] = [[0, 0, 0, 0], [1, 1, 1, 1]];
@@ -47,6 +47,7 @@ Deno.test("a preview averages a long video, leaves gaps, and ignores other video
           instance_type: [1, 0, 1, 1],
           frame_id: [0, 0, 2, 3],
           track: [-1, -1, -1, -1],
+          from_predicted: [-1, 0, -1, -1],
           skeleton: zeros,
           point_id_start: zeros,
           point_id_end: ones,
