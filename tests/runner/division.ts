@@ -32,6 +32,8 @@ export const GATE_TESTS = [
   // A training and a tracking with the real sleap-nn.
   "system/real_trainer",
   "system/track",
+  // A batch of exports with a corrected pose.
+  "system/trainer/export",
   "system/unattended",
   "system/up",
   // A mesh, an election and a job on werift's links.

@@ -8,6 +8,7 @@ import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" 
 import EXACT_FRAMES from "./sleap_rtc_worker/exact_frames.py" with { type: "text" };
 import EXPORT_MEMORY from "./sleap_rtc_worker/export_memory.py" with { type: "text" };
 import EXPORT_PREDICTIONS from "./sleap_rtc_worker/export_predictions.py" with { type: "text" };
+import FLAT_TABLES from "./sleap_rtc_worker/flat_tables.py" with { type: "text" };
 import FORK_GROWTH from "./sleap_rtc_worker/fork_growth.py" with { type: "text" };
 import FORK_POOL from "./sleap_rtc_worker/fork_pool.py" with { type: "text" };
 import FORK_ROLES from "./sleap_rtc_worker/fork_roles.py" with { type: "text" };
@@ -22,6 +23,7 @@ import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type:
 import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
 import MERGE_SHARDS from "./sleap_rtc_worker/merge_shards.py" with { type: "text" };
 import NWB_NAMES from "./sleap_rtc_worker/nwb_names.py" with { type: "text" };
+import NWB_SERIES from "./sleap_rtc_worker/nwb_series.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/ordered_videos.py" with { type: "text" };
 import POSE_TABLES from "./sleap_rtc_worker/pose_tables.py" with { type: "text" };
 import POSSIBLE_SWAPS from "./sleap_rtc_worker/possible_swaps.py" with { type: "text" };
@@ -36,6 +38,7 @@ import REQUIRED_GPUS from "./sleap_rtc_worker/required_gpus.py" with { type: "te
 import RESTORE_VIDEOS from "./sleap_rtc_worker/restore_videos.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/resumable_fit.py" with { type: "text" };
 import SHARD_FRAMES from "./sleap_rtc_worker/shard_frames.py" with { type: "text" };
+import SHOWN_POSES from "./sleap_rtc_worker/shown_poses.py" with { type: "text" };
 import SLEAP_NN_ENTRY from "./sleap_rtc_worker/sleap_nn_entry.py" with { type: "text" };
 import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "text" };
 import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "text" };
@@ -43,6 +46,7 @@ import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text
 import SPOOLED_PREDICTION from "./sleap_rtc_worker/spooled_prediction.py" with { type: "text" };
 import STREAMED_EXPORT from "./sleap_rtc_worker/streamed_export.py" with { type: "text" };
 import SWAP_ODDS from "./sleap_rtc_worker/swap_odds.py" with { type: "text" };
+import TRACK_CONFLICTS from "./sleap_rtc_worker/track_conflicts.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
 import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
@@ -60,6 +64,7 @@ export const WORKER_MODULES = {
   exact_frames: EXACT_FRAMES,
   export_memory: EXPORT_MEMORY,
   export_predictions: EXPORT_PREDICTIONS,
+  flat_tables: FLAT_TABLES,
   fork_growth: FORK_GROWTH,
   fork_pool: FORK_POOL,
   fork_roles: FORK_ROLES,
@@ -74,6 +79,7 @@ export const WORKER_MODULES = {
   memory_request: MEMORY_REQUEST,
   merge_shards: MERGE_SHARDS,
   nwb_names: NWB_NAMES,
+  nwb_series: NWB_SERIES,
   ordered_videos: ORDERED_VIDEOS,
   pose_tables: POSE_TABLES,
   possible_swaps: POSSIBLE_SWAPS,
@@ -88,6 +94,7 @@ export const WORKER_MODULES = {
   restore_videos: RESTORE_VIDEOS,
   resumable_fit: RESUMABLE_FIT,
   shard_frames: SHARD_FRAMES,
+  shown_poses: SHOWN_POSES,
   sleap_nn_entry: SLEAP_NN_ENTRY,
   sleap_rtc_rank: SLEAP_RTC_RANK,
   spool_tracker: SPOOL_TRACKER,
@@ -95,6 +102,7 @@ export const WORKER_MODULES = {
   spooled_prediction: SPOOLED_PREDICTION,
   streamed_export: STREAMED_EXPORT,
   swap_odds: SWAP_ODDS,
+  track_conflicts: TRACK_CONFLICTS,
   tracker_input: TRACKER_INPUT,
   tracking_entry: TRACKING_ENTRY,
   tracking_forks: TRACKING_FORKS,

@@ -200,7 +200,7 @@ Deno.test(
         deepEqual(ranked(swapped).map(({ likely }) => likely), [[151], undefined]);
       });
 
-      await test.step("a label replaces only its own prediction in a file that is not tracked again", () => {
+      await test.step("a label replaces only the prediction of its track", () => {
         const figures = { animalsPerFrame: 2, completeFrames: 1, possibleSwaps: 0 };
         partialDeepStrictEqual(labelled?.figures, figures);
         deepEqual(labelled?.flags, []);

@@ -37,12 +37,10 @@ scene("swapped", lambda at: meetings(at, at > 150))
 scene("corrected", lambda at: meetings(at, False))
 scene("flicker", lambda at: [(at, 0), (at, 30)][:: -1 if at // 4 % 2 else 1])
 for at, frame in enumerate(scene("labelled", lambda at: [(at, 0), (at, 100)])[:120]):
-    first, second = frame.instances
-    # In turn: a label that is drawn anew, one that is made from a prediction, and a transposed one.
-    source = first if at % 3 else None
+    first = frame.instances[0]
+    # In turn: a label that is drawn anew, one that is made from a prediction, and one from the other animal's.
+    source = [None, *frame.instances][at % 3]
     frame.instances.append(sio.Instance.from_numpy(first.numpy(), SKELETON, TRACKS[0], from_predicted=source))
-    if at % 3 == 2:
-        first.track = second.track
 scene("single", lambda _: [(0, 0), (0, 5)], 1)
 scene("group", lambda at: [(0, 100 * row) for row in range(20 if at < 10 else 2)])
 sio.Labels(frames).save(f"{sys.argv[1]}/predictions.slp", embed=False)

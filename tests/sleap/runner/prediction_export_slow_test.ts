@@ -25,13 +25,15 @@ for name, digits in (word.split("=") for word in sys.argv[2:]):
 labels.save(sys.argv[1])
 `;
 const COUNT_FRAMES = "import sys, h5py; print(h5py.File(sys.argv[1])['tracks'].shape[-1])";
+/** Prints the times of the frames that have an animal. */
 const NWB_TIMES = `
-import sys, pynwb
+import sys, numpy, pynwb
 with pynwb.NWBHDF5IO(sys.argv[1]) as file:
+    assert pynwb.validate(io=file) == []
     for name, module in file.read().processing.items():
         if name.startswith("SLEAP_VIDEO"):
             series = module["track=untracked"].pose_estimation_series["head"]
-            print(series.get_timestamps()[:].round(4).tolist())
+            print(series.get_timestamps()[:][numpy.isfinite(series.data[:, 0])].round(4).tolist())
 `;
 /** Makes the table of b.mp4 fail after its file is created. */
 const FAILING_WRITER = `
@@ -108,6 +110,35 @@ for (const [animals, times] of [["00101", "[2.0, 4.0]"], ["01101", "[1.0, 2.0, 4
 
 test("NWB asks for identities if there are several animals", async (folder) => {
   match((await exported(folder, "a.mp4=12", ["nwb"])).warnings.join(), /Add --tracking\.$/);
+});
+
+/** Gives the first pose of a.mp4 a track, and lists another that is unused. */
+const WRITE_PARTLY_TRACKED = WRITE_PREDICTIONS.replace(
+  "labels.save",
+  `labels.tracks = [sio.Track("one"), sio.Track("unused")]
+for pose in labels[0].instances[:1]:
+    pose.track = labels.tracks[0]
+labels.save`,
+);
+
+test("an analysis file names the poses that it lacks, and has all of a video without tracks", async (folder) => {
+  const { warnings } = await exported(folder, "a.mp4=11201 b.mp4=12", ["h5", "nwb"], {
+    writer: WRITE_PARTLY_TRACKED,
+  });
+  deepEqual(warnings, [
+    "The h5 file lacks 4 poses without a track, in frames 1-2 of a.mp4, 4 of a.mp4 (counted from 0). " +
+    "In SLEAP, give each pose its own track or delete it, and export again.",
+    "No nwb file was written, because several animals have no track in frame 1 of b.mp4 (counted from 0). " +
+    "Give them tracks in SLEAP, or export csv or h5.",
+  ]);
+  const countPoses = "import sys, h5py; print(h5py.File(sys.argv[1])['track_occupancy'][:].sum())";
+  equal(await sleapPython(countPoses, join(folder, "output/predictions.001_b.analysis.h5")), "3");
+});
+
+test("a table keeps its columns after all poses of its tracks are deleted", async (folder) => {
+  await exported(folder, "a.mp4=00", ["csv"], { writer: WRITE_PARTLY_TRACKED });
+  const table = await Deno.readTextFile(join(folder, "output/predictions.csv"));
+  equal(table.trim(), "track,frame_idx,instance.score,head.score,head.x,head.y");
 });
 
 /** The x of each point is the position of its body part, and the y that of its track. */
@@ -252,7 +283,7 @@ for (
   });
 }
 
-/** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. */
+/** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. One pose is corrected. */
 const WRITE_UNEVEN = `
 import sys, av, numpy as np, sleap_io as sio
 with av.open(sys.argv[1], "w") as file:
@@ -264,17 +295,18 @@ with av.open(sys.argv[1], "w") as file:
     file.mux(stream.encode())
 skeleton, video = sio.Skeleton(["head"]), sio.load_video(sys.argv[1])
 def animals():
-    return [sio.PredictedInstance.from_numpy(np.array([[20.0, 30]]), skeleton=skeleton, score=1.0)]
+    kept, wrong = (sio.PredictedInstance.from_numpy(np.array([[x, 30.0]]), skeleton, score=1.0) for x in (20, 50))
+    return [kept, wrong, sio.Instance.from_numpy(np.array([[20.0, 10]]), skeleton, from_predicted=wrong)]
 sio.Labels([sio.LabeledFrame(video, at, animals()) for at in range(50, 60)]).save(sys.argv[2])
 `;
 const READ_RENDERED = `
-import sys, av
+import sys, av, numpy as np
 frames = [frame.to_ndarray(format="rgb24").astype(int) for frame in av.open(sys.argv[1]).decode()]
-is_drawn = all(frame[30, 20].max() - frame[30, 20].min() > 50 for frame in frames)
+is_drawn = all([np.ptp(frame[at]) > 50 for at in ((30, 20), (30, 50), (10, 20))] == [True, False, True] for frame in frames)
 print(len(frames), abs(frames[0][4, 60].mean() - 4 * 50) < 8, is_drawn)
 `;
 
-test("an mp4 shows the skeletons on the frames that were predicted", async (folder) => {
+test("an mp4 shows the corrected skeletons on the frames that were predicted", async (folder) => {
   const [output, names] = [join(folder, "output"), join(folder, "names.json")];
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, "[]");

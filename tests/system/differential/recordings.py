@@ -365,6 +365,19 @@ def picture_times(labels: Any, video: Any, output: dict[str, Any]) -> Any:
     return times
 
 
+def tracked_frames(labels: Any) -> list[Any]:
+    """Returns the frames of the videos that use tracks."""
+    videos = {id(frame.video) for frame in labels for one in frame if one.track}
+    return [frame for frame in labels if id(frame.video) in videos]
+
+
+def lacks_poses(written: Path, formats: list[str]) -> bool:
+    """Returns whether an export has no place for some poses without a track."""
+    frames = tracked_frames(sio.load_slp(str(written), open_videos=False))
+    most = max((sum(one.track is None for one in frame) for frame in frames), default=0)
+    return ("h5" in formats and most > 0) or ("nwb" in formats and most > 1)
+
+
 def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Path | None]]:
     """Yields how each export's name ends, and its file if there is something to export."""
     formats = output["exports"]
@@ -391,6 +404,8 @@ def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Pat
         labels.videos = [
             one for one in labels.videos if any(frame.video is one for frame in frames)
         ]
+        for frame in tracked_frames(labels):
+            frame.instances = list({id(one.track): one for one in frame}.values())
         is_possible = bool(frames) and all(
             len({id(one.track) for one in frame}) == len(frame) for frame in frames
         )
@@ -424,7 +439,7 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
             target.parent.mkdir(parents=True, exist_ok=True)
             written = Path("direct", str(index), "out.slp")
             files = dict(exports_of(written, output))
-            is_complete = None not in files.values()
+            is_complete = None not in files.values() and not lacks_poses(written, output["exports"])
             for ending, file in {**files, ".slp": written}.items():
                 place = target.with_suffix(ending)
                 if file is not None and place.exists():

@@ -85,16 +85,23 @@ def times_of(series: Any) -> Any:
     return start[()] + np.arange(len(series["data"])) / start.attrs["rate"]
 
 
+def found_rows(series: Any) -> Any:
+    """The difference "Exports": sleap-io's NWB files have no rows for a missing body part."""
+    return np.isfinite(series["data"][()]).all(axis=1)
+
+
 def hdf5_lines(path: Path, ignored: re.Pattern[str]) -> Iterator[str]:
     values: dict[str, Any] = {}
 
     def visit(name: str, item: Any) -> None:
         if item.attrs.get("neurodata_type") == "PoseEstimationSeries":
-            values[f"{name}/ticks"] = np.rint(60 * times_of(item)).astype(int)
+            values[f"{name}/ticks"] = np.rint(60 * times_of(item)[found_rows(item)]).astype(int)
         values.update({f"{name}@{key}": value for key, value in item.attrs.items()})
         if isinstance(item, h5py.Dataset):
             # The difference "Exports": they are made from the .slp file, which rounds scores.
             values[name] = item[()].astype(np.float32) if name.endswith("_scores") else item[()]
+            if name.endswith(("/data", "/confidence")):
+                values[name] = values[name][found_rows(item.parent)]
 
     with h5py.File(path) as file:
         visit("", file)

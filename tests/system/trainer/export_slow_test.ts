@@ -1,6 +1,7 @@
-/** Exports proofread files without their videos, and compares the tables with those of sleap-io. */
+/** Exports proofread files without their videos, and compares the tables with their poses. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { EOL } from "node:os";
 import { retrackingWarnings } from "../../../lib/requests/retracking_warnings.ts";
 import { prepareTracking } from "../../../lib/requests/tracking_request.ts";
 import { lacks } from "../../requirements.ts";
@@ -19,9 +20,18 @@ def poses(at):
     found = [sio.PredictedInstance.from_numpy(body + 30 * n, skeleton, np.ones(2), 1, track=track) for n, track in enumerate(tracks)]
     return found + [sio.Instance.from_numpy(body + 1, skeleton, track=tracks[0])] * (at == 3)
 sio.Labels([sio.LabeledFrame(video, at, poses(at)) for video in videos for at in range(9)]).save(path)
-labels = sio.load_slp(path)
-sio.save_csv(labels, path + ".direct.csv", video=labels.videos[-1])
 `;
+
+/** Returns the table of those poses. `cell` is the first track's name, as CSV quotes it. */
+function table(cell: string): string {
+  const header =
+    'track,frame_idx,instance.score,"nose, tip.score","nose, tip.x","nose, tip.y",tail.score,tail.x,tail.y';
+  const rows = Array.from({ length: 9 }, (_, at) => [
+    at === 3 ? `${cell},3,,,1.0,4.0,,10.0,10.0` : `${cell},${at},1.0,1.0,0.0,${at}.0,1.0,9.0,9.0`,
+    `intruder,${at},1.0,1.0,30.0,${30 + at}.0,1.0,39.0,39.0`,
+  ]);
+  return [header, ...rows.flat(), ""].join(EOL);
+}
 
 Deno.test("sleap-nn: proofread files are exported as they are, and again after an edit", {
   ignore: lacks("sleap-nn"),
@@ -36,10 +46,10 @@ Deno.test("sleap-nn: proofread files are exported as they are, and again after a
     await lab.runPython("-c", PROOFREAD, at("a.slp"), "1", name);
     const input = Deno.readFileSync(at("a.slp"));
     await lab.remote("track", at("."), "--export", "csv", "--max-tracks", "2");
-    equal(read("a.csv"), read("a.slp.direct.csv"));
+    equal(read("a.csv"), table(name));
     deepEqual(Deno.readFileSync(at("a.slp")), input);
   }
-  equal(read("day 2/käfig #1.001_v1.csv"), read("day 2/käfig #1.slp.direct.csv"));
+  equal(read("day 2/käfig #1.001_v1.csv"), table('"résident, ""A"""'));
   equal(read("quality.csv").match(/",9,9,2,/g)?.length, 3);
   equal(jobFolders(lab.path("home", "workers")).length, 3);
 

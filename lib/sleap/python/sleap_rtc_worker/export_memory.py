@@ -1,7 +1,8 @@
-"""Estimates the memory of the exports for which sleap-io builds a table of all frames and tracks.
+"""Estimates the memory of the exports that load all predictions.
 
-The table has a cell for each body part of each track in each frame, even where that track is absent.
-A tracker that starts many short tracks therefore needs far more memory than its poses do.
+An analysis file's table has a cell for each body part of each track in each frame, even where that
+track is absent, and NWB has a series for each body part of each track. A tracker that starts many
+short tracks therefore needs far more memory than its poses do.
 """
 
 import contextlib
@@ -12,26 +13,26 @@ from typing import Any
 import h5py
 import numpy as np
 
+from .flat_tables import read_rows
 from .memory_request import LABELS_COST, admit_stage, size_of_file
 
 # The most memory that the worker's jobs can have. It is not set without a worker.
 LIMIT_VARIABLE = "SLEAP_RTC_MEMORY_LIMIT"
-# A cell has three numbers of 8 bytes. For NWB, sleap-io always holds a second copy.
-CELL_BYTES = {"h5": 24, "nwb": 48}
+# A cell of an analysis file has three numbers. The objects of a series were measured with pynwb 4.2.
+SLOT_BYTES = {"h5": 24, "nwb": 50_000}
 
 
 def nwb_slots(file: Any) -> int:
-    """One table has a row for each frame number with animals, and each video's tracks side by side."""
-    frames = file["frames"][:]
+    """Each video has its own series for the tracks that it uses."""
+    frames = read_rows(file["frames"])
     animals = (frames["instance_id_end"] - frames["instance_id_start"]).astype(int)
     videos = np.repeat(frames["video"].astype(np.int64), animals)
-    columns = np.unique((videos << 32) + file["instances"]["track"])
-    return len(np.unique(frames["frame_idx"][animals > 0])) * len(columns)
+    return len(np.unique((videos << 32) + read_rows(file["instances"])["track"]))
 
 
 def analysis_slots(file: Any) -> int:
     """Each video gets a table in turn, with its whole length and the tracks of all videos."""
-    frames = file["frames"][:]
+    frames = read_rows(file["frames"])
     lengths, shown = [int(frames["frame_idx"].max()) + 1], set(np.unique(frames["video"]))
     for index, video in enumerate(file["videos_json"]):
         shape = json.loads(video)["backend"].get("shape")
@@ -43,10 +44,10 @@ def analysis_slots(file: Any) -> int:
 def table_bytes(path: str, file_format: str) -> int:
     """Returns 0 for an unreadable file. The export reports that itself."""
     size = size_of_file(path)
-    if file_format in CELL_BYTES and size.animals > 0:
+    if file_format in SLOT_BYTES and size.animals > 0:
         with contextlib.suppress(LookupError, ValueError), h5py.File(path, "r") as file:
             slots = nwb_slots(file) if file_format == "nwb" else analysis_slots(file)
-            return slots * (size.points // size.animals) * CELL_BYTES[file_format]
+            return slots * (size.points // size.animals) * SLOT_BYTES[file_format]
     return 0
 
 

@@ -29,12 +29,17 @@ from .exact_frames import open_exactly, replace_reader
 from .export_memory import admit_export
 from .memory_request import Size, admit_stage
 from .nwb_names import fit_names_to_nwb
+from .nwb_series import placeholder_frame, poses_by_track, replace_placeholders
 from .program_state import patch, retire_process
-from .streamed_export import NotStreamable, StreamedPredictions
+from .shown_poses import keep_shown
+from .streamed_export import NotStreamable, StreamedPredictions, csv_header
+from .track_conflicts import TrackConflicts
 
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
 SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}
+# A person's label has no score of its own.
+LABEL_SCORES = {"csv": np.nan, "h5": np.nan, "nwb": 1.0}
 NAMED_MAX = 5
 # The most frames that a decoder holds back, in H.264.
 DELAYED_MAX = 16
@@ -98,16 +103,31 @@ def listed(items: list[str]) -> str:
     return ", ".join(items[:NAMED_MAX]) + more
 
 
-def animals_in(frame: Any) -> list[Any]:
-    """Returns a frame's poses. A correction replaces its prediction, and has the score 1."""
-    if not frame.has_user_instances:
-        return list(frame.instances)
-    return [
-        sio.PredictedInstance.from_numpy(
-            x.numpy(), x.skeleton, point_scores=np.ones(len(x.skeleton)), score=1.0, track=x.track
-        )
-        for x in frame.user_instances
-    ] + list(frame.unused_predictions)
+def as_prediction(pose: Any, score: float) -> Any:
+    """sleap-io's writers choose and order labels by rules of their own, but leave predictions alone."""
+    if isinstance(pose, sio.PredictedInstance):
+        return pose
+    return sio.PredictedInstance.from_numpy(
+        pose.numpy(),
+        pose.skeleton,
+        point_scores=np.full(len(pose.skeleton), score),
+        score=score,
+        track=pose.track,
+        tracking_score=pose.tracking_score,
+    )
+
+
+def prepare_frames(labels: Any, file_format: str) -> None:
+    """Leaves the poses that SLEAP shows, in the order of their frames."""
+    keep_shown(labels.labeled_frames)
+    labels.labeled_frames.sort(key=lambda frame: frame.frame_idx)
+    if file_format in LABEL_SCORES:
+        for frame in labels.labeled_frames:
+            frame.instances = [as_prediction(pose, LABEL_SCORES[file_format]) for pose in frame.instances]
+
+
+def uses_tracks(frames: list[Any]) -> bool:
+    return any(pose.track is not None for frame in frames for pose in frame.instances)
 
 
 def recorded_times(order: Order, video: Any, frames: list[int]) -> "dict[int, float | None]":
@@ -148,31 +168,48 @@ def seeks_backwards(order: Order, video: Any, frames: list[int]) -> bool:
 
 
 def frame_times(order: Order, video: Any, frames: list[int]) -> "tuple[Any, str | None]":
-    """Returns seconds since the first frame, by frame number, and how they are inexact if they are."""
+    """Returns seconds since the first frame, by frame number, and how they are inexact if they are.
+
+    Only the times of `frames` are read. The others have no poses, and are spaced evenly.
+    """
     frames = sorted({0, *frames})
-    times = np.arange(frames[-1] + 1.0)
+    length, *_ = video.backend_metadata.get("shape") or [0]
+    numbers = np.arange(max(frames[-1] + 1, length), dtype=float)
+    fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
     known = recorded_times(order, video, frames)
     recorded = np.array([known.get(frame) for frame in frames], dtype=float)
     is_ordered = (np.diff(recorded) >= 0).all() and (len(frames) == 1 or recorded[-1] > recorded[0])
     if np.isfinite(recorded).all() and (is_ordered or seeks_backwards(order, video, frames)):
-        times[frames] = (recorded - recorded[0]) / 1000
-        return times, None
-    fps = getattr(video, "fps", None) or video.backend_metadata.get("fps")
+        times = np.interp(numbers, frames, (recorded - recorded[0]) / 1000)
+        step = times[-1] / frames[-1] if len(frames) > 1 else 1 / (fps or DEFAULT_FPS)
+        return times + step * (numbers - frames[-1]).clip(0), None
     if not fps:
-        return times, "are frame numbers, because the video has no frame rate"
-    return times / fps, "assume an even frame rate, because the frames' own times are not available"
+        return numbers, "are frame numbers, because the video has no frame rate"
+    return numbers / fps, "assume an even frame rate, because the frames' own times are not available"
 
 
-def export_nwb(order: Order, labels: Any) -> "str | None":
+def export_nwb(order: Order, labels: Any, conflicts: TrackConflicts, is_proofread: bool) -> "str | None":
     """Returns why the file could not be written, if it could not."""
-    for frame in labels.labeled_frames:
-        frame.instances = animals_in(frame)
-    frames = [frame for frame in labels.labeled_frames if frame.instances]
-    if not frames:
+    has_several = len(labels.videos) > 1
+    videos = [(labels.find(video), name_of(order, video) if has_several else "") for video in labels.videos]
+    if not any(frame.instances for frame in labels.labeled_frames):
         return "no animal was found"
-    if any(len({id(x.track) for x in frame.instances}) < len(frame.instances) for frame in frames):
-        return "several animals in one frame have no identities. Add --tracking"
-    return write(order, labels, "")
+    unidentified = TrackConflicts("nwb")
+    for frames, name in videos:
+        if len({id(pose.skeleton) for frame in frames for pose in frame.instances}) > 1:
+            return "the poses of one video have several skeletons. Export csv instead"
+        if not uses_tracks(frames):
+            unidentified.add_frames(frames, name)
+    if unidentified.untracked.count > 0:
+        if not is_proofread:
+            return "several animals in one frame have no identities. Add --tracking"
+        where = unidentified.untracked.frames()
+        return f"several animals have no track in {where}. Give them tracks in SLEAP, or export csv or h5"
+    failure = write(order, labels, "")
+    if failure is None:
+        for frames, name in videos:
+            conflicts.add_frames(frames, name)
+    return failure
 
 
 def save_nwb(order: Order, labels: Any, path: str) -> None:
@@ -184,11 +221,13 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
     labels.videos = [video for video in labels.videos if id(video) in shown]
     facts: dict[int, dict[str, Any]] = {}
     inexact: dict[str, list[str]] = {}
+    series = []
     for video in labels.videos:
-        frames = [int(frame.frame_idx) for frame in labels.find(video)]
-        times, caveat = frame_times(order, video, frames)
+        frames = labels.find(video)
+        times, caveat = frame_times(order, video, [int(frame.frame_idx) for frame in frames])
+        series.append((poses_by_track(frames), times))
         files = [owner_path(order, first_file(video))]
-        own = {"video_timestamps": times, "original_videos": files, "labeled_videos": files}
+        own: dict[str, Any] = {"original_videos": files, "labeled_videos": files}
         if caveat is not None:
             inexact.setdefault(caveat, []).append(name_of(order, video))
             own["description"] = (
@@ -200,28 +239,40 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
     for index, video in enumerate(labels.videos):
         video.filename = f"{index}/{portable(name_of(order, video))}"
     plain_build = nwb_predictions.build_pose_estimation_container_for_track
-    plain_series = nwb_predictions.PoseEstimationSeries
 
-    # It also takes one list of times for all videos, and rounds their rate down to a whole number.
+    # It also takes one description for all videos.
     def build(*args: Any, **options: Any) -> Any:
         table, _, track, video, given, *rest = args
         metadata = {**given, **facts[id(video)]}
         return plain_build(table, labels, track, video, metadata, *rest, **options)
 
-    # Two frames that show one picture, or two in reverse order, have no rate.
-    def series(**options: Any) -> Any:
-        if not 0 < options.get("rate", 1) < np.inf:
-            offsets = np.arange(len(options["data"])) / options.pop("rate")
-            options["timestamps"] = options.pop("starting_time") + offsets
-        return plain_series(**options)
-
     patch(nwb_predictions, build_pose_estimation_container_for_track=build)
-    patch(nwb_predictions, PoseEstimationSeries=series, int=float)
+    labels.labeled_frames = [placeholder_frame(video, tracks) for video, (tracks, _) in zip(labels.videos, series)]
     nwb_predictions.write_nwb(labels, path)
+    replace_placeholders(path, series)
     if renamed:
         warn(order, f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
     for caveat, videos in inexact.items():
         warn(order, f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
+
+
+def save_csv(labels: Any, path: str, video: Any) -> None:
+    # Tracks without poses remain if a proofreader has deleted them all. sleap-io would write no columns.
+    if labels.tracks and labels.skeletons and not any(frame.instances for frame in labels.find(video)):
+        with open(path, "w", encoding="utf-8", newline="") as file:
+            file.write(csv_header(labels.skeletons[0].node_names))
+    else:
+        sio.save_csv(labels, path, video=video)
+
+
+def save_analysis(labels: Any, path: str, video: Any) -> None:
+    """sleap-io drops the poses without a track if the labels list any track, even an unused one."""
+    tracks = labels.tracks
+    labels.tracks = tracks if uses_tracks(labels.find(video)) else []
+    try:
+        sio.save_analysis_h5(labels, path, video=video)
+    finally:
+        labels.tracks = tracks
 
 
 def save_mp4(order: Order, labels: Any, path: str, video: Any) -> None:
@@ -241,11 +292,15 @@ def save_mp4(order: Order, labels: Any, path: str, video: Any) -> None:
 
 def write(order: Order, labels: Any, part: str, **options: Any) -> "str | None":
     """Returns why the file could not be written, if it could not."""
-    own_savers: dict[str, Any] = {"nwb": partial(save_nwb, order), "mp4": partial(save_mp4, order)}
-    save = own_savers.get(order.file_format) or getattr(sio, SAVERS[order.file_format], None)
-    if save is None:
+    if order.file_format in SAVERS and not hasattr(sio, SAVERS[order.file_format]):
         return f"the worker's sleap-io {sio.__version__} cannot write this format"
-    return write_file(order, part, lambda path: save(labels, path, **options))
+    savers: dict[str, Callable[..., None]] = {
+        "csv": save_csv,
+        "h5": save_analysis,
+        "nwb": partial(save_nwb, order),
+        "mp4": partial(save_mp4, order),
+    }
+    return write_file(order, part, lambda path: savers[order.file_format](labels, path, **options))
 
 
 def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | None":
@@ -261,10 +316,13 @@ def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | N
     return None
 
 
-def export(order: Order, labels: Any) -> "Iterator[tuple[str, str | None]]":
+def export(order: Order, labels: Any, conflicts: TrackConflicts) -> "Iterator[tuple[str, str | None]]":
     """Yields the name of each file's video, if there are several, and why the file is missing."""
+    # Tracking such a file again could discard a person's work.
+    is_proofread = bool(labels.tracks) or any(frame.has_user_instances for frame in labels.labeled_frames)
+    prepare_frames(labels, order.file_format)
     if order.file_format == "nwb":
-        yield "", export_nwb(order, labels)
+        yield "", export_nwb(order, labels, conflicts, is_proofread)
         return
     if order.file_format != "mp4":
         name_as_owner(order, labels)
@@ -276,12 +334,15 @@ def export(order: Order, labels: Any) -> "Iterator[tuple[str, str | None]]":
             part = f".{index:03}_{portable(os.path.splitext(name)[0])}"
         # sleap-io cannot write `h5` without frames. sleap-nn skips such a file too.
         if id(video) in shown or (order.file_format == "csv" and len(labels.videos) == 1):
-            yield name, write(order, labels, part, video=video)
+            failure = write(order, labels, part, video=video)
+            if failure is None and order.file_format != "mp4":
+                conflicts.add_frames(labels.find(video), name)
+            yield name, failure
         else:
             yield name, "the predictions have no frames to export"
 
 
-def export_all(order: Order, source: str) -> "Iterable[tuple[str, str | None]]":
+def export_all(order: Order, source: str, conflicts: TrackConflicts) -> "Iterable[tuple[str, str | None]]":
     if order.file_format in SAVERS:
         try:
             streamed = StreamedPredictions(source)
@@ -292,12 +353,15 @@ def export_all(order: Order, source: str) -> "Iterable[tuple[str, str | None]]":
             print("Exporting in blocks")
             name_as_owner(order, streamed.labels)
             save = streamed.save_csv if order.file_format == "csv" else streamed.save_analysis
-            return [("", write_file(order, "", save))]
+            failure = write_file(order, "", save)
+            if failure is None:
+                streamed.find_conflicts(conflicts)
+            return [("", failure)]
     refusal = admit_export(source, order.file_format)
     if refusal is not None:
         return [("", refusal)]
     # Only with open videos does sleap-io find the frames of one video out of a package.
-    return export(order, sio.load_slp(source))
+    return export(order, sio.load_slp(source), conflicts)
 
 
 def main(
@@ -314,10 +378,13 @@ def main(
     order = Order(predictions, places, file_format, scratch, warnings, reading)
     missing: dict[str, list[str]] = {}
     os.makedirs(scratch, exist_ok=True)
-    for name, reason in export_all(order, source or predictions):
+    conflicts = TrackConflicts(file_format)
+    for name, reason in export_all(order, source or predictions, conflicts):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(scratch)
     for reason, videos in missing.items():
         subject = f" for {listed(videos)}" if any(videos) else ""
         warn(order, f"No {file_format} file was written{subject}, because {reason.rstrip('.')}.")
+    for line in conflicts.warnings():
+        warn(order, line)

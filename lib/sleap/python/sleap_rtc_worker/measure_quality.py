@@ -20,14 +20,14 @@ import h5py
 import numpy as np
 
 from .exact_frames import LAST_FRAME, open_exactly
+from .flat_tables import read_rows
 from .memory_request import QUALITY_COST, admit_stage
 from .possible_swaps import PLACES_MAX, find_possible_swaps
+from .shown_poses import LABELLED, shown_rows
 from .swap_odds import link_sightings
 from .tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 
 BLOCK_ROWS = 20_000
-# The `instance_type` of a person's label.
-LABELLED = 0
 # Higher: a thousand places make a large record.
 TRACK_NAME_MAX = 100
 # `quality_record.ts` reads no more.
@@ -108,7 +108,7 @@ def describe_poses(instances: Any, table: Any) -> Any:
     """Returns the x, y, size, score and missing share of some instances, as five rows."""
     starts = instances["point_id_start"].astype(np.int64)
     lengths = instances["point_id_end"].astype(np.int64) - starts
-    points = table[starts.min() : (starts + lengths).max()]
+    points = read_rows(table, starts.min(), (starts + lengths).max())
     parts = np.arange(lengths.max())
     rows = np.minimum((starts - starts.min())[:, None] + parts, len(points) - 1)
     is_found = (parts < lengths[:, None]) & (points["visible"] & np.isfinite(points["x"]))[rows]
@@ -129,47 +129,31 @@ def describe_poses(instances: Any, table: Any) -> Any:
 def instance_blocks(file: Any) -> Iterator[Any]:
     """Yields the instances that have points, in blocks, since a day of them would not fit in memory."""
     for start in range(0, len(file["instances"]), BLOCK_ROWS):
-        rows = file["instances"][start : start + BLOCK_ROWS]
+        rows = read_rows(file["instances"], start, start + BLOCK_ROWS)
         yield rows[rows["point_id_end"] > rows["point_id_start"]]
-
-
-def track_keys(rows: Any) -> Any:
-    """Returns a number that the instances of one track in one frame share."""
-    return (rows["frame_id"].astype(np.int64) << 32) + rows["track"]
 
 
 def is_among(values: Any, ordered: Any) -> Any:
     return np.searchsorted(ordered, values, "right") > np.searchsorted(ordered, values)
 
 
-def replaced_predictions(file: Any, is_unchanged: bool) -> Callable[[Any], Any]:
-    """Returns a test for the predictions in whose place a person's labels count.
-
-    A tracker takes a frame's labels in place of all its predictions. In a file that is measured as
-    it was given, a label replaces only the prediction that it was made from, and that of its track.
-    """
-    keys, sources = [], []
-    for block in instance_blocks(file):
-        labels = block[block["instance_type"] == LABELLED]
-        has_source = labels["from_predicted"] >= 0
-        by_track = labels[(labels["track"] >= 0) | ~has_source]
-        keys.append(track_keys(by_track) if is_unchanged else labels["frame_id"].copy())
-        sources.append(labels["from_predicted"][has_source])
-    taken, used = (np.sort(np.concatenate(one)) for one in (keys, sources))
-    if is_unchanged:
-        return lambda rows: is_among(track_keys(rows), taken) | is_among(rows["instance_id"], used)
-    return lambda rows: is_among(rows["frame_id"], taken)
+def hidden_predictions(file: Any) -> Any:
+    """Returns the sorted IDs of the predictions that a person's labels replace."""
+    ids = [block["frame_id"][block["instance_type"] == LABELLED] for block in instance_blocks(file)]
+    labelled = np.unique(np.concatenate(ids))
+    poses = np.concatenate([block[is_among(block["frame_id"], labelled)] for block in instance_blocks(file)])
+    return np.sort(np.delete(poses["instance_id"], shown_rows(poses)))
 
 
-def read_animals(file: Any, frames: Any, counts_labels: bool, is_unchanged: bool) -> tuple[Animals, str]:
+def read_animals(file: Any, frames: Any, counts_labels: bool) -> tuple[Animals, str]:
     """Also returns their kind."""
     has_labels = counts_labels and len(file.get("points", ())) > 0
-    is_replaced = replaced_predictions(file, is_unchanged) if has_labels else None
+    hidden = hidden_predictions(file) if has_labels else np.zeros(0, np.int64)
     blocks = []
     for block in instance_blocks(file):
         at = np.searchsorted(frames["frame_id"], block["frame_id"])
         is_label = block["instance_type"] == LABELLED
-        is_kept = ~is_label if is_replaced is None else ~is_label & ~is_replaced(block)
+        is_kept = ~is_label & ~is_among(block["instance_id"], hidden)
         for is_read, table in ((is_kept, "pred_points"), (is_label & has_labels, "points")):
             rows, shown = block[is_read], frames[at[is_read]]
             if len(rows) > 0:
@@ -605,8 +589,8 @@ def main(text: str, source: str, predictions: str, names: str, output: str) -> N
     with open(names, encoding="utf-8") as listing:
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
-        frames = file["frames"][:]
-        animals, kind = read_animals(file, frames, order.get("tracks_labels", False), source == predictions)
+        frames = read_rows(file["frames"])
+        animals, kind = read_animals(file, frames, order.get("tracks_labels", False))
         # A track is stored as its first frame and its name, which may be a number.
         tracks = file["tracks_json"][:] if "tracks_json" in file else ()
         order["track_names"] = [str(json.loads(one)[1])[:TRACK_NAME_MAX] for one in tracks]

@@ -15,12 +15,14 @@ import h5py
 import numpy as np
 import sleap_io as sio
 
+from .shown_poses import PREDICTED
+from .track_conflicts import TrackConflicts
+
 # Add a version only after that test has passed with it.
 COMPARED_VERSIONS = ("0.9.5",)
 SURVEYED_FRAMES, BLOCK_POINTS = 20_000, 100_000
 # sleap-io adds a frame for each of these that lies outside the table of frames.
 ANNOTATIONS = ("masks", "bboxes", "centroids", "rois", "label_images")
-PREDICTED = 1
 
 Shape = tuple[int, ...]
 
@@ -54,6 +56,14 @@ def csv_line(cells: list[str]) -> str:
     text = io.StringIO()
     csv.writer(text, lineterminator=os.linesep).writerow(cells)
     return text.getvalue().removesuffix(os.linesep)
+
+
+def part_columns(parts: list[str]) -> list[str]:
+    return [f"{part}.{value}" for part in parts for value in ("x", "y", "score")]
+
+
+def csv_header(parts: list[str]) -> str:
+    return csv_line(["track", "frame_idx", "instance.score", *sorted(part_columns(parts))]) + os.linesep
 
 
 def csv_numbers(values: Any) -> list[str]:
@@ -160,14 +170,20 @@ class StreamedPredictions:
                 points=np.stack([x, y, rows["score"]], axis=1, dtype=float).reshape(-1, size, 3),
             )
 
+    def find_conflicts(self, conflicts: TrackConflicts) -> None:
+        names = [str(track.name) for track in self.labels.tracks]
+        for frames in self._frame_blocks(SURVEYED_FRAMES):
+            starts, ends = (frames[name].astype(np.int64) for name in ("instance_id_start", "instance_id_end"))
+            numbers = np.repeat(frames["frame_idx"].astype(np.int64), ends - starts)
+            conflicts.add(numbers, self._file["instances"][starts[0] : ends[-1]]["track"], names)
+
     def save_csv(self, path: str) -> None:
-        columns = [f"{part}.{value}" for part in self._parts for value in ("x", "y", "score")]
+        columns = part_columns(self._parts)
         order = sorted(range(len(columns)), key=columns.__getitem__)
-        header = ["track", "frame_idx", "instance.score", *sorted(columns)]
         # Each ends in a comma. The last is for animals without a track.
         tracks = [csv_line([track.name, ""]) for track in self.labels.tracks] + [","]
         with open(path, "w", encoding="utf-8", newline="") as file:
-            file.write(csv_line(header) + os.linesep)
+            file.write(csv_header(self._parts))
             for frame, _, instance, points in self._blocks():
                 values = points.reshape(len(points), -1)[:, order]
                 values = np.column_stack([instance["score"], values])
