@@ -3,98 +3,111 @@
  *
  * Invariants:
  * 1. A room with workers is renewed at intervals, and when its last worker leaves.
- * 2. Time in which no server could serve does not count for any room. That includes a forward step of the
- *    clock, which is how a suspension or a boot with a stale clock appears.
+ * 2. Time in which no server could serve does not count for any room (`downtime.ts`).
  * 3. No room is deleted soon after the clock has jumped, because it may jump back.
+ * 4. No request waits for housekeeping, and an operation that fails is retried with backoff.
  */
 
+import { type Backoff, fullJitterMs } from "../lib/base/backoff.ts";
 import { causeChain } from "../lib/base/failure.ts";
 import type { RoomId } from "../lib/base/id.ts";
-import type { Log } from "../lib/base/log.ts";
-import { type Clock, DAY_MS, formatDuration, msBetween, SECOND_MS } from "../lib/base/time.ts";
+import type { Random } from "../lib/base/random.ts";
+import {
+  addMs,
+  FAR_FUTURE,
+  FAR_PAST,
+  type Instant,
+  MINUTE_MS,
+  SECOND_MS,
+} from "../lib/base/time.ts";
+import { Downtime, type DowntimePorts, HEARTBEAT_SECONDS } from "./downtime.ts";
 import type { Meter } from "./metrics/metric_event.ts";
 import type { LiveRooms } from "./socket/socket_hub.ts";
+import { CreditedStore } from "./store/credited.ts";
 import { withDeadline } from "./store/deadline.ts";
 import {
   isExpiring,
   type LifetimeLimits,
   refill,
   renewalIntervalMs,
-  resume,
 } from "./store/room_lifetime.ts";
 import { IGNORE_EXPIRY, type Store } from "./store/store.ts";
 
 /** Concurrent renewals. Higher: a full server's round makes its store reject requests. */
 const RENEWALS_IN_FLIGHT_MAX = 16;
-/** Interval between heartbeats. Higher: more of a server's last uptime counts as downtime. */
-const HEARTBEAT_SECONDS = 20;
-/** A shorter silence is a restart, or the difference between the clocks of a cluster. */
-const OUTAGE_SECONDS_MIN = 3 * HEARTBEAT_SECONDS;
-/** How long deletions wait after a jump. Higher: a server that is off on weekends deletes nothing. */
-const JUMP_WAIT_MS = 3 * DAY_MS;
+/** Rooms credited per tick after an outage. Higher: a local store blocks requests for longer. */
+const CREDITS_PER_TICK_MAX = 100;
+/** The floor leaves a throttled store some capacity for requests. */
+const BACKOFF: Backoff = { floorMs: 2 * SECOND_MS, baseMs: 5 * SECOND_MS, capMs: MINUTE_MS };
 
-export interface HousekeepingPorts {
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly log: Log;
+export interface HousekeepingPorts extends DowntimePorts {
+  readonly random: Random;
   readonly meter: Meter;
 }
 
 export interface HousekeepingLimits extends LifetimeLimits {
   /** The delay between a room's expiry and its deletion. It covers smaller errors of the clock. */
   readonly sweepGraceSeconds: number;
+  /** The interval between sweeps. */
+  readonly sweepMs: number;
 }
 
 type Rooms = Pick<LiveRooms, "setExpiry" | "removeRoom">;
 
+/** When an operation runs next, and how often it has failed in a row. */
+interface Schedule {
+  dueAt: Instant;
+  failures: number;
+}
+
 /** Runs store operations in the background and logs their failures. */
 export class Housekeeping {
+  /** The store for serving requests, in which no room has lost time to an outage. */
+  readonly store: Store;
+  readonly #downtime: Downtime;
   readonly #ports: HousekeepingPorts;
   readonly #limits: HousekeepingLimits;
   readonly #running = new Set<Promise<void>>();
   /** The latest renewals. Each waits for the one started {@linkcode RENEWALS_IN_FLIGHT_MAX} before it. */
   readonly #latest: Promise<unknown>[] = [];
   /** When each room is due for renewal, by the wall clock: rooms also age while the computer sleeps. */
-  #renewAtMs = new Map<RoomId, number>();
+  #renewals = new Map<RoomId, { atMs: number; failures: number }>();
+  readonly #crediting: Schedule = { dueAt: FAR_PAST, failures: 0 };
+  readonly #sweeping: Schedule = { dueAt: FAR_PAST, failures: 0 };
   /** When the last heartbeat began, by the wall clock, so that a step is noticed at the next tick. */
   #beatAtMs = -Infinity;
   #isBeating = false;
-  /** When this server last finished a heartbeat, in Unix seconds. */
-  #seenAt = -Infinity;
+  #isStopping = false;
 
   constructor(ports: HousekeepingPorts, limits: HousekeepingLimits) {
     this.#ports = ports;
     this.#limits = limits;
+    this.#downtime = new Downtime(ports, limits);
+    this.store = new CreditedStore(ports.store, () => this.#downtime.pendingOutage());
   }
 
-  /**
-   * Makes up for the time since a server last ran. Call it before serving.
-   *
-   * @throws {Error} If the store fails.
-   */
-  async start(): Promise<void> {
-    this.#beatAtMs = this.#ports.clock.wallMs();
-    await this.#beat();
-  }
-
-  /** Renews those of the `occupied` rooms that are due, and writes a heartbeat if one is. */
+  /** Starts whatever is due: renewals of the `occupied` rooms, a heartbeat, credits and a sweep. */
   tick(occupied: readonly RoomId[], rooms: Rooms): void {
     const { clock } = this.#ports;
     const wallMs = clock.wallMs();
-    const earlier = this.#renewAtMs;
-    this.#renewAtMs = new Map(occupied.map((roomId) => [roomId, earlier.get(roomId) ?? 0]));
-    for (const [roomId, atMs] of this.#renewAtMs) {
+    const earlier = this.#renewals;
+    this.#renewals = new Map(
+      occupied.map((roomId) => [roomId, earlier.get(roomId) ?? { atMs: 0, failures: 0 }]),
+    );
+    for (const [roomId, { atMs }] of this.#renewals) {
       const hasClockGoneBack = atMs > wallMs + this.#limits.keepMs;
       if (atMs <= wallMs || hasClockGoneBack) this.renew(roomId, rooms);
     }
-    if (this.#isBeating || Math.abs(wallMs - this.#beatAtMs) < HEARTBEAT_SECONDS * SECOND_MS) {
-      return;
-    }
-    this.#isBeating = true;
-    this.#run("Could not record that the server is running", () => this.#beat()).then(() => {
-      this.#isBeating = false;
+    if (!this.#isBeating && Math.abs(wallMs - this.#beatAtMs) >= HEARTBEAT_SECONDS * SECOND_MS) {
+      this.#isBeating = true;
       this.#beatAtMs = wallMs;
-    });
+      this.#run(
+        "Could not record that the server is running",
+        () => this.#downtime.beat().finally(() => this.#isBeating = false),
+      );
+    }
+    if (this.#crediting.dueAt <= clock.now()) this.#credit();
+    if (this.#sweeping.dueAt <= clock.now()) this.#sweep();
   }
 
   /**
@@ -103,43 +116,34 @@ export class Housekeeping {
    * worker stayed connected.
    */
   renew(roomId: RoomId, rooms: Rooms): void {
-    const { store, clock } = this.#ports;
+    const { clock, random } = this.#ports;
     const { keepMs } = this.#limits;
-    const dueIn = (delayMs: number) =>
-      this.#renewAtMs.set(roomId, clock.wallMs() + Math.min(keepMs, delayMs));
+    const next = this.#renewals.get(roomId) ?? { atMs: 0, failures: 0 };
+    this.#renewals.set(roomId, next);
+    const dueIn = (delayMs: number) => next.atMs = clock.wallMs() + Math.min(keepMs, delayMs);
     dueIn(keepMs);
     this.#run("Could not extend a room's expiry", () =>
       this.#inTurn(async () => {
-        // If the store fails, this is the next attempt.
-        dueIn(HEARTBEAT_SECONDS * SECOND_MS);
-        const found = await store.findRoom(roomId, IGNORE_EXPIRY);
+        const found = await this.store.findRoom(roomId, IGNORE_EXPIRY);
         const renewal = found && isExpiring(found)
           ? refill(found, this.#nowSeconds(), this.#limits)
           : undefined;
-        const room = renewal ? await store.renewRoom(roomId, renewal) : found;
+        const room = renewal ? await this.store.renewRoom(roomId, renewal) : found;
         // The room was deleted during a registration, or by another server that shares the store.
         if (room === undefined) return rooms.removeRoom(roomId, "The room no longer exists");
         rooms.setExpiry(roomId, room.expires_at);
+        next.failures = 0;
         dueIn(renewalIntervalMs(renewal?.ttl_seconds ?? Infinity, this.#limits));
+      }).catch((error: unknown) => {
+        dueIn(fullJitterMs(next.failures++, BACKOFF, random));
+        throw error;
       }));
   }
 
-  /** Deletes rooms that expired before the grace period, after pending renewals finish. */
-  sweep(): void {
-    const { store, meter, log } = this.#ports;
-    const { sweepGraceSeconds } = this.#limits;
-    const pending = [...this.#running];
-    this.#run("Expired rooms could not be removed", async () => {
-      await Promise.all(pending);
-      // Read first, so that the heartbeat would show a jump up to this time.
-      const now = this.#nowSeconds();
-      const jumpedAt = await this.#beat();
-      if (jumpedAt !== null) return;
-      const count = await store.sweepExpired(now - sweepGraceSeconds);
-      if (count === 0) return;
-      meter.count({ kind: "rooms_expired", count });
-      log.write("info", "Expired rooms were removed", { count });
-    });
+  /** Leaves the remaining credits to the next server, and waits for the other operations. */
+  stop(waitMs: number): Promise<void> {
+    this.#isStopping = true;
+    return this.finished(waitMs);
   }
 
   /** Waits for pending operations, but no longer than `waitMs`, since a sweep may take minutes. */
@@ -153,43 +157,63 @@ export class Housekeeping {
     );
   }
 
-  /** Compares the clock with the last heartbeat of any server. Returns the time of a recent jump. */
-  async #beat(): Promise<number | null> {
-    const { store, clock, log } = this.#ports;
-    const last = await store.readHeartbeat();
-    const [now, start] = [this.#nowSeconds(), clock.now()];
-    const gap = now - (last?.seen_at ?? now);
-    // The last heartbeat may be that of another server, whose clock is behind.
-    const outage = Math.min(gap, now - this.#seenAt);
-    if (outage >= OUTAGE_SECONDS_MIN) await this.#resumeRooms({ since: now - outage, now });
-    let jumped_at = last?.jumped_at ?? null;
-    if (Math.abs(gap) * SECOND_MS > DAY_MS) {
-      jumped_at = now;
-      const change = `${formatDuration(Math.abs(gap) * SECOND_MS)} ${gap > 0 ? "after" : "before"}`;
-      log.write(
-        "warning",
-        `The clock is ${change} the last time that a server was running. In case it is wrong, no ` +
-          `expired room is deleted for ${formatDuration(JUMP_WAIT_MS)}.`,
-        { event: "clock_jumped" },
-      );
-    } else if ((now - (jumped_at ?? now)) * SECOND_MS >= JUMP_WAIT_MS) jumped_at = null;
-    await store.writeHeartbeat({ seen_at: now, jumped_at });
-    // Resuming many rooms takes time, which must not look like another outage.
-    this.#seenAt = now + Math.floor(msBetween(start, clock.now()) / SECOND_MS);
-    return jumped_at;
+  /** Stores the next credits of an outage, one at a time, and pauses at the first failure. */
+  #credit(): void {
+    const downtime = this.#downtime;
+    const failure = "Could not store the time that rooms are owed for an outage; they still get it";
+    this.#run(
+      failure,
+      () =>
+        this.#reschedule(this.#crediting, { intervalMs: 0, backoff: BACKOFF }, async () => {
+          await downtime.pendingOutage();
+          for (let count = 0; count < CREDITS_PER_TICK_MAX; count++) {
+            if (!downtime.isCrediting || this.#isStopping) return;
+            await downtime.creditNextRoom();
+            this.#crediting.failures = 0;
+          }
+        }),
+    );
   }
 
-  /** Gives each room the remaining time that it had before the outage. */
-  async #resumeRooms(outage: { readonly since: number; readonly now: number }): Promise<void> {
-    const { store } = this.#ports;
-    const resumeRoom = async (roomId: RoomId) => {
-      const room = await store.findRoom(roomId, outage.since);
-      if (room && isExpiring(room)) {
-        await store.renewRoom(roomId, resume(room, outage, this.#limits));
-      }
-    };
-    const roomIds = await store.expiringRoomIds(outage.since);
-    await Promise.all(roomIds.map((roomId) => this.#inTurn(() => resumeRoom(roomId))));
+  /** Deletes rooms that expired before the grace period, after pending renewals finish. */
+  #sweep(): void {
+    const { meter, log } = this.#ports;
+    const { sweepGraceSeconds, sweepMs } = this.#limits;
+    // Each attempt may read the whole store.
+    const backoff = { ...BACKOFF, baseMs: MINUTE_MS, capMs: sweepMs };
+    const pending = [...this.#running];
+    this.#run(
+      "Expired rooms could not be removed",
+      () =>
+        this.#reschedule(this.#sweeping, { intervalMs: sweepMs, backoff }, async () => {
+          await Promise.all(pending);
+          // Read first, so that the check would show a jump up to this time.
+          const now = this.#nowSeconds();
+          if (this.#isStopping || await this.#downtime.hasClockJumped()) return;
+          const count = await this.store.sweepExpired(now - sweepGraceSeconds);
+          if (count === 0) return;
+          meter.count({ kind: "rooms_expired", count });
+          log.write("info", "Expired rooms were removed", { count });
+        }),
+    );
+  }
+
+  /** Runs `operation`, and makes it due again after the interval, or after a backoff if it fails. */
+  async #reschedule(
+    schedule: Schedule,
+    { intervalMs, backoff }: { readonly intervalMs: number; readonly backoff: Backoff },
+    operation: () => Promise<void>,
+  ): Promise<void> {
+    const { clock, random } = this.#ports;
+    schedule.dueAt = FAR_FUTURE;
+    try {
+      await operation();
+      schedule.failures = 0;
+      schedule.dueAt = addMs(clock.now(), intervalMs);
+    } catch (error) {
+      schedule.dueAt = addMs(clock.now(), fullJitterMs(schedule.failures++, backoff, random));
+      throw error;
+    }
   }
 
   #inTurn(renewal: () => Promise<void>): Promise<void> {
@@ -199,13 +223,12 @@ export class Housekeeping {
     return done;
   }
 
-  #run(failure: string, operation: () => Promise<unknown>): Promise<void> {
+  #run(failure: string, operation: () => Promise<unknown>): void {
     const running = operation().then(
       () => {},
       (error: unknown) => this.#ports.log.write("error", failure, { error: causeChain(error) }),
     ).finally(() => this.#running.delete(running));
     this.#running.add(running);
-    return running;
   }
 
   #nowSeconds(): number {

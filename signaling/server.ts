@@ -101,8 +101,8 @@ export async function startSignaling(
     : options.store === "memory"
     ? { kind: "memory" }
     : options.store;
-  const store = await openStore(choice, { clock: CLOCK, log });
-  opened.defer(() => store.close());
+  const storage = await openStore(choice, { clock: CLOCK, log });
+  opened.defer(() => storage.close());
   const authThrottle = new AuthThrottle(limits);
   const userPresence = new UserPresence({
     keep: (subject) => identity.keep(subject),
@@ -119,17 +119,24 @@ export async function startSignaling(
     after: (delayMs, callback) => void setTimeout(callback, delayMs),
   });
   const housekeeping = new Housekeeping(
-    { store, clock: CLOCK, log, meter: metrics },
+    {
+      store: storage,
+      clock: CLOCK,
+      log,
+      meter: metrics,
+      random: { next: Math.random },
+      isClustered: cluster !== undefined,
+    },
     limits,
   );
-  await housekeeping.start();
+  const { store } = housekeeping;
   const { hostname, stunPort, iceServers } = options;
   const stun = stunPort === undefined
     ? undefined
     : await StunPort.open({ hostname, port: stunPort }, { clock: CLOCK, log });
   opened.defer(() => stun?.close());
   opened.defer(() => userPresence.finished());
-  opened.defer(() => housekeeping.finished(limits.stopMs));
+  opened.defer(() => housekeeping.stop(limits.stopMs));
   const linkHelp = {
     ...(stun === undefined ? {} : { stun_port: stun.port }),
     ...(iceServers === undefined ? {} : { ice_servers: iceServers }),
@@ -196,7 +203,7 @@ export async function startSignaling(
     onRefused: (code) => metrics.count({ kind: "refused", by: "connection", code }),
   }, log);
   const held = opened.move();
-  housekeeping.sweep();
+  housekeeping.tick(hub.occupiedRoomIds, hub);
   const timers = [
     setInterval(() => {
       housekeeping.tick(hub.occupiedRoomIds, hub);
@@ -204,7 +211,6 @@ export async function startSignaling(
       relay.tick();
     }, limits.tickMs),
     setInterval(() => userPresence.keepAll(), TOUCH_MS),
-    setInterval(() => housekeeping.sweep(), limits.sweepMs),
   ];
   const { url } = listener;
   log.write("info", "The signaling server is listening", {

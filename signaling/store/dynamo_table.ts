@@ -15,7 +15,7 @@ import {
 import { addMs, instant, SECOND_MS } from "../../lib/base/time.ts";
 import { awsHandlerOptions, proxyAdvice } from "./aws_connection.ts";
 import { SetupError } from "./setup_error.ts";
-import { StoreUnavailable } from "./store.ts";
+import { StoreThrottled, StoreUnavailable } from "./store.ts";
 
 export interface DynamoOptions {
   readonly table: string;
@@ -43,6 +43,12 @@ const RETRY_AFTER_MS = 2 * SECOND_MS;
 /** How long to wait for a new table to become active. It usually takes about 10 s. */
 const TABLE_MS_MAX = 60 * SECOND_MS;
 const TABLE_POLL_MS = 200;
+
+const THROTTLED: ReadonlySet<string> = new Set([
+  "ProvisionedThroughputExceededException",
+  "RequestLimitExceeded",
+  "ThrottlingException",
+]);
 
 /**
  * Opens the table, creating it if allowed. Credentials come from the AWS SDK's default chain. The
@@ -73,8 +79,18 @@ export function isRefusedCondition(error: unknown): boolean {
   return error instanceof ConditionalCheckFailedException;
 }
 
+/** Whether a request failed because DynamoDB throttled it, or did not answer it in time. */
+export function isOverloaded(error: unknown): boolean {
+  return error instanceof StoreThrottled ||
+    (error instanceof Error && error.cause instanceof Error && error.cause.name === "TimeoutError");
+}
+
 /** Wraps the error of a failed request. */
 export function unavailable(cause: unknown): StoreUnavailable {
+  if (cause instanceof Error && THROTTLED.has(cause.name)) {
+    const text = "DynamoDB is throttling requests. If this lasts, raise the table's capacity.";
+    return new StoreThrottled(text, { cause, retryAfterMs: RETRY_AFTER_MS });
+  }
   const message =
     "The DynamoDB request failed. Check the network, the region, the credentials and the table.";
   return new StoreUnavailable(message + proxyAdvice(), { cause, retryAfterMs: RETRY_AFTER_MS });

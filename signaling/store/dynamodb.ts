@@ -3,20 +3,27 @@
  * the AWS SDK's document client, so load it lazily with `import()`.
  */
 
+import { setTimeout as delay } from "node:timers/promises";
 import {
   DeleteCommand,
   DynamoDBDocumentClient,
   GetCommand,
   PutCommand,
   ScanCommand,
+  type ScanCommandOutput,
   UpdateCommand,
   type UpdateCommandInput,
 } from "@aws-sdk/lib-dynamodb";
 import { z } from "zod";
+import { type Backoff, fullJitterMs } from "../../lib/base/backoff.ts";
+import { causeChain } from "../../lib/base/failure.ts";
 import type { RoomId } from "../../lib/base/id.ts";
+import { type Log, SILENT_LOG } from "../../lib/base/log.ts";
+import { SECOND_MS } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import {
   type DynamoOptions,
+  isOverloaded,
   isRefusedCondition,
   KEY,
   openTable,
@@ -32,10 +39,25 @@ import {
   type Store,
   type StoredRoom,
   storedRoomSchema,
+  StoreThrottled,
+  UnreadableRoom,
 } from "./store.ts";
 
 /** Pages of 1 MB per count or sweep, with about 3,000 rooms each. Higher: sweeps cost more. */
 const PAGES_MAX = 100;
+/** Timeout for one such page. Lower: a large or busy table can never be listed. */
+const PAGE_MS_MAX = 60 * SECOND_MS;
+/** Items in the first page at startup, where one room of ours is enough. */
+const SAMPLE_ITEMS = 10;
+/** Retries of a throttled step of a scan or a sweep, which would otherwise have to start over. */
+const THROTTLED_RETRIES_MAX = 6;
+const THROTTLED_BACKOFF: Backoff = {
+  floorMs: SECOND_MS,
+  baseMs: 4 * SECOND_MS,
+  capMs: 60 * SECOND_MS,
+};
+/** Failed deletions that end a sweep. Higher: a sweep goes on for longer while DynamoDB is down. */
+const SWEEP_FAILURES_MAX = 10;
 
 /** The expiry, in Unix seconds. */
 const EXPIRY = "kept_until";
@@ -57,11 +79,14 @@ const ownItemSchema = z.object({
   [EXPIRY]: z.number().optional(),
 });
 
+type Item = Record<string, unknown>;
+
 export class DynamoStore implements Store {
   readonly #documents: DynamoDBDocumentClient;
   readonly #table: string;
   /** DynamoDB charges for a count as for reading every item. */
   readonly #census = new RoomCensus(() => this.#listRooms());
+  readonly #closed = new AbortController();
 
   private constructor(documents: DynamoDBDocumentClient, table: string) {
     this.#documents = documents;
@@ -74,16 +99,22 @@ export class DynamoStore implements Store {
    * @throws {StoreUnavailable} If DynamoDB does not respond, or refuses.
    * @throws {Error} If the table is missing and may not be created, or belongs to another program.
    */
-  static async open(options: DynamoOptions): Promise<DynamoStore> {
+  static async open(options: DynamoOptions, log: Log = SILENT_LOG): Promise<DynamoStore> {
     const client = await openTable(options);
     const store = new DynamoStore(DynamoDBDocumentClient.from(client), options.table);
     try {
       await store.#refuseForeignTable();
-      return store;
     } catch (error) {
-      await store.close();
-      throw error;
+      if (!isOverloaded(error)) {
+        await store.close();
+        throw error;
+      }
+      // The check only catches a mistake early: another program's items are never swept.
+      log.write("warning", "The table is too busy to check that it is not another program's", {
+        error: causeChain(error),
+      });
     }
+    return store;
   }
 
   async createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
@@ -124,8 +155,17 @@ export class DynamoStore implements Store {
     return await this.findRoom(roomId, nowSeconds) && await this.renewRoom(roomId, renewal);
   }
 
-  /** An update cannot compute a maximum, so each attribute is raised by a conditional write. */
   async renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
+    return await this.#update(roomId, {
+      UpdateExpression: `SET ${EXPIRY} = :until, ttl_seconds = :ttl REMOVE ${OLD_EXPIRY}`,
+      ConditionExpression: `(${EXPIRY} <= :until OR ${OLD_EXPIRY} <= :until) AND ` +
+        "(attribute_not_exists(ttl_seconds) OR ttl_seconds <= :ttl)",
+      ExpressionAttributeValues: { ":until": renewal.expires_at, ":ttl": renewal.ttl_seconds },
+    }) ?? await this.#raiseSeparately(roomId, renewal);
+  }
+
+  /** An update cannot compute a maximum, so each attribute is raised by a conditional write. */
+  async #raiseSeparately(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
     await this.#update(roomId, {
       UpdateExpression: "SET ttl_seconds = :ttl",
       ConditionExpression: `(attribute_exists(${EXPIRY}) OR attribute_exists(${OLD_EXPIRY})) AND ` +
@@ -145,7 +185,7 @@ export class DynamoStore implements Store {
   }
 
   async expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
-    return [...await this.#listRooms()]
+    return [...await this.#census.refresh()]
       .flatMap(([roomId, { expires_at }]) => (expires_at ?? 0) > nowSeconds ? roomId : []);
   }
 
@@ -202,27 +242,23 @@ export class DynamoStore implements Store {
     return Attributes !== undefined;
   }
 
-  countRooms(nowSeconds: number, owner?: string): Promise<number> {
-    return this.#census.count(nowSeconds, owner);
+  countRooms(nowSeconds: number, owner?: string, ageSecondsMax?: number): Promise<number> {
+    return this.#census.count(nowSeconds, owner, ageSecondsMax);
   }
 
   async sweepExpired(nowSeconds: number): Promise<number> {
     let count = 0;
-    for (const [roomId, { expires_at }] of await this.#listRooms()) {
+    const failures: unknown[] = [];
+    for (const [roomId, { expires_at }] of await this.#census.refresh()) {
       if ((expires_at ?? Infinity) > nowSeconds) continue;
-      // This server or another may have extended the room since the scan.
-      const removed = await ifConditionHolds(this.#documents.send(
-        new DeleteCommand({
-          TableName: this.#table,
-          Key: { [KEY]: roomId },
-          ConditionExpression: EXPIRED,
-          ExpressionAttributeValues: { ":now": nowSeconds },
-        }),
-      ));
-      if (removed === undefined) continue;
-      this.#census.record(roomId, undefined);
-      count++;
+      if (failures.length >= SWEEP_FAILURES_MAX || this.#closed.signal.aborted) break;
+      try {
+        if (await this.#retryThrottled(() => this.#deleteExpired(roomId, nowSeconds))) count++;
+      } catch (error) {
+        failures.push(error);
+      }
     }
+    if (failures.length > 0) throw failures[0];
     return count;
   }
 
@@ -233,8 +269,37 @@ export class DynamoStore implements Store {
   }
 
   close(): Promise<void> {
+    this.#closed.abort();
     this.#documents.destroy();
     return Promise.resolve();
+  }
+
+  /** This server or another may have extended the room since the scan. */
+  async #deleteExpired(roomId: RoomId, nowSeconds: number): Promise<boolean> {
+    const removed = await ifConditionHolds(this.#documents.send(
+      new DeleteCommand({
+        TableName: this.#table,
+        Key: { [KEY]: roomId },
+        ConditionExpression: EXPIRED,
+        ExpressionAttributeValues: { ":now": nowSeconds },
+      }),
+    ));
+    if (removed !== undefined) this.#census.record(roomId, undefined);
+    return removed !== undefined;
+  }
+
+  /** The SDK's own retries cannot be cancelled while they wait, so they would outlive the store. */
+  async #retryThrottled<T>(request: () => Promise<T>): Promise<T> {
+    const { signal } = this.#closed;
+    for (let attempt = 0;; attempt++) {
+      try {
+        return await request();
+      } catch (error) {
+        if (!(error instanceof StoreThrottled) || attempt >= THROTTLED_RETRIES_MAX) throw error;
+        const delayMs = fullJitterMs(attempt, THROTTLED_BACKOFF, { next: Math.random });
+        await delay(delayMs, undefined, { signal });
+      }
+    }
   }
 
   /** Returns the updated room, or `undefined` if the condition does not hold. */
@@ -255,7 +320,8 @@ export class DynamoStore implements Store {
   /** A table that also has rooms of ours is accepted, so that those stay usable. */
   async #refuseForeignTable(): Promise<void> {
     let isEmpty = true;
-    for await (const item of this.#scan()) {
+    const items = scan((start) => this.#readPage(start, start ? {} : { itemsMax: SAMPLE_ITEMS }));
+    for await (const item of items) {
       if (ownItemSchema.safeParse(item).success) return;
       isEmpty &&= item[KEY] === HEARTBEAT_KEY;
     }
@@ -268,7 +334,10 @@ export class DynamoStore implements Store {
 
   async #listRooms(): Promise<Map<RoomId, CountedRoom>> {
     const rooms = new Map<RoomId, CountedRoom>();
-    for await (const item of this.#scan()) {
+    const items = scan((start) =>
+      this.#retryThrottled(() => this.#readPage(start, { timeoutMs: PAGE_MS_MAX }))
+    );
+    for await (const item of items) {
       const { data: room } = ownItemSchema.safeParse(item);
       if (room === undefined) continue;
       rooms.set(room[KEY], { owner: room.owner, expires_at: room[EXPIRY] ?? room[OLD_EXPIRY] });
@@ -276,37 +345,52 @@ export class DynamoStore implements Store {
     return rooms;
   }
 
-  /** The key, owner and expiry of every item. */
-  async *#scan(): AsyncGenerator<Record<string, unknown>> {
-    let start: Record<string, unknown> | undefined;
-    for (let page = 0; page < PAGES_MAX; page++) {
-      const { Items = [], LastEvaluatedKey } = await orUnavailable(this.#documents.send(
-        new ScanCommand({
-          TableName: this.#table,
-          ConsistentRead: true,
-          ProjectionExpression: `${KEY}, #owner, ${OLD_EXPIRY}, ${EXPIRY}`,
-          ExpressionAttributeNames: { "#owner": "owner" },
-          ...(start === undefined ? {} : { ExclusiveStartKey: start }),
-        }),
-      ));
-      yield* Items;
-      if (LastEvaluatedKey === undefined) return;
-      start = LastEvaluatedKey;
-    }
+  /** Reads the key, owner and expiry of the items after `start`. */
+  #readPage(
+    start: Item | undefined,
+    { itemsMax, timeoutMs }: { readonly itemsMax?: number; readonly timeoutMs?: number },
+  ): Promise<ScanCommandOutput> {
+    return orUnavailable(this.#documents.send(
+      new ScanCommand({
+        TableName: this.#table,
+        ConsistentRead: true,
+        ProjectionExpression: `${KEY}, #owner, ${OLD_EXPIRY}, ${EXPIRY}`,
+        ExpressionAttributeNames: { "#owner": "owner" },
+        Limit: itemsMax,
+        ...(start === undefined ? {} : { ExclusiveStartKey: start }),
+      }),
+      {
+        abortSignal: this.#closed.signal,
+        ...(timeoutMs === undefined ? {} : { requestTimeout: timeoutMs }),
+      },
+    ));
   }
 
-  #read(item: Record<string, unknown>): StoredRoom {
+  #read(item: Item): StoredRoom {
     const room = storedRoomSchema.safeParse({
       expires_at: item[EXPIRY] ?? null,
       token_key: item["token_hash"],
       ...item,
     });
     if (room.success) return room.data;
-    throw new Error(
+    throw new UnreadableRoom(
       `Item ${JSON.stringify(item[KEY])} in table ${this.#table} is not a sleap-rtc room. ` +
         "Use a separate table for this server.",
       { cause: room.error },
     );
+  }
+}
+
+/** Yields the items of every page. */
+async function* scan(
+  readPage: (start: Item | undefined) => Promise<ScanCommandOutput>,
+): AsyncGenerator<Item> {
+  let start: Item | undefined;
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const { Items = [], LastEvaluatedKey } = await readPage(start);
+    yield* Items;
+    if (LastEvaluatedKey === undefined) return;
+    start = LastEvaluatedKey;
   }
 }
 

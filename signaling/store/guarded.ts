@@ -15,6 +15,7 @@ import {
   type ServerHeartbeat,
   type Store,
   type StoredRoom,
+  StoreThrottled,
   StoreUnavailable,
 } from "./store.ts";
 
@@ -82,7 +83,7 @@ export class GuardedStore implements Store {
   }
 
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
-    return this.#call(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
+    return this.#scan(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
   }
 
   readHeartbeat(): Promise<ServerHeartbeat | undefined> {
@@ -105,12 +106,13 @@ export class GuardedStore implements Store {
     return this.#call(() => this.#inner.deleteRoom(roomId));
   }
 
-  countRooms(nowSeconds: number, owner?: string): Promise<number> {
-    return this.#call(() => this.#inner.countRooms(nowSeconds, owner));
+  countRooms(nowSeconds: number, owner?: string, ageSecondsMax?: number): Promise<number> {
+    const count = () => this.#inner.countRooms(nowSeconds, owner, ageSecondsMax);
+    return this.#scan(count, this.#limits.answerMs);
   }
 
   sweepExpired(nowSeconds: number): Promise<number> {
-    return this.#call(() => this.#inner.sweepExpired(nowSeconds), this.#limits.sweepMs);
+    return this.#scan(() => this.#inner.sweepExpired(nowSeconds), this.#limits.sweepMs);
   }
 
   ping(): Promise<void> {
@@ -121,30 +123,48 @@ export class GuardedStore implements Store {
     return this.#inner.close();
   }
 
-  async #call<T>(request: () => Promise<T>, answerMs = this.#limits.answerMs): Promise<T> {
-    const isProbe = this.#admit();
+  async #call<T>(request: () => Promise<T>): Promise<T> {
+    this.#admit();
+    const isProbe = this.#state.kind === "pausing";
+    if (isProbe) this.#state = { kind: "probing" };
+    try {
+      const answer = await this.#send(request, this.#limits.answerMs);
+      this.#onSuccess(isProbe);
+      return answer;
+    } catch (error) {
+      // Any other error shows that the store is reachable. Throttled writes must not pause reads.
+      const isDown = error instanceof StoreUnavailable && !(error instanceof StoreThrottled);
+      if (isDown) this.#onFailure(isProbe);
+      else this.#onSuccess(isProbe);
+      throw error;
+    }
+  }
+
+  /**
+   * Sends a request that may read every room. It can be slow in a healthy store, so it neither opens
+   * the circuit nor serves as the trial request, during which all others are rejected.
+   */
+  async #scan<T>(request: () => Promise<T>, answerMs: number): Promise<T> {
+    this.#admit();
+    return await this.#send(request, answerMs);
+  }
+
+  async #send<T>(request: () => Promise<T>, answerMs: number): Promise<T> {
     this.#inFlight++;
     try {
-      const answer = await withDeadline(request, answerMs, () => {
+      return await withDeadline(request, answerMs, () => {
         return new StoreUnavailable(
           `The store did not respond within ${answerMs} ms`,
           { retryAfterMs: this.#limits.pauseMs },
         );
       });
-      this.#onSuccess(isProbe);
-      return answer;
-    } catch (error) {
-      // Any other error shows that the store is reachable.
-      if (error instanceof StoreUnavailable) this.#onFailure(isProbe);
-      else this.#onSuccess(isProbe);
-      throw error;
     } finally {
       this.#inFlight--;
     }
   }
 
-  /** Admits a request or throws. Returns whether it is the trial request. */
-  #admit(): boolean {
+  /** @throws {StoreUnavailable} If the circuit is open, or too many requests are pending. */
+  #admit(): void {
     const { openMax, pauseMs } = this.#limits;
     const waitMs = this.#state.kind === "pausing"
       ? msBetween(this.#clock.now(), this.#state.until)
@@ -161,9 +181,6 @@ export class GuardedStore implements Store {
         { retryAfterMs: pauseMs },
       );
     }
-    const isProbe = this.#state.kind === "pausing";
-    if (isProbe) this.#state = { kind: "probing" };
-    return isProbe;
   }
 
   #onSuccess(isProbe: boolean): void {

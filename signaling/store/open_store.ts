@@ -38,7 +38,7 @@ export async function openStore(
     case "dynamodb": {
       const { DynamoStore } = await import("./dynamodb.ts");
       const { GuardedStore } = await import("./guarded.ts");
-      return new GuardedStore(await DynamoStore.open(choice), clock);
+      return new GuardedStore(await DynamoStore.open(choice, log), clock);
     }
   }
   return choice satisfies never;

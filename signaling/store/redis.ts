@@ -13,6 +13,7 @@ import {
   type Store,
   type StoredRoom,
   storedRoomSchema,
+  UnreadableRoom,
 } from "./store.ts";
 
 /**
@@ -120,14 +121,18 @@ export class RedisStore implements Store {
     const [owner, ends, members, rest, ttl] = await this.#redis.ask(args, fieldsSchema);
     const expires_at = ends === NEVER ? null : Number(ends);
     if (typeof rest !== "string" || (expires_at ?? Infinity) <= nowSeconds) return undefined;
-    const room = storedRoomSchema.parse({
-      ...JSON.parse(rest),
-      room_id,
-      owner,
-      expires_at,
-      members,
-    });
-    return ttl ? { ...room, ttl_seconds: Math.max(Number(ttl), room.ttl_seconds ?? 0) } : room;
+    try {
+      const room = storedRoomSchema.parse({
+        ...JSON.parse(rest),
+        room_id,
+        owner,
+        expires_at,
+        members,
+      });
+      return ttl ? { ...room, ttl_seconds: Math.max(Number(ttl), room.ttl_seconds ?? 0) } : room;
+    } catch (cause) {
+      throw new UnreadableRoom(`Room ${room_id} is damaged`, { cause });
+    }
   }
 
   async extendRoom(

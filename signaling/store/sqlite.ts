@@ -24,6 +24,7 @@ import {
   type StoredRoom,
   storedRoomSchema,
   StoreUnavailable,
+  UnreadableRoom,
 } from "./store.ts";
 
 const FILE_NAME = "signaling.sqlite";
@@ -195,7 +196,9 @@ export class SqliteStore implements Store {
     const renewal = this.#renewals.get(roomId);
     const now = (renewal?.expires_at ?? 0) > nowSeconds ? IGNORE_EXPIRY : nowSeconds;
     const row = this.#findStatement.get({ room_id: roomId, now });
-    const { is_there, ttl_seconds, ...rest } = rowSchema.parse(row);
+    const { data, error: cause } = rowSchema.safeParse(row);
+    if (data === undefined) throw new UnreadableRoom(`Room ${roomId} is damaged`, { cause });
+    const { is_there, ttl_seconds, ...rest } = data;
     const room: StoredRoom = { ...rest, ...ttl_seconds !== null && { ttl_seconds } };
     return is_there === 0 ? undefined : renewal ? renewed(room, renewal) : room;
   }

@@ -68,6 +68,16 @@ export class StoreUnavailable extends Error {
   }
 }
 
+/** The store responds, but has no capacity for the request at the moment. */
+export class StoreThrottled extends StoreUnavailable {
+  override readonly name = "StoreThrottled";
+}
+
+/** A stored room is damaged or another program's, so reading it again would not help. */
+export class UnreadableRoom extends Error {
+  override readonly name = "UnreadableRoom";
+}
+
 /** The store cannot make a change until its disk has space again. */
 export class DiskFull extends StoreUnavailable {
   override readonly name = "DiskFull";
@@ -108,8 +118,11 @@ export interface Store {
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void>;
   /** Deletes the room, and returns whether it existed. */
   deleteRoom(roomId: RoomId): Promise<boolean>;
-  /** Counts all rooms, or those of `owner`. */
-  countRooms(nowSeconds: number, owner?: string): Promise<number>;
+  /**
+   * Counts all rooms, or those of `owner`. If a count is costly, the store may leave out the changes
+   * that other servers have made in the last `ageSecondsMax` (default: a minute).
+   */
+  countRooms(nowSeconds: number, owner?: string, ageSecondsMax?: number): Promise<number>;
   /** Deletes expired rooms, and returns their number. */
   sweepExpired(nowSeconds: number): Promise<number>;
   /** Checks that the storage responds. The cost does not depend on the number of rooms. */

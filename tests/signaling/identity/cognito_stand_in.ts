@@ -12,6 +12,7 @@ import {
 } from "@aws-sdk/client-cognito-identity-provider";
 import { DOWNLOAD_VARIABLES } from "../../support/isolation.ts";
 import { LONG_HANG_MS } from "../../system/harness/condition.ts";
+import { useDummyCredentials } from "../aws_credentials.ts";
 
 /**
  * Kept out of `deno.json`, so that users do not download its 100 MB. A separate lock file pins its
@@ -60,8 +61,7 @@ async function untilHealthy(endpoint: string, process: Deno.ChildProcess): Promi
 
 /** Starts the pool, and sets dummy AWS credentials for this process. */
 export async function startCognito(): Promise<CognitoStandIn> {
-  Deno.env.set("AWS_ACCESS_KEY_ID", "nobody");
-  Deno.env.set("AWS_SECRET_ACCESS_KEY", "nothing");
+  useDummyCredentials();
   const folder = await Deno.makeTempDir();
   await Deno.mkdir(join(folder, ".cognito"));
   // By default, cognito-local requires email addresses as names, whatever the pool's settings.

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import type { Server } from "node:http";
 import dynalite from "dynalite";
+import { useDummyCredentials } from "../aws_credentials.ts";
 
 /** Starts `dynalite`, and sets dummy AWS credentials for this process. */
 export async function startDynalite(): Promise<{ endpoint: string; stop(): Promise<void> }> {
-  Deno.env.set("AWS_ACCESS_KEY_ID", "nobody");
-  Deno.env.set("AWS_SECRET_ACCESS_KEY", "nothing");
+  useDummyCredentials();
   const server: Server = dynalite({ createTableMs: 0 });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const address = server.address();
@@ -32,6 +32,7 @@ export interface WeatherStation {
 
 /** Starts a proxy to `target`, initially without faults. */
 export function startWeather(target: string): WeatherStation {
+  useDummyCredentials();
   let weather: Weather = "clear";
   let calm: (() => void)[] = [];
   let requests = 0;

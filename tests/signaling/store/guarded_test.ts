@@ -5,7 +5,7 @@ import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { GUARD_LIMITS, GuardedStore } from "../../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
-import { StoreUnavailable } from "../../../signaling/store/store.ts";
+import { StoreThrottled, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../contract/store_contract.ts";
 
 testStore("guarded memory", () =>
@@ -32,7 +32,7 @@ function guarded(limits: Partial<typeof GUARD_LIMITS> = {}) {
       return answer();
     };
   };
-  return { store, time, find, asked: () => asked };
+  return { store, inner, time, find, asked: () => asked };
 }
 
 Deno.test("guard: three failures open the breaker, and one probe closes it after the pause", async () => {
@@ -89,4 +89,26 @@ Deno.test("guard: requests time out, and pending requests are limited", async ()
   for (const request of silent) await assert.rejects(request, /did not respond within 30 ms/);
   find(() => Promise.resolve(undefined));
   assert.equal(await store.findRoom(ROOM, 0), undefined, "the places are free again");
+});
+
+Deno.test("guard: throttled writes and failed scans do not pause reads", async () => {
+  const { store, inner } = guarded({ failuresMax: 1 });
+  inner.deleteRoom = () => Promise.reject(new StoreThrottled("Busy", { retryAfterMs: 1 }));
+  inner.countRooms = down;
+  await assert.rejects(store.deleteRoom(ROOM), /Busy/);
+  await assert.rejects(store.countRooms(0), /Down/);
+  assert.equal(await store.findRoom(ROOM, 0), undefined);
+});
+
+Deno.test("guard: a slow scan after a pause does not keep other requests out", async () => {
+  const { store, inner, time, find } = guarded({ failuresMax: 1 });
+  find(down);
+  await assert.rejects(store.findRoom(ROOM, 0), StoreUnavailable);
+  time.now = GUARD_LIMITS.pauseMs;
+  const slow = Promise.withResolvers<number>();
+  inner.sweepExpired = () => slow.promise;
+  const sweep = store.sweepExpired(0);
+  await store.ping();
+  slow.resolve(3);
+  assert.equal(await sweep, 3);
 });
