@@ -77,18 +77,21 @@ export async function listen(
     idleTimeout.clear(incoming.socket);
     outgoing.once("close", () => idleTimeout.start(incoming.socket));
     receiveBody(incoming, outgoing, options).then(async () => {
+      normalizeHost(incoming, scheme);
       await respond(incoming, outgoing);
       // Also time out a client that does not read its response.
       if (!outgoing.destroyed) idleTimeout.start(incoming.socket);
     }).catch((error: unknown) => {
       log.write("warning", "A request could not be answered", { error: String(error) });
-      incoming.destroy();
+      // Destroying a request that was read to its end would leave its socket open.
+      incoming.socket.destroy();
     });
   };
   const make = () => {
-    const server = tls === undefined ? createServer(onRequest) : createSecureServer(
+    const common = { shouldUpgradeCallback: isWebSocketRequest };
+    const server = tls === undefined ? createServer(common, onRequest) : createSecureServer(
       // By default, a client can hold a connection for two minutes without starting TLS.
-      { cert: tls.cert, key: tls.key, handshakeTimeout: options.requestMs },
+      { ...common, cert: tls.cert, key: tls.key, handshakeTimeout: options.requestMs },
       onRequest,
     );
     if (options.isProxied) server.keepAliveTimeout = idleMs;
@@ -115,12 +118,29 @@ export async function listen(
   return { url: `${scheme}://${port.reachable}`, close: (waitMs) => port.close(waitMs) };
 }
 
+/** Any other offer to upgrade, such as `h2c`, is ignored (RFC 9110 section 7.8). */
+function isWebSocketRequest({ method, headers }: IncomingMessage): boolean {
+  return method === "GET" && headers.upgrade?.toLowerCase() === "websocket";
+}
+
+/** The adapter accepts a host only in its shortest form, such as `[::1]` for `[0:0:0:0:0:0:0:1]`. */
+function normalizeHost({ headers }: IncomingMessage, scheme: string): void {
+  const url = URL.parse(`${scheme}://${headers.host ?? ""}`);
+  if (url !== null) headers.host = url.host;
+}
+
 /** Returns a `node:http` request listener that calls `handlers.answer`. */
 function adapt(handlers: ListenerHandlers): ReturnType<typeof getRequestListener> {
-  return getRequestListener(({ url, method, headers, body }, { incoming }) => {
-    if (!incoming.url?.startsWith("/")) throw new RequestError("The target is not a path");
+  return getRequestListener((adapted, { incoming }) => {
+    const { url, method, headers } = adapted;
+    if (!incoming.url?.startsWith("/") || !URL.canParse(url)) throw new RequestError("Invalid URL");
+    // `Request` cannot represent this method.
+    if (method === "TRACE") {
+      const { body, status } = new HttpRefusal(405, "BAD_REQUEST", "TRACE is not supported");
+      return Response.json(body, { status, headers: { allow: "GET, HEAD, POST" } });
+    }
     // Hono's `bodyLimit` copies a chunked request, which fails on the adapter's own request class.
-    const request = new Request(url, { method, headers, body });
+    const request = new Request(url, { method, headers, body: adapted.body });
     return handlers.answer(request, incoming.socket.remoteAddress ?? "unknown");
   }, {
     // For a request without `Host`, such as a load balancer's health check in HTTP/1.0.
@@ -131,7 +151,11 @@ function adapt(handlers: ListenerHandlers): ReturnType<typeof getRequestListener
     autoCleanupIncoming: false,
     errorHandler: (error) => {
       if (!(error instanceof RequestError)) throw error;
-      const { body, status } = new HttpRefusal(400, "BAD_REQUEST", "Invalid request path");
+      const { body, status } = new HttpRefusal(
+        400,
+        "BAD_REQUEST",
+        "Invalid request path or Host header",
+      );
       return Response.json(body, { status });
     },
   });

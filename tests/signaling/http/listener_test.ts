@@ -1,7 +1,10 @@
 /** Tests the HTTP listener's size limits, deadlines, connection caps and TLS. */
 
 import assert from "node:assert/strict";
+import { METHODS } from "node:http";
 import { type Log, SILENT_LOG } from "../../../lib/base/log.ts";
+import { limitsWith } from "../../../signaling/guard/limits.ts";
+import { listen } from "../../../signaling/http/listener.ts";
 import { type SignalingOptions, startSignaling } from "../../../signaling/server.ts";
 import { until } from "../../support/condition.ts";
 import { CONFIG_OPTION } from "../../support/deno_config.ts";
@@ -110,6 +113,82 @@ Deno.test("listener: chunked bodies and HTTP/1.0 are served, and invalid targets
       assert.match(await converse(url, `${request}\r\n`), answer);
     }
   }));
+
+Deno.test("listener: every method is answered or closed, with or without an offer to upgrade", () =>
+  withServer({}, async (url) => {
+    const statuses: Record<string, string> = {
+      GET: "200",
+      HEAD: "200",
+      TRACE: "405",
+      TRACK: "400",
+      CONNECT: "",
+    };
+    for (const method of [...METHODS, "TRACK"]) {
+      for (const rest of ["close", "close, Upgrade\r\nUpgrade: h2c"]) {
+        const answer = await converse(
+          url,
+          `${method} /health HTTP/1.1\r\nHost: a\r\nConnection: ${rest}\r\n\r\n`,
+        );
+        assert.equal(answer.slice(9, 12), statuses[method] ?? "404", `${method} ${rest}`);
+      }
+    }
+  }));
+
+Deno.test("listener: a request that offers another protocol is served with its body", () =>
+  withServer({}, async (url) => {
+    const bodies = [
+      'Content-Length: 13\r\n\r\n{"room_id":1}',
+      'Transfer-Encoding: chunked\r\n\r\nd\r\n{"room_id":1}\r\n0\r\n\r\n',
+    ];
+    for (const protocol of ["h2c", "TLS/1.2", "websocket"]) {
+      const head =
+        `POST /members HTTP/1.1\r\nHost: a\r\nConnection: close, Upgrade\r\nUpgrade: ${protocol}\r\n`;
+      for (const body of bodies) {
+        assert.match(
+          await converse(url, head + body),
+          /^HTTP\/1\.1 400 .*room_id: Must be a room id/s,
+        );
+      }
+    }
+  }));
+
+Deno.test("listener: a host is accepted in any spelling, and an invalid one is answered", () =>
+  withServer({}, async (url) => {
+    const hosts = {
+      200: [
+        ...["[0:0:0:0:0:0:0:1]:8080", "[2001:0DB8::1]", "[::ffff:127.0.0.1]:80", "127.1:81"],
+        ...["lab:", "LAB.example.:080", "my_lab:65535", "ann@lab", "l%61b", "lab/path", ""],
+      ],
+      400: ["10.0.0.256:8080", "lab:65536", "lab:x", "[::1", "::1", "a.1", ":80"],
+    };
+    for (const [status, names] of Object.entries(hosts)) {
+      for (const host of names) {
+        for (const line of ["GET /health", "POST /anonymous-signin"]) {
+          const answer = await converse(
+            url,
+            `${line} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`,
+          );
+          assert.equal(answer.slice(9, 12), status, `${line} at ${host}`);
+        }
+      }
+    }
+  }));
+
+Deno.test("listener: a connection is closed if its handler fails", async () => {
+  const options = { ...limitsWith({}), hostname: "127.0.0.1", port: 0, isProxied: false };
+  const handlers = {
+    answer: () => assert.fail("A bug"),
+    upgrade() {},
+    onRefused() {},
+  };
+  const listener = await listen(options, handlers, SILENT_LOG);
+  try {
+    const request = "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx";
+    assert.equal(await converse(listener.url, request), "");
+  } finally {
+    await listener.close(0);
+  }
+});
 
 Deno.test("listener: the global Request and Response stay Deno's own", () =>
   withServer({}, async (url) => {
