@@ -22,6 +22,7 @@ import {
 } from "../store/store.ts";
 import type { AuthThrottle } from "./auth_throttle.ts";
 import { HttpRefusal, retryAfter, tooMany } from "./http_refusal.ts";
+import { INVITE_AS_TOKEN, isInvite } from "./invite_as_token.ts";
 import { readMembers } from "./member_list.ts";
 import { tokenProof } from "../../lib/protocol/member/token_proof.ts";
 import { upgradeRoom } from "./room_upgrade.ts";
@@ -70,6 +71,11 @@ export class Authority {
         "Missing `Authorization: Bearer ID_TOKEN` header; get a token from POST /anonymous-signin";
       throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: CHALLENGE_HEADERS });
     }
+    if (isInvite(bearer)) {
+      const text =
+        "This is an invite, with a room's secret; send an ID token from POST /anonymous-signin";
+      throw new HttpRefusal(401, "UNAUTHORIZED", text, { headers: CHALLENGE_HEADERS });
+    }
     const verdict = await orServerBusy(this.#ports.identity.verify(bearer));
     if (verdict.ok) return verdict.subject;
     throw new HttpRefusal(401, "UNAUTHORIZED", verdict.reason, { headers: CHALLENGE_HEADERS });
@@ -101,11 +107,12 @@ export class Authority {
    * The invite and machine that a request proves, whether a room knows them or not. `undefined` for a bad
    * signature.
    *
-   * @throws {HttpRefusal} 401 without credentials.
+   * @throws {HttpRefusal} 401 without credentials, and 403 for a whole invite.
    */
   inviteHolder(
     { bearer, signedRequest }: Credentials,
   ): { readonly memberKey: string; readonly machineKey: string | undefined } | undefined {
+    refuseInvite(bearer);
     if (bearer !== undefined) {
       return { memberKey: roomKeyOf(bearer).publicKey, machineKey: undefined };
     }
@@ -127,6 +134,7 @@ export class Authority {
     }
     const found = await this.#find(roomId, credentials);
     if (found !== undefined) return found;
+    refuseInvite(bearer);
     const waitMs = authThrottle.recordFailure(address, roomId, clock.now());
     if (waitMs > 0) throw tooMany("wrong credentials from this address", waitMs);
     // Omits the room's ID, which the caller does not know if it named only a peer.
@@ -171,6 +179,10 @@ export class Authority {
 interface AuthorizedRoom {
   readonly requireMember: StoredRoom;
   readonly isOwner: boolean;
+}
+
+function refuseInvite(bearer: string | undefined): void {
+  if (isInvite(bearer)) throw new HttpRefusal(403, "ROOM_REFUSED", INVITE_AS_TOKEN);
 }
 
 /** Whether an invite is valid. Without a machine's key, the caller counts as a new machine. */

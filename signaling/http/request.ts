@@ -7,6 +7,7 @@ import { readAuthorization } from "../../lib/protocol/member/room_key.ts";
 import type { Credentials } from "../guard/authority.ts";
 import type { Caller } from "../guard/caller.ts";
 import { HttpRefusal } from "../guard/http_refusal.ts";
+import { INVITE_AS_TOKEN, isInvite } from "../guard/invite_as_token.ts";
 import { TOKEN_PROOF_HEADER } from "../../lib/protocol/member/token_proof.ts";
 
 /** The context that accompanies each request. */
@@ -30,6 +31,9 @@ export async function decodeBody<T>(c: Context<AppEnv>, schema: z.ZodType<T>): P
  * @throws {HttpRefusal} 400 if it does not match `schema`.
  */
 export function decodeQuery<T>(c: Context<AppEnv>, schema: z.ZodType<T>): T {
+  if (isInvite(c.req.query("token"))) {
+    throw new HttpRefusal(400, "BAD_REQUEST", `${INVITE_AS_TOKEN}, and never in the URL`);
+  }
   return orBadRequest(decode(c.req.query(), schema));
 }
 

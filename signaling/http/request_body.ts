@@ -8,8 +8,9 @@ import { removalSchema } from "../../lib/protocol/member/removal.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { filtersSchema } from "../../lib/protocol/worker/query.ts";
 import { workerStatusSchema } from "../../lib/protocol/worker/worker.ts";
+import { sentTokenSchema } from "../guard/invite_as_token.ts";
 
-const token = z.string().min(1).max(128).optional();
+const token = sentTokenSchema.optional();
 /** The shortest lifetime of a room. */
 const SECONDS_MIN = 60;
 

@@ -8,6 +8,7 @@ import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import { isNestedTooDeeply } from "../../lib/protocol/name/nesting.ts";
 import { filtersSchema } from "../../lib/protocol/worker/query.ts";
 import { metadataSchema } from "../../lib/protocol/worker/worker.ts";
+import { sentTokenSchema } from "../guard/invite_as_token.ts";
 
 const forwardedSchema = z.unknown().refine((value) => !isNestedTooDeeply(value));
 
@@ -28,7 +29,7 @@ export const legacyRegistrationSchema = z.object({
   type: z.literal("register"),
   peer_id: peerIdSchema.refine((id) => bindingIn(id) === "", "Must not end in a key digest"),
   room_id: roomIdSchema,
-  token: z.string().min(1).max(128),
+  token: sentTokenSchema,
   id_token: z.string().min(1).max(8_192).optional(),
   /** The original's tracking client states no role. */
   role: z.enum(["worker", "client", "peer"]).default("peer"),
