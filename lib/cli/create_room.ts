@@ -7,13 +7,13 @@ import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { WORKERS_DEFAULT, WORKERS_MAX } from "../base/limits.ts";
-import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
+import { SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { shellWord } from "../os/shell_word.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
-import { requireDuration } from "./option/duration_value.ts";
+import { requireRoomSeconds } from "./option/duration_value.ts";
 import { InviteFile } from "./option/invite_file.ts";
 import { caOption, serverLayer, serverOption } from "./option/room_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -71,7 +71,7 @@ export const createRoomCommand = defineCommand({
         "No signaling server was given. Use --server URL or SLEAP_RTC_SERVER, or run `sleap-rtc up` to start a server and a room here.",
       );
     }
-    const ttlSeconds = ttl === undefined ? undefined : parseTtlSeconds(ttl);
+    const ttlSeconds = ttl === undefined ? undefined : requireRoomSeconds("--ttl", ttl);
     if (legacy) {
       const wanted = { server: address, name, ttlSeconds, maxWorkers, inviteFile, json };
       return await (await import("./legacy/room_commands.ts")).runCreateRoom(wanted, config, io);
@@ -184,10 +184,4 @@ function roomLines(
     `Expires  ${end}`,
     `Invite   ${info.invite ?? `in ${file?.description}`}`,
   ];
-}
-
-/** Parses `--ttl` into seconds, or null for `never`. */
-function parseTtlSeconds(ttl: string): number | null {
-  if (ttl.toLowerCase() === "never") return null;
-  return Math.round(requireDuration("--ttl", ttl, MINUTE_MS) / SECOND_MS);
 }

@@ -5,9 +5,9 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
-import { MINUTE_MS, SECOND_MS } from "../base/time.ts";
+import { formatDuration, SECOND_MS } from "../base/time.ts";
 import { defineCommand } from "./command/command.ts";
-import { requireDuration } from "./option/duration_value.ts";
+import { requireRoomSeconds } from "./option/duration_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { memberAccess } from "./room/owned_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
@@ -18,7 +18,7 @@ const parser = merge(
     by: withDefault(
       option("--by", string({ metavar: "TIME" }), {
         description:
-          message`Time to add, such as 2h or 30d. It counts only while no worker is connected`,
+          message`Time to add, such as 2h or 30d, or never for no expiry. It counts only while no worker is connected`,
       }),
       "2h",
     ),
@@ -28,21 +28,32 @@ const parser = merge(
 );
 
 export const extendRoomCommand = defineCommand({
-  examples: ["sleap-rtc extend-room --by 30d", "sleap-rtc extend-room --invite-file lab.invite"],
+  examples: [
+    "sleap-rtc extend-room --by 30d",
+    "sleap-rtc extend-room --by never",
+    "sleap-rtc extend-room --invite-file lab.invite",
+  ],
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
   async run(flags, io) {
     const { extendRoom } = await import("../client/room/room_api.ts");
-    const byMs = requireDuration("--by", flags.by, MINUTE_MS);
+    const bySeconds = requireRoomSeconds("--by", flags.by);
     const room = await memberAccess(flags, io, { usesSecret: false });
-    const expiresAt = await extendRoom(room, {
-      bySeconds: Math.round(byMs / SECOND_MS),
-      signal: io.interruption(),
-    });
-    if (flags.json) io.out(JSON.stringify({ room_id: room.roomId, expires_at: expiresAt }));
+    const extended = await extendRoom(room, { bySeconds, signal: io.interruption() });
+    const { expires_at: expiresAt, added_seconds: addedSeconds } = extended;
+    if (flags.json) io.out(JSON.stringify(extended));
     else {
       const end = expiresAt === null ? "never" : new Date(expiresAt * SECOND_MS).toISOString();
       io.out(`Room ${room.roomId} expires ${end}`);
+    }
+    if (addedSeconds !== undefined) {
+      const added = addedSeconds === 0
+        ? "No time"
+        : `Only ${formatDuration(addedSeconds * SECOND_MS)}`;
+      io.err(
+        `${added} was added, because the server allows no later expiry. To make the room ` +
+          "permanent, run `sleap-rtc extend-room --by never`.",
+      );
     }
     return EXIT.ok;
   },

@@ -18,7 +18,12 @@ export const createdReplySchema = z.object({
   expires_at,
 });
 /** `POST /extend-room`. */
-export const extendedReplySchema = z.object({ room_id: roomIdSchema, expires_at });
+export const extendedReplySchema = z.object({
+  room_id: roomIdSchema,
+  expires_at,
+  /** Present only if the server's limit allowed less than was asked for. */
+  added_seconds: z.int().optional(),
+});
 /** `POST /delete-peer` and `POST /delete-peers-and-room`. The status is a sentence. */
 export const doneReplySchema = z.object({ status: z.string() });
 /** `POST /remove-members`: the peers that were disconnected. */

@@ -38,7 +38,8 @@ export const restoreRoomSchema = createRoomSchema.extend({
 export const extendRoomSchema = z.strictObject({
   room_id: roomIdSchema,
   token,
-  by_seconds: z.int().min(SECONDS_MIN).optional(),
+  /** Null makes the room permanent. */
+  by_seconds: z.int().min(SECONDS_MIN).nullable().optional(),
 });
 
 /** `POST /delete-peer`. The room defaults to the peer's, as in the original. */

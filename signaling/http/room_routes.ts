@@ -96,13 +96,21 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
       throw tooMany("extensions of this room", extensions.waitMs(room_id, clock.now()));
     }
     const now = nowSeconds();
+    const gone = new HttpRefusal(403, "ROOM_REFUSED", `Room ${room_id} no longer exists`);
+    // Any member may, since anyone can create a permanent room.
+    if (by_seconds === null) {
+      if (!await orServerBusy(store.makePermanent(room_id))) throw gone;
+      rooms.setExpiry(room_id, null);
+      log.write("info", "A room was made permanent", { room_id });
+      return c.json({ room_id, expires_at: null });
+    }
     const wanted = extend(room, bySeconds, { now, limits });
     const extended = await orServerBusy(store.extendRoom(room_id, wanted, now));
-    if (extended === undefined) {
-      throw new HttpRefusal(403, "ROOM_REFUSED", `Room ${room_id} no longer exists`);
-    }
-    rooms.setExpiry(room_id, extended.expires_at);
-    return c.json({ room_id, expires_at: extended.expires_at });
+    if (extended === undefined) throw gone;
+    const { expires_at } = extended;
+    rooms.setExpiry(room_id, expires_at);
+    const added_seconds = (expires_at ?? Infinity) - room.expires_at;
+    return c.json({ room_id, expires_at, ...(added_seconds < bySeconds && { added_seconds }) });
   });
 
   app.post("/delete-peer", async (c) => {

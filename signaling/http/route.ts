@@ -82,7 +82,7 @@ export const ROUTES: readonly Route[] = [
   {
     method: "post",
     path: "/extend-room",
-    summary: "Extends a room's expiry (default: by two hours)",
+    summary: "Extends a room's expiry (default: by two hours), or makes the room permanent",
     credentials: "room",
     body: extendRoomSchema,
     reply: extendedReplySchema,

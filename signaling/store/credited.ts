@@ -64,6 +64,10 @@ export class CreditedStore implements Store {
     return this.#inner.renewRoom(roomId, renewal);
   }
 
+  makePermanent(roomId: RoomId): Promise<boolean> {
+    return this.#inner.makePermanent(roomId);
+  }
+
   readHeartbeat(): Promise<ServerHeartbeat | undefined> {
     return this.#inner.readHeartbeat();
   }

@@ -184,6 +184,13 @@ export class DynamoStore implements Store {
     }) ?? await this.findRoom(roomId, IGNORE_EXPIRY);
   }
 
+  async makePermanent(roomId: RoomId): Promise<boolean> {
+    return await this.#update(roomId, {
+      UpdateExpression: `REMOVE ${EXPIRY}, ${OLD_EXPIRY}, ttl_seconds`,
+      ConditionExpression: `attribute_exists(${KEY})`,
+    }) !== undefined;
+  }
+
   async expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
     return [...await this.#census.refresh()]
       .flatMap(([roomId, { expires_at }]) => (expires_at ?? 0) > nowSeconds ? roomId : []);

@@ -82,6 +82,10 @@ export class GuardedStore implements Store {
     return this.#call(() => this.#inner.renewRoom(roomId, renewal));
   }
 
+  makePermanent(roomId: RoomId): Promise<boolean> {
+    return this.#call(() => this.#inner.makePermanent(roomId));
+  }
+
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
     return this.#scan(() => this.#inner.expiringRoomIds(nowSeconds), this.#limits.sweepMs);
   }

@@ -38,6 +38,14 @@ export class MemoryStore implements Store {
     return Promise.resolve(this.#rooms.get(roomId));
   }
 
+  makePermanent(roomId: RoomId): Promise<boolean> {
+    const room = this.#rooms.get(roomId);
+    if (room === undefined) return Promise.resolve(false);
+    const { ttl_seconds: _lifetime, ...rest } = room;
+    this.#rooms.set(roomId, { ...rest, expires_at: null });
+    return Promise.resolve(true);
+  }
+
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
     const rooms = [...this.#rooms.values()].filter((room) => (room.expires_at ?? 0) > nowSeconds);
     return Promise.resolve(rooms.map(({ room_id }) => room_id));

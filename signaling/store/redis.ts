@@ -62,6 +62,10 @@ if tonumber(lifetime) > tonumber(field(id, 'ttl_seconds') or 0) then
 end
 if not lives(id, ends) then date(id, ends) end
 return 1`;
+const MAKE_PERMANENT = `
+if not field(ARGV[1], 'rest') then return 0 end
+date(ARGV[1], '${NEVER}')
+return 1`;
 const KEEP_MEMBERS = `
 local id, members, before = unpack(ARGV)
 if field(id, 'members') ~= before then return 0 end
@@ -122,14 +126,16 @@ export class RedisStore implements Store {
     const expires_at = ends === NEVER ? null : Number(ends);
     if (typeof rest !== "string" || (expires_at ?? Infinity) <= nowSeconds) return undefined;
     try {
-      const room = storedRoomSchema.parse({
+      const { ttl_seconds: initial = 0, ...room } = storedRoomSchema.parse({
         ...JSON.parse(rest),
         room_id,
         owner,
         expires_at,
         members,
       });
-      return ttl ? { ...room, ttl_seconds: Math.max(Number(ttl), room.ttl_seconds ?? 0) } : room;
+      const ttl_seconds = Math.max(Number(ttl ?? 0), initial);
+      // A room that was made permanent still has its lifetime in the `rest`.
+      return expires_at === null || ttl_seconds === 0 ? room : { ...room, ttl_seconds };
     } catch (cause) {
       throw new UnreadableRoom(`Room ${room_id} is damaged`, { cause });
     }
@@ -146,6 +152,10 @@ export class RedisStore implements Store {
 
   renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
     return this.extendRoom(roomId, renewal, IGNORE_EXPIRY);
+  }
+
+  async makePermanent(roomId: RoomId): Promise<boolean> {
+    return await this.#run(MAKE_PERMANENT, roomId) === 1;
   }
 
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {

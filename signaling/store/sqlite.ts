@@ -119,6 +119,14 @@ export class SqliteStore implements Store {
     return await this.findRoom(roomId, IGNORE_EXPIRY);
   }
 
+  makePermanent(roomId: RoomId): Promise<boolean> {
+    return this.#write(() =>
+      this.#run("UPDATE rooms SET expires_at = NULL, ttl_seconds = NULL WHERE room_id = :room_id", {
+        room_id: roomId,
+      }) === 1
+    );
+  }
+
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
     return this.#retryWhileLocked(() =>
       this.#database.prepare("SELECT room_id, expires_at FROM rooms WHERE expires_at IS NOT NULL")

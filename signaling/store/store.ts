@@ -107,6 +107,8 @@ export interface Store {
    * that never expires is unchanged.
    */
   renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined>;
+  /** Removes the room's expiry and lifetime, even if it has expired. Returns whether it exists. */
+  makePermanent(roomId: RoomId): Promise<boolean>;
   /** Lists the unexpired rooms that have an expiry. */
   expiringRoomIds(nowSeconds: number): Promise<RoomId[]>;
   /** Returns the latest heartbeat of any server, or `undefined` if there has been none. */

@@ -61,6 +61,15 @@ export function testStore(
     assert.equal(await store.sweepExpired(late), 0);
   });
 
+  test("a room that is made permanent stays so, even after a late renewal", async (store) => {
+    await store.createRoom(room({ ttl_seconds: 100 }), 100);
+    assert.equal(await store.countRooms(100), 1);
+    assert.deepEqual([await store.makePermanent(A), await store.makePermanent(B)], [true, false]);
+    await store.renewRoom(A, until(300));
+    assert.deepEqual(await store.findRoom(A, 900), room({ expires_at: null }));
+    assert.deepEqual([await store.sweepExpired(900), await store.countRooms(900)], [0, 1]);
+  });
+
   test("an ID is unique until its room has expired", async (store) => {
     await store.createRoom(room(), 100);
     assert.equal(await store.createRoom(room({ owner: "thief", expires_at: 900 }), 199), false);

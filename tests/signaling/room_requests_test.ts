@@ -222,3 +222,18 @@ Deno.test("app: extensions are rate limited, and the live room gets each new exp
   assert.deepEqual([third.status, third.headers.get("retry-after")], [429, "10"]);
   assert.deepEqual(world.dated, [[room_id, START_SECONDS + 160], [room_id, START_SECONDS + 220]]);
 });
+
+Deno.test("app: an extension that is cut short says so, and null makes the room permanent", async () => {
+  const world = new AppWorld({ limits: { roomTtlSecondsMax: 10_000 } });
+  const { room_id, token } = await world.createRoom({ ttl_seconds: 100 });
+  const extend = async (by_seconds: number | null, bearer = token) =>
+    await (await world.post("/extend-room", { room_id, by_seconds }, bearer)).json();
+  assert.deepEqual(await extend(900), { room_id, expires_at: START_SECONDS + 1_000 });
+  const expires_at = START_SECONDS + 10_000;
+  assert.deepEqual(await extend(9_500), { room_id, expires_at, added_seconds: 9_000 });
+  assert.deepEqual(await extend(60), { room_id, expires_at, added_seconds: 0 });
+  assert.equal((await extend(null, "wrong")).error.code, "ROOM_REFUSED");
+  assert.deepEqual(await extend(null), { room_id, expires_at: null });
+  assert.deepEqual(world.dated.at(-1), [room_id, null]);
+  assert.ok(await world.store.findRoom(room_id, 2 * START_SECONDS));
+});

@@ -3,7 +3,7 @@
 import type { ValueParser } from "@optique/core/valueparser";
 import { type Parsed, refuse } from "../../base/parsed.ts";
 import { parseDuration } from "../../base/quantity.ts";
-import { DAY_MS, formatDuration, HOUR_MS, SECOND_MS } from "../../base/time.ts";
+import { DAY_MS, formatDuration, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { requireValue, typedValue } from "./typed_value.ts";
 
 /** Just below the 2³¹ ms limit of a timer. */
@@ -48,6 +48,16 @@ export function daysValue(max: number): ValueParser<"sync", number> {
  */
 export function requireDuration(option: string, typed: string, minMs: number): number {
   return requireValue(option, parseWithin(typed, minMs, Infinity));
+}
+
+/**
+ * Parses a time for which a room is kept into seconds, or null for `never`.
+ *
+ * @throws {UsageError} If it is invalid or too short.
+ */
+export function requireRoomSeconds(option: string, typed: string): number | null {
+  if (typed.toLowerCase() === "never") return null;
+  return Math.round(requireDuration(option, typed, MINUTE_MS) / SECOND_MS);
 }
 
 function parseWithin(

@@ -17,7 +17,11 @@ const createdRoomSchema = z.object({
   expires_at: z.int().nullable(),
 });
 const signedInSchema = z.object({ id_token: z.string().min(1).max(8_192) });
-const extendedSchema = z.object({ room_id: roomIdSchema, expires_at: z.int().nullable() });
+const extendedSchema = z.object({
+  room_id: roomIdSchema,
+  expires_at: z.int().nullable(),
+  added_seconds: z.int().optional(),
+});
 
 /** A newly created room. */
 export interface CreatedRoom {
@@ -113,19 +117,26 @@ export async function restoreRoom(
 }
 
 /**
- * Extends a room's lifetime. Returns its new expiry in seconds since 1970, or null for never.
+ * Extends a room's lifetime, or makes it permanent if `bySeconds` is null. The result has the new
+ * expiry, and `added_seconds` if the server has added less.
  *
  * @throws {Failure} If the server does not answer, or refuses.
  */
 export async function extendRoom(
   credentials: RoomCredentials,
-  { bySeconds, signal }: { readonly bySeconds: number; readonly signal?: AbortSignal },
-): Promise<number | null> {
+  { bySeconds, signal }: { readonly bySeconds: number | null; readonly signal?: AbortSignal },
+): Promise<z.infer<typeof extendedSchema>> {
   const { server, roomId, token, machine, authority } = credentials;
   const body = { room_id: roomId, by_seconds: bySeconds };
   const path = "/extend-room";
   const answer = await post({ server, authority, path, body, token, machine, signal });
-  return read(answer, extendedSchema, server).expires_at;
+  if (bySeconds === null && answer.status === 400) {
+    throw new Failure(
+      "protocol",
+      `The server at ${server} cannot make a room permanent. Update sleap-rtc there.`,
+    );
+  }
+  return read(answer, extendedSchema, server);
 }
 
 /**
