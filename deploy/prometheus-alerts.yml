@@ -52,7 +52,7 @@ groups:
           summary: "{{ $labels.instance }} keeps dropping peers that read too slowly"
           description: Check the server's line, and lower --relay-rate if files fill it.
       - alert: SleapRtcSlowDiscovery
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(sleap_rtc_discovery_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(sleap_rtc_discovery_seconds_bucket{way!="direct"}[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -9,6 +9,7 @@ import { type Instant, msBetween } from "../base/time.ts";
 import type { PeerInfo } from "../protocol/link/mesh_message.ts";
 import { workerArgument } from "../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../protocol/worker/worker.ts";
+import { AdminSilence } from "./election/admin_silence.ts";
 import type { Candidate } from "./election/candidate.ts";
 import type { Decision } from "./election/decision.ts";
 import type { Election } from "./election/election.ts";
@@ -49,6 +50,9 @@ export class AdminDuties {
     { peerId: this.#parts.self, gpuMemoryMb: ownMb },
     ...others.map(({ peerId, metadata }) => ({ peerId, gpuMemoryMb: gpuMemoryMb(metadata) })),
   ]);
+  readonly #silence = new AdminSilence();
+  /** The silence before the latest election, until a claim has reported it to the server. */
+  #silentMs = 0;
   #requests = 0;
 
   constructor(parts: AdminDutiesParts) {
@@ -63,6 +67,7 @@ export class AdminDuties {
       // this worker.
       if (server.lastListed(peerId)) election.majority.expect(peerId);
     }
+    this.#watchAdmin(now);
     const decisions = election.reconcile({
       living: this.#candidates(own.candidate.gpuMemoryMb, membership.living(now)),
       linked: { has: (peerId) => links.to(peerId) !== undefined },
@@ -106,6 +111,15 @@ export class AdminDuties {
       if (counts) inGrace.add(peerId);
     }
     return inGrace;
+  }
+
+  #watchAdmin(now: Instant): void {
+    const { election: { admin, term }, membership } = this.#parts;
+    if (admin === undefined) return;
+    if (membership.isAlive(admin, now)) return this.#silence.onAlive();
+    const member = membership.get(admin);
+    const heardAt = member?.leftAt ?? member?.evidenceAt;
+    if (heardAt !== undefined) this.#silence.onSilent(heardAt, term);
   }
 
   #carryOut(decision: Decision, now: Instant): void {
@@ -181,15 +195,18 @@ export class AdminDuties {
   #claim(): void {
     const { election, outbox, server } = this.#parts;
     server.claimSent(election.term);
-    const message = { type: "claim_admin", term: election.term } as const;
+    const silence = this.#silentMs > 0 && { admin_silent_ms: Math.round(this.#silentMs) };
+    this.#silentMs = 0;
+    const message = { type: "claim_admin", term: election.term, ...silence } as const;
     outbox.add({ type: "tell_server", message });
   }
 
   #report(admin: PeerId, { term, tookMs }: { term: number; tookMs: number }, now: Instant) {
+    this.#silentMs = this.#silence.end(term, now);
     this.#parts.outbox.log("info", "admin_elected", `Admin elected: ${admin}`, {
       admin_peer_id: admin,
       term,
-      election_time_ms: Math.round(tookMs),
+      election_time_ms: Math.round(Math.max(tookMs, this.#silentMs)),
       num_workers: this.#parts.membership.living(now).length + 1,
     });
   }

@@ -1,10 +1,11 @@
 /**
- * Counts failed dials, conflicting entries and unknown messages, and periodically reports them for
- * the server's metrics.
+ * Counts failed dials, conflicting entries, unknown messages and direct discoveries, and periodically
+ * reports them for the server's metrics.
  */
 
 import type { PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, MINUTE_MS, msBetween } from "../base/time.ts";
+import { COUNTED_MAX, REPORTED_DISCOVERIES_MAX } from "../protocol/signal/signal_message.ts";
 import type { Election } from "./election/election.ts";
 import type { DialTable } from "./links/dial_table.ts";
 import type { ServerView } from "./membership/server_view.ts";
@@ -16,8 +17,6 @@ import type { Outbox } from "./step/outbox.ts";
  * which pings take 360; higher: the metrics lag.
  */
 const REPORT_EVERY_MS = 5 * MINUTE_MS;
-/** The cap on each counter in one report. The excess is discarded, since it only feeds metrics. */
-const COUNTED_MAX = 1_000_000;
 
 export interface MeshTallyParts {
   readonly dials: Pick<DialTable, "failures">;
@@ -34,6 +33,7 @@ export class MeshTally {
   #conflicts = 0;
   #conflictMs = 0;
   #unknown = 0;
+  #discoveryMs: number[] = [];
   /** Entries with concurrent values: since when, and whether this worker counts them. */
   readonly #contested = new Map<PeerId, { readonly since: Instant; readonly isOurs: boolean }>();
 
@@ -46,6 +46,12 @@ export class MeshTally {
     this.#unknown++;
   }
 
+  /** Counts a query that bypassed the server. While that is down, only one report's worth is kept. */
+  countDiscovery(tookMs: number): void {
+    if (this.#discoveryMs.length >= REPORTED_DISCOVERIES_MAX) return;
+    this.#discoveryMs.push(Math.min(COUNTED_MAX, Number(tookMs.toFixed(2))));
+  }
+
   /**
    * Updates the counters and reports them if due. It needs no timer, because every heartbeat runs a
    * step.
@@ -54,8 +60,12 @@ export class MeshTally {
     this.#countConflicts(now);
     const { dials, outbox, server } = this.#parts;
     const failures = dials.failures - this.#failuresReported;
-    const isEmpty = failures + this.#conflicts + this.#conflictMs + this.#unknown === 0;
-    if (isEmpty || !server.reachable || now < addMs(this.#reportedAt, REPORT_EVERY_MS)) return;
+    const discoveries = this.#discoveryMs.length;
+    const isEmpty =
+      failures + this.#conflicts + this.#conflictMs + this.#unknown + discoveries === 0;
+    const isDue = now >= addMs(this.#reportedAt, REPORT_EVERY_MS) ||
+      discoveries >= REPORTED_DISCOVERIES_MAX;
+    if (isEmpty || !isDue || !server.reachable) return;
     outbox.add({
       type: "tell_server",
       message: {
@@ -64,6 +74,7 @@ export class MeshTally {
         conflicts: Math.min(COUNTED_MAX, this.#conflicts),
         conflict_ms: Math.min(COUNTED_MAX, Math.round(this.#conflictMs)),
         unknown_messages: Math.min(COUNTED_MAX, this.#unknown),
+        ...(discoveries > 0 && { discovery_ms: this.#discoveryMs }),
       },
     });
     this.#reportedAt = now;
@@ -71,6 +82,7 @@ export class MeshTally {
     this.#conflicts = 0;
     this.#conflictMs = 0;
     this.#unknown = 0;
+    this.#discoveryMs = [];
   }
 
   /** Every replica sees the same conflicts, so only the admin counts them. */

@@ -119,6 +119,8 @@ export class MeshNode {
         const { asker, requestId, filters } = input;
         return this.#parts.workerQueries.reply(asker, requestId, filters, now);
       }
+      case "query_answered":
+        return this.#parts.tally.countDiscovery(input.tookMs);
       case "unknown_said":
         return this.#parts.tally.countUnknown();
       case "watched":

@@ -42,6 +42,16 @@ export async function wasDeleted(
   return await store.findRoom(markerId(roomId, roomKey), nowSeconds) !== undefined;
 }
 
+/** Counts the unexpired rooms, without the markers. */
+export async function countStoredRooms(
+  store: Store,
+  nowSeconds: number,
+  ageSecondsMax?: number,
+): Promise<number> {
+  return await store.countRooms(nowSeconds, undefined, ageSecondsMax) -
+    await store.countRooms(nowSeconds, DELETED_OWNER, ageSecondsMax);
+}
+
 function markerId(roomId: RoomId, roomKey: string): RoomId {
   const digest = createHash("sha256").update(`sleap-rtc/deleted/1\n${roomId}\n${roomKey}`).digest();
   const id = base32nopad.encode(digest).toLowerCase().slice(0, 32);

@@ -149,7 +149,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     const isFull = stored >= limits.roomsMax &&
       stored - await orServerBusy(store.countRooms(now, DELETED_OWNER)) >= limits.roomsMax;
     if (isFull) {
-      const text = `The server has reached its limit of ${limits.roomsMax} rooms; try again later`;
+      const text = `The server has reached its limit of ${limits.roomsMax} rooms; ask its ` +
+        "administrator to raise --max-rooms";
       throw new HttpRefusal(503, "SERVER_FULL", text, { headers: retryAfter(limits.sweepMs) });
     }
     if (await orServerBusy(store.countRooms(now, owner)) >= limits.roomsPerOwnerMax) {

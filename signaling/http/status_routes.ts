@@ -1,11 +1,14 @@
 /** Serves health checks, metrics and API documentation. None of them names a room or a peer. */
 
 import type { Hono } from "hono";
+import { causeChain } from "../../lib/base/failure.ts";
+import { HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { PROTOCOL_VERSION, SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import { orServerBusy } from "../guard/authority.ts";
 import { isLoopback } from "../guard/caller.ts";
 import { HttpRefusal, retryAfter } from "../guard/http_refusal.ts";
 import { isOwnHost } from "../guard/cross_site.ts";
+import { countStoredRooms } from "../guard/deleted_rooms.ts";
 import { isSameSecret } from "../identity/credential.ts";
 import { withDeadline } from "../store/deadline.ts";
 import { StoreUnavailable } from "../store/store.ts";
@@ -16,9 +19,12 @@ import { sendPage } from "./page.ts";
 import { type AppEnv, requestCredentials } from "./request.ts";
 import { ROUTES } from "./route.ts";
 
+/** How long the metrics may lack other servers' rooms. Lower: scrapes cause more scans of DynamoDB. */
+const COUNT_AGE_SECONDS_MAX = HOUR_MS / SECOND_MS;
+
 export function addStatusRoutes(
   app: Hono<AppEnv>,
-  { rooms, store, clock, limits, metrics, metricsToken, publicUrl }: AppPorts,
+  { rooms, store, clock, log, limits, metrics, metricsToken, publicUrl }: AppPorts,
 ): void {
   app.get("/health", (c) => {
     const { rooms: live, workers, clients, sockets } = rooms.counts();
@@ -60,7 +66,14 @@ export function addStatusRoutes(
         "server's own computer";
       throw new HttpRefusal(401, "UNAUTHORIZED", text);
     }
-    return c.body(await metrics.text(), 200, { "content-type": metrics.contentType });
+    const now = Math.floor(clock.wallMs() / SECOND_MS);
+    // The other metrics matter most while the store is down.
+    const stored = await countStoredRooms(store, now, COUNT_AGE_SECONDS_MAX).catch((
+      error: unknown,
+    ) =>
+      void log.write("warning", "Could not count the stored rooms", { error: causeChain(error) })
+    );
+    return c.body(await metrics.text(stored), 200, { "content-type": metrics.contentType });
   });
 
   // Built at the first request and cached, since it takes a few milliseconds and never changes.

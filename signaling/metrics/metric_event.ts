@@ -2,8 +2,9 @@
 
 import type { Role } from "../../lib/protocol/name/name.ts";
 
-/** How a worker query was answered. */
-export type DiscoveryWay = "admin" | "http";
+/** Who answers a worker query: the admin through the server, the server, or a worker by itself. */
+export const DISCOVERY_WAYS = ["admin", "http", "direct"] as const;
+export type DiscoveryWay = typeof DISCOVERY_WAYS[number];
 
 /** An event to count. */
 export type MetricEvent =

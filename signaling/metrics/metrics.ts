@@ -5,7 +5,7 @@
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { SECOND_MS } from "../../lib/base/time.ts";
-import type { Meter, MetricEvent } from "./metric_event.ts";
+import { DISCOVERY_WAYS, type Meter, type MetricEvent } from "./metric_event.ts";
 
 /** The current values of the gauges. */
 export interface LiveCounts {
@@ -48,6 +48,8 @@ const SECONDS = [
   5,
   10,
 ];
+/** Replacing a silent admin takes several seconds. */
+const ELECTION_SECONDS = [...SECONDS, 15, 30, 60];
 /** Distinct program names in the legacy metric. Higher: strangers can create more series. */
 const CLIENTS_MAX = 32;
 
@@ -82,7 +84,9 @@ export class Metrics implements Meter {
   readonly #elections = this.#counter("admin_elections_total", "Admin claims accepted");
   readonly #electionSeconds = this.#histogram(
     "admin_election_seconds",
-    "Time that a room had no admin worker before a claim was accepted",
+    "Time that a room had no responsive admin worker before a claim was accepted",
+    [],
+    ELECTION_SECONDS,
   );
   readonly #discoverySeconds = this.#histogram(
     "discovery_seconds",
@@ -136,10 +140,17 @@ export class Metrics implements Meter {
     "mesh_unknown_messages_total",
     "Messages from other versions that workers ignored, as reported by workers",
   );
+  readonly #storedRooms = new Gauge({
+    name: "sleap_rtc_stored_rooms",
+    help: "Unexpired rooms in the store, with or without peers",
+    registers: [this.#registry],
+  });
 
   /** @param live Returns the gauges' values. Called once per scrape. */
   constructor(live: () => LiveCounts) {
     this.#live = live;
+    // Prometheus sees no increase in the first sample of a series.
+    for (const way of DISCOVERY_WAYS) this.#discoverySeconds.zero({ way });
     this.#gauge("rooms", "Rooms with connected peers", ({ rooms }) => rooms);
     this.#gauge(
       "registry_rooms",
@@ -180,8 +191,10 @@ export class Metrics implements Meter {
     return this.#registry.contentType;
   }
 
-  /** Renders all metrics. */
-  async text(): Promise<string> {
+  /** Renders all metrics. Without `storedRooms`, that gauge has no sample. */
+  async text(storedRooms?: number): Promise<string> {
+    if (storedRooms === undefined) this.#storedRooms.remove();
+    else this.#storedRooms.set(storedRooms);
     // Read once for all gauges, because it iterates over every socket.
     const live = this.#live();
     for (const refresh of this.#gauges) refresh(live);
@@ -275,12 +288,13 @@ export class Metrics implements Meter {
     name: string,
     help: string,
     labelNames: readonly Label[] = [],
+    buckets = SECONDS,
   ): Histogram<Label> {
     return new Histogram({
       name: `sleap_rtc_${name}`,
       help,
       labelNames: [...labelNames],
-      buckets: SECONDS,
+      buckets,
       registers: [this.#registry],
     });
   }

@@ -80,7 +80,7 @@ export function handlePeerRequest(message: PeerRequest, seat: Seat, now: Instant
     case "worker_list":
       return forwardAnswer(seat, message, now);
     case "claim_admin":
-      return room.claim(member, message.term, now, echoRequestId(message.request_id));
+      return room.claim(member, message, now, echoRequestId(message.request_id));
     case "resign_admin":
       return room.resign(member, message.term, now);
     case "mesh_report": {
@@ -95,7 +95,9 @@ export function handlePeerRequest(message: PeerRequest, seat: Seat, now: Instant
         conflictMs: message.conflict_ms,
         unknownMessages: message.unknown_messages,
       } as const;
-      return [{ kind: "count", fact }];
+      const discoveries = (message.discovery_ms ?? [])
+        .map((tookMs) => ({ kind: "discovered", way: "direct", tookMs }) as const);
+      return [fact, ...discoveries].map((fact) => ({ kind: "count", fact }));
     }
   }
   return message satisfies never;

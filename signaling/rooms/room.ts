@@ -6,7 +6,12 @@ import { addMs, type Instant, msBetween } from "../../lib/base/time.ts";
 import type { PublicKey } from "../../lib/protocol/name/identity.ts";
 import type { Role } from "../../lib/protocol/name/name.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
-import type { FromServer, Presence } from "../../lib/protocol/signal/signal_message.ts";
+import {
+  COUNTED_MAX,
+  type FromServer,
+  type Presence,
+  type ToServer,
+} from "../../lib/protocol/signal/signal_message.ts";
 import { isCapable } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 import { AdminCheck } from "./admin_check.ts";
@@ -188,13 +193,22 @@ export class ServerRoom {
   /**
    * Grants or refuses the admin role by compare-and-set on the term. A refusal includes `about`.
    */
-  claim(member: Member, term: number, now: Instant, about: Partial<Refusal> = {}): RoomsEffect[] {
+  claim(
+    member: Member,
+    { term, admin_silent_ms: silentMs = 0 }: Extract<ToServer, { type: "claim_admin" }>,
+    now: Instant,
+    about: Partial<Refusal> = {},
+  ): RoomsEffect[] {
     const refused = this.#checkClaim(member, term);
     if (refused !== undefined) {
       return [{ kind: "send", socket: member.socket, message: { ...refused, ...about } }];
     }
     const isNew = this.admin !== member || term > this.term;
-    const tookMs = msBetween(this.vacantSince ?? now, now);
+    // A frozen or cut-off admin keeps its socket, so only the workers know when it fell silent.
+    const tookMs = Math.max(
+      msBetween(this.vacantSince ?? now, now),
+      Math.min(silentMs, COUNTED_MAX),
+    );
     this.#adminRole.grant(member, term);
     if (!isNew) return this.#announceAdmin();
     const fields = {

@@ -65,6 +65,20 @@ Deno.test("mesh report: unknown messages are counted and reported once", () => {
   assert.deepEqual(reports(6 * MINUTE_MS), []);
 });
 
+Deno.test("mesh report: every direct discovery is reported, early if a report is full", () => {
+  const { tally, outbox } = tallied();
+  for (let query = 0; query < 250; query++) {
+    tally.countDiscovery(0.254);
+    tally.reconcile(instant(query));
+  }
+  tally.reconcile(instant(6 * MINUTE_MS));
+  const reported = outbox.take().map((effect) =>
+    effect.type === "tell_server" && effect.message.type === "mesh_report" &&
+    effect.message.discovery_ms
+  );
+  assert.deepEqual(reported, [1, 200, 49].map((length) => Array(length).fill(0.25)));
+});
+
 Deno.test("mesh report: only the admin counts conflicts and their duration", () => {
   const { election, state, reports } = tallied();
   state.contested.add(peer("w1"));

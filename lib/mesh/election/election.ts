@@ -325,8 +325,10 @@ export class Election {
     const { admin: before, term } = this;
     this.#following = { peerId, term };
     this.#verification.clear();
+    // This also ends the wait if the same admin is back, so that the next election does not count it.
+    const tookMs = this.#elapsedMs(now);
     if (before === peerId) return [];
-    const follow = { type: "follow", peerId, term, tookMs: this.#elapsedMs(now) } as const;
+    const follow = { type: "follow", peerId, term, tookMs } as const;
     return before === this.#self ? [{ type: "demote", term }, follow] : [follow];
   }
 

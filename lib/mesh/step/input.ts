@@ -59,6 +59,8 @@ export type Input =
     readonly requestId: RequestId;
     readonly filters: Filters;
   }
+  /** The answer to a query on a client's link was sent, this long after the query arrived. */
+  | { readonly type: "query_answered"; readonly tookMs: number }
   /** A client has started or renewed a subscription, and has these heads. */
   | {
     readonly type: "watched";

@@ -1,6 +1,7 @@
 /** Routes each message on a worker's links to the component that handles it. */
 
 import type { LinkId } from "../../base/id.ts";
+import { msBetween } from "../../base/time.ts";
 import type { Input } from "../../mesh/step/input.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
@@ -82,6 +83,7 @@ export class LinkDispatch {
 
   #onClientMessage(link: PeerLink, hello: Hello, text: string): void {
     const { reader, hub, runner, handlers, learn } = this.#parts;
+    const arrivedAt = systemClock.now();
     const message = reader.read(link, hello, text, readFromClient);
     if (message === undefined) return;
     if (message.type === "members_removed") return learn(message.removals);
@@ -96,7 +98,10 @@ export class LinkDispatch {
     if (message.type === "link_pong") return this.#linkStats.ponged(link);
     const report = message.type === "query_room" ? this.#parts.standing.report : undefined;
     if (report !== undefined) sendToPeer(link, report);
-    runner.push(inputOf(message, { linkId: link.id, hello }, systemClock.wallMs()));
+    const input = inputOf(message, { linkId: link.id, hello }, systemClock.wallMs());
+    runner.push(input);
+    if (input.type !== "asked") return;
+    runner.push({ type: "query_answered", tookMs: msBetween(arrivedAt, systemClock.now()) });
   }
 }
 

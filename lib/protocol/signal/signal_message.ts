@@ -37,10 +37,11 @@ export type Presence = z.infer<typeof presenceSchema>;
 const reason = z.string().max(1_000);
 /** Correlates a refusal with its request. */
 const asked = { request_id: requestIdSchema.optional() };
-/**
- * A counter in a worker's report. The cap limits how far one worker can skew the server's metrics.
- */
-const counted = z.int().min(0).max(1_000_000).default(0);
+/** The cap on each number in a report. It limits how far one worker can skew the server's metrics. */
+export const COUNTED_MAX = 1_000_000;
+/** Discoveries in one report. Higher: a report costs the server more. Lower: more reports. */
+export const REPORTED_DISCOVERIES_MAX = 200;
+const counted = z.int().min(0).max(COUNTED_MAX).default(0);
 
 /**
  * How far a claim may exceed the room's term. The server forgets terms when it restarts, so it must
@@ -118,7 +119,13 @@ export const toServerSchema = z.discriminatedUnion("type", [
     /** Seconds since 1970 by the admin's clock. Earlier versions omit it. */
     timestamp: z.int().min(0).optional(),
   }),
-  z.object({ type: z.literal("claim_admin"), ...asked, term: z.int().min(1) }),
+  z.object({
+    type: z.literal("claim_admin"),
+    ...asked,
+    term: z.int().min(1),
+    /** How long the previous admin had been silent at the election, for metrics. */
+    admin_silent_ms: z.int().min(0).optional(),
+  }),
   /** The admin steps down for this term. Some builds up to 0.2.0 do so without a majority. */
   z.object({ type: z.literal("resign_admin"), term: z.int().min(1) }),
   z.object({ type: z.literal("offer"), ...asked, ...legacyDescriptionShape }),
@@ -134,6 +141,9 @@ export const toServerSchema = z.discriminatedUnion("type", [
     conflict_ms: counted,
     /** Ignored messages from other versions. */
     unknown_messages: counted,
+    /** How long the worker took for each query that a client sent it directly. */
+    discovery_ms: z.array(z.number().min(0).max(COUNTED_MAX)).max(REPORTED_DISCOVERIES_MAX)
+      .optional(),
   }),
   /** The answer to `move`, and the last frame on this socket. */
   z.object({ type: z.literal("moving") }),

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Metrics } from "../../../signaling/metrics/metrics.ts";
+import { AppWorld, METRICS_TOKEN } from "../app_world.ts";
 
 const LIVE = {
   rooms: 4,
@@ -104,4 +105,21 @@ Deno.test("metrics: message counters keep their totals across scrapes", async ()
       found.get('sleap_rtc_relays_total{type="peer_message"}'),
     ], [total, 15 * total, total]);
   }
+});
+
+Deno.test("metrics: stored rooms leave out deleted and expired ones, and are unknown in an outage", async () => {
+  const world = new AppWorld();
+  const stored = async () => {
+    const answer = await world.get("/metrics", METRICS_TOKEN);
+    assert.equal(answer.status, 200);
+    return /^sleap_rtc_stored_rooms (.*)/m.exec(await answer.text())?.[1];
+  };
+  for (const ttl_seconds of [60, null]) await world.createRoom({ ttl_seconds });
+  const { room_id, token } = await world.createRoom();
+  assert.equal(await stored(), "3");
+  await world.post("/delete-peers-and-room", { room_id, token });
+  world.nowMs += 60_000;
+  assert.equal(await stored(), "1");
+  world.store.countRooms = () => Promise.reject(new Error("no answer"));
+  assert.equal(await stored(), undefined);
 });

@@ -122,8 +122,8 @@ Deno.test("rooms: an election is logged with the time that the room had no admin
   world.now = 5_000;
   const w1 = world.join("w1");
   const w2 = world.join("w2");
-  const electionOf = (socket: number, term: number) =>
-    world.say(socket, { type: "claim_admin", term }).flatMap((effect) =>
+  const electionOf = (socket: number, term: number, admin_silent_ms?: number) =>
+    world.say(socket, { type: "claim_admin", term, admin_silent_ms }).flatMap((effect) =>
       effect.kind === "log" && effect.message === "Admin elected" ? [effect.fields] : []
     );
   world.now = 5_040;
@@ -136,6 +136,12 @@ Deno.test("rooms: an election is logged with the time that the room had no admin
   world.now = 9_250;
   const next = { ...fields, admin_peer_id: "w2", term: 2, num_workers: 1 };
   assert.deepEqual(electionOf(w2.socket, 2), [{ ...next, election_time_ms: 250 }]);
+  // A frozen admin keeps its socket.
+  assert.deepEqual(electionOf(world.join("w1").socket, 3, 4_700), [{
+    ...fields,
+    term: 3,
+    election_time_ms: 4_700,
+  }]);
 });
 
 /** Returns a room whose admin is w1, and a function with which `asker` has it checked. */
