@@ -167,7 +167,7 @@ function identify(flags: InferValue<typeof parser>, { uid }: Host): ServiceId {
 function parseOptions(
   kind: ServiceId["kind"],
   args: readonly string[],
-): Pick<ServiceRequest, "args" | "usage" | "worker" | "room" | "pinInputs"> {
+): Pick<ServiceRequest, "args" | "usage" | "ports" | "worker" | "room" | "pinInputs"> {
   const parse = <T>(options: Parser<"sync", T, unknown>): T => {
     const result = parseSync(options, args);
     if (result.success) return result.value;
@@ -175,8 +175,7 @@ function parseOptions(
     throw new UsageError(`${reason} See \`sleap-rtc ${kind} --help\`.`);
   };
   if (kind === "signal") {
-    parse(signalCommand.parser);
-    return { args, usage: signalCommand.parser.usage };
+    return { args, usage: signalCommand.parser.usage, ports: portsOf(parse(signalCommand.parser)) };
   }
   if (kind === "track") {
     const watch = parse(trackParser);
@@ -197,14 +196,23 @@ function parseOptions(
       );
     }
     checkShareFlags({ ...room, share: true });
-    return { args, usage: topParser.usage, room };
+    return { args, usage: topParser.usage, room, ports: portsOf(room) };
   }
   const room = kind === "worker" ? parse(workerParser) : undefined;
   const worker = room ?? parse(upParser);
   shutdownPolicyOf(worker);
+  const ports = portsOf(worker);
   return room === undefined
-    ? { args, usage: upParser.usage, worker }
-    : { args, usage: workerParser.usage, worker, room };
+    ? { args, usage: upParser.usage, worker, ports }
+    : { args, usage: workerParser.usage, worker, room, ports };
+}
+
+function portsOf(
+  flags: Partial<Record<"port" | "stunPort" | "clusterPort" | "directPort", number | undefined>>,
+): number[] {
+  return [flags.port, flags.stunPort, flags.clusterPort, flags.directPort].flatMap((port) =>
+    port ?? []
+  );
 }
 
 /**

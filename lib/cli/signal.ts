@@ -68,7 +68,7 @@ export const signalCommand = defineCommand({
   examples: [
     "sleap-rtc signal",
     "sleap-rtc signal --host 127.0.0.1 --port 9000 --data /srv/sleap-rtc",
-    "sleap-rtc signal --tls-cert lab.pem --tls-key lab.key --public-url https://lab.example.org",
+    "sleap-rtc signal --port 443 --tls-cert lab.pem --tls-key lab.key",
     "sleap-rtc signal --host 127.0.0.1 --trust-proxy --registry-rollout 10",
     "sleap-rtc signal --cluster redis://10.0.0.5 --trust-proxy",
     "AWS_REGION=… sleap-rtc signal --store dynamodb --identity cognito",

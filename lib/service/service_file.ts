@@ -37,6 +37,8 @@ export interface Service extends ServiceId {
   readonly logFile: string;
   /** How long running jobs get after a stop request. Without it, they outlive the worker. */
   readonly drainSeconds?: number | undefined;
+  /** The ports that the command's options name. 0 picks a free one. */
+  readonly ports?: readonly number[] | undefined;
 }
 
 const DESCRIPTIONS = {
@@ -46,6 +48,8 @@ const DESCRIPTIONS = {
   track: "sleap-rtc watch of video folders",
   dashboard: "sleap-rtc shared dashboard",
 } as const;
+/** By default, Linux lets only privileged processes open a lower port. */
+const UNPRIVILEGED_PORT_MIN = 1024;
 const OPEN_FILES = 16_384;
 /** launchd kills a user's service this long after asking it to stop, whatever `ExitTimeOut` says. */
 const AGENT_STOP_SECONDS_MAX = 60;
@@ -78,6 +82,14 @@ export function drainProblem(service: Service): string | undefined {
   return `macOS kills a stopping service after ${AGENT_STOP_SECONDS_MAX} s, so --drain-timeout ` +
     `can be at most ${AGENT_DRAIN_SECONDS_MAX}. Leave it out, and trainings continue while the ` +
     "service restarts.";
+}
+
+/** Returns a port of the service that needs a privilege on Linux, if there is one. */
+export function privilegedPort(
+  { ports = [] }: Pick<Service, "ports">,
+  unprivilegedMin: number = UNPRIVILEGED_PORT_MIN,
+): number | undefined {
+  return ports.find((port) => port > 0 && port < unprivilegedMin);
 }
 
 function hasWorker(kind: Service["kind"]): boolean {
@@ -148,6 +160,11 @@ function systemdUnit(service: Service): string[] {
       hasWorker(kind),
       "# A job that runs out of memory must not stop the worker.",
       "OOMPolicy=continue",
+    ),
+    ...when(
+      isSystem && privilegedPort(service) !== undefined,
+      `# Allows ports below ${UNPRIVILEGED_PORT_MIN}.`,
+      "AmbientCapabilities=CAP_NET_BIND_SERVICE",
     ),
     ...when(hasServer(kind), "# The server accepts 10,000 sockets.", `LimitNOFILE=${OPEN_FILES}`),
     ...when(

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { renderService, type Service, SERVICE_KINDS } from "../../lib/service/service_file.ts";
 import { lacks } from "../requirements.ts";
+import { CONFIG_OPTION } from "../support/deno_config.ts";
 import { withFolder } from "../support/condition.ts";
 
 const READER = fileURLToPath(new URL("harness/read_service.py", import.meta.url));
@@ -22,6 +23,7 @@ function services(manager: Service["manager"]): Service[] {
       environment: { NOTE: TEXT },
       directory: `/${TEXT}`,
       user: "ann",
+      ports: [443],
       logFile: `/${TEXT}.log`,
       drainSeconds: kind === "up" ? 600 : undefined,
       ...(kind === "signal" && scope === "system" && {
@@ -89,3 +91,24 @@ Deno.test("e2e: plists and Windows tasks parse, with their text unchanged", {
       }
     }
   }));
+
+Deno.test("e2e: a worker keeps its service's port capability, and its children do not get it", {
+  ignore: lacks("user namespaces"),
+}, () => {
+  const module = JSON.stringify(import.meta.resolve("../../lib/os/platform/port_capability.ts"));
+  const script = `
+    import { withholdPortCapability } from ${module};
+    const child = new Deno.Command("grep", { args: ["CapPrm", "/proc/self/status"], stdout: "inherit" });
+    await child.output();
+    withholdPortCapability();
+    await child.output();
+    Deno.listen({ port: 443 }).close();`;
+  // An ordinary user in a network of its own, with the capability that the unit grants.
+  const { status, stdout, stderr } = spawnSync("unshare", [
+    ...["--map-user=1000", "--map-group=1000", "--net", "--keep-caps"],
+    ...["setpriv", "--inh-caps=-all,+net_bind_service", "--ambient-caps=-all,+net_bind_service"],
+    ...[Deno.execPath(), "eval", CONFIG_OPTION, script],
+  ], { encoding: "utf8" });
+  equal(status, 0, stderr);
+  deepEqual(stdout.match(/\d{16}/g), ["0000000000000400", "0000000000000000"]);
+});

@@ -11,6 +11,7 @@ import { option } from "@optique/core/primitives";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { withholdPortCapability } from "../../os/platform/port_capability.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import type { Config, Environment } from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
@@ -40,6 +41,7 @@ export async function openSandbox(
   { env, log }: { readonly env: Environment; readonly log: Log },
   options: SandboxOptions,
 ): Promise<Sandbox | undefined> {
+  withholdPortCapability();
   const wanted = config.get("worker.sandbox");
   if (wanted?.value === "off") {
     log.write("warning", `${NO_SANDBOX_WARNING}: the sandbox is off (${wanted.from})`, {

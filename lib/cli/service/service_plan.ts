@@ -1,6 +1,6 @@
 /** Works out a service's account, command and environment, and checks that it could start. */
 
-import { existsSync, lstatSync, readlinkSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
@@ -19,6 +19,7 @@ import { runnerSetup } from "../option/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
 import {
   drainProblem,
+  privilegedPort,
   type Service,
   type ServiceId,
   serviceName,
@@ -54,6 +55,7 @@ export interface ServiceRequest extends ServiceId {
   /** The options of the service's command, as typed, and their grammar. */
   readonly args: readonly string[];
   readonly usage: Usage;
+  readonly ports?: Service["ports"];
   /** The parsed options of `worker` or `up`. */
   readonly worker?: Parameters<typeof workerLayer>[0] & TrainerFlags & {
     readonly leaveJobs: boolean;
@@ -84,6 +86,7 @@ export async function planService(
     );
   }
   warnOfOmissions(request, host);
+  warnOfPrivilegedPort(request, host);
   const isSystemUnit = manager === "systemd" && scope === "system";
   const denial = isSystemUnit ? await selinuxProblem(selfCommand().executable, host) : undefined;
   const problems = denial === undefined ? [] : [denial];
@@ -173,7 +176,7 @@ function serviceEnv(environment: Service["environment"], host: Host): Io["env"] 
 }
 
 function baseService(
-  { kind, manager, scope }: ServiceId,
+  { kind, manager, scope, ports }: ServiceRequest,
   args: readonly string[],
   host: Host,
 ): Omit<Service, "environment" | "directory"> {
@@ -185,7 +188,7 @@ function baseService(
   const hosting = isTask ? ["service-host", "--log-file", logFile, "--"] : [];
   const words = kind === "dashboard" ? ["top", "--web", "--share"] : [kind];
   const command = [executable, ...leading, ...hosting, ...words, ...args];
-  return { ...id, user: host.user, logFile, command };
+  return { ...id, user: host.user, logFile, command, ports };
 }
 
 function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
@@ -258,6 +261,20 @@ async function checkWorker(
   // A task finds managed trainers by itself, and naming one would hide the others.
   const isKnown = config.get("worker.sleap_nn") !== undefined || found?.isManaged;
   return manager === "windows" && found !== undefined && !isKnown ? ["--sleap-nn", found.path] : [];
+}
+
+/** A user's systemd cannot grant the capability, but the program's file may have it. */
+function warnOfPrivilegedPort(request: ServiceRequest, host: Host): void {
+  if (request.manager !== "systemd" || request.scope === "system" || host.uid === 0) return;
+  const setting = join(host.root, "proc/sys/net/ipv4/ip_unprivileged_port_start");
+  const port = privilegedPort(
+    request,
+    existsSync(setting) ? Number(readFileSync(setting, "utf8")) : undefined,
+  );
+  if (port === undefined) return;
+  host.warn(
+    `A user's service has no permission to open port ${port}. Install it with sudo and --system, or choose a port from 1024.`,
+  );
 }
 
 function warnOfOmissions(id: ServiceId, host: Host): void {

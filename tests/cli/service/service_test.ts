@@ -309,3 +309,32 @@ test("the dashboard is shared with its invite, without a worker's settings", asy
   match((await run("install dashboard --revoke-link")).err, /Remove --web, /);
   match((await run("install dashboard --public-url http://lab:1/page")).err, /http:..lab:1$/m);
 });
+
+test("a system unit may open any port below 1024 that its options name", async ({ env }) => {
+  const hasCapability = async (line: string) => {
+    const io = fakeIo({ env });
+    equal(
+      await enter(["service", "--system", "--print", "install", ...line.split(" ")], io),
+      0,
+      io.errLines.join(),
+    );
+    return io.outLines.join("\n").includes("\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n");
+  };
+  const low = [
+    ...["signal --port=443", "signal --stun-port 443", "signal --cluster-port 1023"],
+    ...["up --port 80", "up --direct-port 443", "worker --direct-port 443", "dashboard --port 80"],
+  ];
+  for (const line of low) ok(await hasCapability(line), line);
+  for (const line of ["signal --port 0", "up --port 1024"]) ok(!await hasCapability(line), line);
+});
+
+test("a user unit warns of a port that the system reserves", async ({ host, plan, warnings }) => {
+  Object.assign(host, { uid: 1000 });
+  doesNotMatch(renderService(await plan({ ports: [443] })), /Capabilities/);
+  match(warnings.pop() ?? "", /port 443.*--system/);
+  const settings = join(host.root, "proc/sys/net/ipv4");
+  await Deno.mkdir(settings, { recursive: true });
+  await Deno.writeTextFile(join(settings, "ip_unprivileged_port_start"), "443\n");
+  await plan({ ports: [443] });
+  deepEqual(warnings, []);
+});
