@@ -16,6 +16,7 @@ import { type IdentityChoice, openIdentity } from "./identity/open_identity.ts";
 import { TOUCH_MS } from "./identity/user_cleanup.ts";
 import { limitsWith, type SignalingLimits } from "./guard/limits.ts";
 import { LogRateLimiter } from "./guard/log_rate_limiter.ts";
+import { CERTIFICATE_CHECK_MS, checkCertificate } from "./http/certificate_expiry.ts";
 import { listen, type Tls } from "./http/listener.ts";
 import { LegacyPeers } from "./legacy/peers.ts";
 import { legacyRoutes } from "./legacy/routes.ts";
@@ -82,7 +83,7 @@ export async function startSignaling(
   options: SignalingOptions,
   unlimitedLog: Log,
 ): Promise<SignalingServer> {
-  const { dataFolder, cluster, rollout = EVERY_ROOM, isProxied = false } = options;
+  const { dataFolder, cluster, tls, rollout = EVERY_ROOM, isProxied = false } = options;
   const limits = limitsWith(options.limits ?? {});
   const log = new LogRateLimiter(unlimitedLog, CLOCK, limits.notices);
   await using opened = new AsyncDisposableStack();
@@ -212,6 +213,11 @@ export async function startSignaling(
     }, limits.tickMs),
     setInterval(() => userPresence.keepAll(), TOUCH_MS),
   ];
+  if (tls !== undefined) {
+    const check = () => checkCertificate(tls.cert, CLOCK.wallMs(), log);
+    check();
+    timers.push(setInterval(check, CERTIFICATE_CHECK_MS));
+  }
   const { url } = listener;
   log.write("info", "The signaling server is listening", {
     url,

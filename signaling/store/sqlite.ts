@@ -3,6 +3,7 @@
  * so that existing rooms go on working.
  */
 
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { z } from "zod";
@@ -85,6 +86,7 @@ export class SqliteStore implements Store {
     this.#isDiskFull = fullDiskCheck;
     this.#database = openDatabase(join(folder, FILE_NAME), fullDiskCheck);
     this.#findStatement = this.#database.prepare(FIND);
+    this.#warnOfUnusedBackup();
   }
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
@@ -197,6 +199,20 @@ export class SqliteStore implements Store {
 
   close(): Promise<void> {
     return this.#retryWhileLocked(() => this.#database.close());
+  }
+
+  /** A backup that was put back under another name would otherwise be ignored without a word. */
+  #warnOfUnusedBackup(): void {
+    if (this.#database.prepare("SELECT 1 FROM rooms LIMIT 1").get() !== undefined) return;
+    const others = readdirSync(this.#folder).filter((name) =>
+      name.endsWith(".sqlite") && name !== FILE_NAME
+    );
+    if (others.length === 0) return;
+    this.#log.write(
+      "warning",
+      `The server has no rooms, and does not read ${others.join(" or ")} in ${this.#folder}. To ` +
+        `restore a backup, stop the server, and rename the backup to ${FILE_NAME}.`,
+    );
   }
 
   /** Always reads and decodes a row, so that timing does not reveal which rooms exist. */

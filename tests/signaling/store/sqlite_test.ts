@@ -177,3 +177,23 @@ Deno.test("store sqlite: a linked folder or file is opened by its real path", {
     assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
     await store.close();
   }));
+
+Deno.test("store sqlite: a backup under another name is pointed out while there are no rooms", async () => {
+  const folder = await Deno.makeTempDir();
+  const warnings: string[] = [];
+  try {
+    await Deno.writeTextFile(join(folder, "rooms.sqlite"), "");
+    for (const _start of [1, 2]) {
+      const store = new SqliteStore(folder, { write: (_level, text) => warnings.push(text) });
+      await store.createRoom(ROOM, 100);
+      await store.close();
+    }
+    assert.equal(warnings.length, 1);
+    assert.match(
+      warnings.join(),
+      /not read rooms\.sqlite .* rename the backup to signaling\.sqlite/,
+    );
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
