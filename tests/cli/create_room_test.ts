@@ -79,6 +79,13 @@ Deno.test("create-room prints a working invite, and extend-room extends the room
     const variable = fakeIo({ env: { ...home, SLEAP_RTC_INVITE: room.invite } });
     equal(await enter(["extend-room"], variable), 0);
 
+    const capped = fakeIo({ env: home });
+    equal(await enter(["extend-room", "--by", "366d"], capped), 0);
+    match(capped.errLines.join(), /^Only 36.* was added.*--by never/);
+    const never = fakeIo({ env: home });
+    equal(await enter(["extend-room", "--invite-file", file, "--by", "never"], never), 0);
+    deepEqual(never.outLines, [`Room ${room.room_id} expires never`]);
+
     await Deno.writeTextFile(file, "mfrggzdfmztwq2lkmfrggzdfmz");
     const parts = ["--server", url, "--room-id", room.room_id, "--token-file", file];
     const wrong = fakeIo({ env: { ...home, SLEAP_RTC_ROOM_SECRET: room.secret } });

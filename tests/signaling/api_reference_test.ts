@@ -14,9 +14,11 @@ const REFERENCE = await Deno.readTextFile(
 );
 /** The rows of all its tables. */
 const ROWS = REFERENCE.split("\n").filter((line) => line.startsWith("| "));
-/** Every word that it formats as code. */
+/** Every word that it formats as inline code. */
 const WORDS = new Set(
-  [...REFERENCE.matchAll(/`([^`]+)`/g)].flatMap(([, code = ""]) => code.split(/[^A-Za-z0-9_]+/)),
+  [...REFERENCE.replace(/```.*?```/gs, "").matchAll(/`([^`]+)`/g)].flatMap(([, code = ""]) =>
+    code.split(/[^A-Za-z0-9_]+/)
+  ),
 );
 
 function assertNamed(what: string, names: Iterable<string>): void {
@@ -45,7 +47,9 @@ Deno.test("api reference: the row of each route has the statuses that it refuses
 
 Deno.test("api reference: no refusal is made up", () => {
   const codes = new Set<string>([...refusalCodeSchema.options, ...HTTP_REFUSAL_CODES]);
-  const invented = [...WORDS].filter((word) => /^[A-Z]+(_[A-Z]+)+$/.test(word) && !codes.has(word));
+  const invented = [...WORDS].filter((word) =>
+    /^(?!SLEAP_RTC_)[A-Z]+(_[A-Z]+)+$/.test(word) && !codes.has(word)
+  );
   assert.deepEqual(invented, []);
 });
 

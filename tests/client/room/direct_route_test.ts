@@ -122,6 +122,10 @@ Deno.test("workers first: a known admin answers as the server would, and links s
     deepEqual((await session.discover({ tags: ["none"] })).list.workers, []);
     equal((await link.discover({})).workers.length, 1);
     equal((await scene.load()).sockets, before.sockets);
+    await eventually("the worker's report of a query", async () => {
+      const text = await (await fetch(new URL("/metrics", scene.options.room.server))).text();
+      return /discovery_seconds_count\{way="direct"\} [1-9]/.test(text) || undefined;
+    });
   }));
 
 Deno.test("workers first: a session registers when it needs a new worker without a port", () =>

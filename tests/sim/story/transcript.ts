@@ -86,9 +86,9 @@ export class Transcript {
         return "says something else of itself now";
       case "unwatched":
         return "is watched no longer";
-      case "query_answered":
       case "unknown_said":
         return "hears what another version says";
+      case "query_answered":
       case "link_signal":
       case "woke":
         return undefined;
