@@ -112,3 +112,16 @@ Deno.test("e2e: a worker keeps its service's port capability, and its children d
   equal(status, 0, stderr);
   deepEqual(stdout.match(/\d{16}/g), ["0000000000000400", "0000000000000000"]);
 });
+
+Deno.test("e2e: systemd accepts the timer for cleanup-cognito", {
+  ignore: lacks("systemd-analyze"),
+}, () => {
+  const units = ["timer", "service"].map((kind) =>
+    fileURLToPath(new URL(`../../deploy/sleap-rtc-cleanup-cognito.${kind}`, import.meta.url))
+  );
+  const { status, stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", ...units], {
+    encoding: "utf8",
+  });
+  equal(status, 0, stderr);
+  ok(!stderr.includes("cleanup-cognito"), stderr);
+});
