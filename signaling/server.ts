@@ -106,10 +106,10 @@ export async function startSignaling(
   opened.defer(() => storage.close());
   const authThrottle = new AuthThrottle(limits);
   const userPresence = new UserPresence({
-    keep: (subject) => identity.keep(subject),
+    keep: (username) => identity.keep(username),
     // In a cluster the user may still be on another server, so deletion is left to
     // `cleanup-cognito`.
-    forget: (subject) => cluster === undefined ? identity.forget(subject) : Promise.resolve(),
+    forget: (username) => cluster === undefined ? identity.forget(username) : Promise.resolve(),
   }, log);
   const metrics = new Metrics(() => hub.counts());
   const relay = new LinkRelay({

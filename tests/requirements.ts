@@ -29,6 +29,7 @@ const REQUIREMENTS = {
     isMet: () => Deno.networkInterfaces().some(({ address }) => address === "::1"),
   },
   jq: program("jq"),
+  moto: variable("MOTO_PYTHON", "a Python that has the packages in .ci/python/moto.txt"),
   movement: variable("MOVEMENT_PYTHON", "a Python that has the movement package"),
   network: {
     advice: "connect to an IPv4 network",

@@ -41,7 +41,7 @@ export type Admission =
     readonly ok: true;
     readonly room: AdmittedRoom;
     /** The peer's signed-in user, if it sent an ID token. */
-    readonly subject?: string;
+    readonly username?: string;
   }
   | {
     readonly ok: false;
@@ -125,7 +125,7 @@ async function check(
     const admitted = { ok: true, room } as const;
     const { id_token: idToken, ...others } = registration;
     if (idToken === undefined) return admitted;
-    const signedIn = await withSubject(admitted, idToken, gate);
+    const signedIn = await withUser(admitted, idToken, gate);
     if (!signedIn.ok) return signedIn;
     // Check again: the owner may have revoked the invite while the token was verified.
     const again = await admit(others, nonce, address, gate);
@@ -181,7 +181,7 @@ async function redeemInvite(
  * Adds the signed-in user. It only protects that user from cleanup, so a provider outage blocks
  * nobody.
  */
-async function withSubject(
+async function withUser(
   admitted: Extract<Admission, { ok: true }>,
   idToken: string,
   { identity, log }: AdmissionPorts,
@@ -189,7 +189,7 @@ async function withSubject(
   try {
     const verdict = await identity.verify(idToken);
     return verdict.ok
-      ? { ...admitted, subject: verdict.subject }
+      ? { ...admitted, username: verdict.username }
       : { ok: false, code: "IDENTITY_REFUSED", reason: verdict.reason };
   } catch (error) {
     if (!(error instanceof IdentityUnavailable)) throw error;

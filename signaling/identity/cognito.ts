@@ -16,6 +16,7 @@ import {
   type SignIn,
   type TokenCheck,
 } from "./identity.ts";
+import { PoolRefused } from "./user_cleanup.ts";
 import { CognitoPool } from "./user_pool.ts";
 
 export interface CognitoOptions {
@@ -76,6 +77,7 @@ export class CognitoIdentity implements Identity {
   readonly #rules: TokenRules;
   readonly #keys: KeySet;
   readonly #ports: CognitoPorts;
+  #checking: Promise<void> | undefined;
 
   constructor(options: CognitoOptions, ports: CognitoPorts) {
     const { region, userPoolId, clientId, endpoint } = options;
@@ -90,6 +92,22 @@ export class CognitoIdentity implements Identity {
     this.#rules = { algorithm: "RS256", issuers, audience: clientId, tokenUse: "id" };
     this.#keys = remoteKeys(keyAddresses(options));
     this.#ports = ports;
+  }
+
+  /**
+   * Tries the app client in the background, and logs a problem. It must not stop the server, because
+   * existing rooms need no sign-in.
+   */
+  checkAppClient(): void {
+    const unusedName = `${ANONYMOUS_PREFIX}${this.#randomName(10)}`;
+    this.#checking = this.#pool.checkClient(this.#clientId, unusedName).catch((error: unknown) => {
+      const { log } = this.#ports;
+      if (error instanceof PoolRefused) {
+        log.write("error", `Nobody can create a room. ${error.message}`);
+      } else {log.write("warning", "Could not check the Cognito app client", {
+          error: causeChain(error),
+        });}
+    });
   }
 
   async anonymousSignIn(): Promise<SignIn> {
@@ -111,24 +129,22 @@ export class CognitoIdentity implements Identity {
     return await verifyIdToken(idToken, this.#keys, this.#rules, this.#ports.clock);
   }
 
-  async keep(subject: string): Promise<void> {
+  async keep(username: string): Promise<void> {
     const nowSeconds = Math.floor(this.#ports.clock.wallMs() / SECOND_MS);
     await orUnavailable("mark a user as active", async () => {
-      const username = await this.#anonymousName(subject);
-      if (username !== undefined) await this.#pool.touchUser(username, nowSeconds);
+      if (await this.#isAnonymous(username)) await this.#pool.touchUser(username, nowSeconds);
     });
   }
 
-  async forget(subject: string): Promise<void> {
+  async forget(username: string): Promise<void> {
     await orUnavailable("delete a user", async () => {
-      const username = await this.#anonymousName(subject);
-      if (username !== undefined) await this.#pool.deleteUser(username);
+      if (await this.#isAnonymous(username)) await this.#pool.deleteUser(username);
     });
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    await this.#checking;
     this.#pool.close();
-    return Promise.resolve();
   }
 
   /** Deletes a user whose sign-in failed halfway, since its password is lost. */
@@ -147,13 +163,10 @@ export class CognitoIdentity implements Identity {
     }
   }
 
-  /**
-   * Returns the user's name only if it is anonymous. Real people in the pool must not be touched.
-   */
-  async #anonymousName(subject: string): Promise<string | undefined> {
-    const user = await this.#pool.findUser(subject);
-    const isOurs = user !== undefined && isAnonymous(user, { takesUuids: false });
-    return isOurs ? user.username : undefined;
+  /** Real people in the pool must not be touched. */
+  async #isAnonymous(username: string): Promise<boolean> {
+    const user = await this.#pool.findUser(username);
+    return user !== undefined && isAnonymous(user, { takesUuids: false });
   }
 
   #randomName(bytes: number): string {

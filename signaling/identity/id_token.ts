@@ -16,7 +16,7 @@ import {
 } from "jose";
 import { z } from "zod";
 import { type Clock, HOUR_MS, SECOND_MS } from "../../lib/base/time.ts";
-import { IdentityUnavailable } from "./identity.ts";
+import { IdentityUnavailable, type TokenCheck } from "./identity.ts";
 
 /**
  * Timeout for fetching a provider's keys. Higher: slow providers work. Lower: requests fail sooner.
@@ -49,11 +49,6 @@ export interface TokenRules {
 
 /** The keys that verify tokens. */
 export type KeySet = JWTVerifyGetKey;
-
-/** A valid token's subject, or the reason why the token is invalid. */
-export type TokenVerdict =
-  | { readonly ok: true; readonly subject: string }
-  | { readonly ok: false; readonly reason: string };
 
 export async function newSigningKey(): Promise<SigningKey> {
   const pair = await generateKeyPair("EdDSA", { crv: "Ed25519", extractable: true });
@@ -134,7 +129,7 @@ export async function verifyIdToken(
   keys: KeySet,
   rules: TokenRules,
   clock: Pick<Clock, "wallMs">,
-): Promise<TokenVerdict> {
+): Promise<TokenCheck> {
   if (token.length > TOKEN_LENGTH_MAX) {
     return refused(`it is longer than ${TOKEN_LENGTH_MAX} characters`);
   }
@@ -154,9 +149,11 @@ export async function verifyIdToken(
   if (rules.tokenUse !== undefined && payload["token_use"] !== rules.tokenUse) {
     return refused(`its "token_use" is not ${JSON.stringify(rules.tokenUse)}`);
   }
-  return { ok: true, subject: payload.sub ?? "" };
+  // In the server's own tokens, the subject is the name.
+  const { sub: subject = "", "cognito:username": name } = payload;
+  return { ok: true, subject, username: typeof name === "string" ? name : subject };
 }
 
-function refused(why: string): TokenVerdict {
+function refused(why: string): TokenCheck {
   return { ok: false, reason: `Invalid ID token: ${why}; sign in again` };
 }

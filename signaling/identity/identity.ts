@@ -10,9 +10,9 @@ export interface SignIn {
   readonly username: string;
 }
 
-/** The result of verifying an ID token. */
+/** The result of verifying an ID token. The subject owns rooms; the provider finds users by name. */
 export type TokenCheck =
-  | { readonly ok: true; readonly subject: string }
+  | { readonly ok: true; readonly subject: string; readonly username: string }
   | { readonly ok: false; readonly reason: string };
 
 /** The prefix of anonymous user names. 80 random bits follow. */
@@ -37,13 +37,13 @@ export interface Identity {
   anonymousSignIn(): Promise<SignIn>;
   /** Returns the token's subject, or the reason why it is invalid. */
   verify(idToken: string): Promise<TokenCheck>;
-  /** Marks `subject` as still connected, so that a cleanup does not delete it. */
-  keep(subject: string): Promise<void>;
+  /** Marks a user as still connected, so that a cleanup does not delete it. */
+  keep(username: string): Promise<void>;
   /**
    * Lets the provider delete an anonymous user who has no connections left. Its ID tokens stay
    * valid until they expire.
    */
-  forget(subject: string): Promise<void>;
+  forget(username: string): Promise<void>;
   /** Releases the provider's resources. */
   close(): Promise<void>;
 }

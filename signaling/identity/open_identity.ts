@@ -23,7 +23,9 @@ export async function openIdentity(choice: IdentityChoice, ports: CognitoPorts):
     }
     case "cognito": {
       const { CognitoIdentity } = await import("./cognito.ts");
-      return new CognitoIdentity(choice, ports);
+      const identity = new CognitoIdentity(choice, ports);
+      identity.checkAppClient();
+      return identity;
     }
   }
   return choice satisfies never;

@@ -99,9 +99,12 @@ export class CognitoPool implements UserPool {
 
   /** Creates and confirms a user, so that it can sign in at once. */
   async createUser(clientId: string, username: string, password: string): Promise<void> {
-    await this.#translateErrors(this.#client.send(
-      new SignUpCommand({ ClientId: clientId, Username: username, Password: password }),
-    ));
+    await this.#translateErrors(
+      this.#client.send(
+        new SignUpCommand({ ClientId: clientId, Username: username, Password: password }),
+      ),
+      clientId,
+    );
     await this.#translateErrors(this.#client.send(
       new AdminConfirmSignUpCommand({ UserPoolId: this.#userPoolId, Username: username }),
     ));
@@ -109,13 +112,10 @@ export class CognitoPool implements UserPool {
 
   /** Signs a user in, and returns its ID token. */
   async signIn(clientId: string, username: string, password: string): Promise<string> {
-    const { AuthenticationResult } = await this.#translateErrors(this.#client.send(
-      new InitiateAuthCommand({
-        ClientId: clientId,
-        AuthFlow: "USER_PASSWORD_AUTH",
-        AuthParameters: { USERNAME: username, PASSWORD: password },
-      }),
-    ));
+    const { AuthenticationResult } = await this.#translateErrors(
+      this.#client.send(signInCommand(clientId, username, password)),
+      clientId,
+    );
     const token = AuthenticationResult?.IdToken;
     if (token !== undefined) return token;
     throw new PoolRefused(
@@ -124,10 +124,27 @@ export class CognitoPool implements UserPool {
     );
   }
 
-  /** The user that a token's subject stands for, or `undefined` if it does not exist. */
-  async findUser(subject: string): Promise<UserProfile | undefined> {
+  /**
+   * Checks an app client with a sign-in that must fail, which needs no permission and creates nothing.
+   *
+   * @throws {PoolRefused} If the client does not exist, or does not allow passwords.
+   */
+  async checkClient(clientId: string, unusedName: string): Promise<void> {
+    const attempt = this.#client.send(signInCommand(clientId, unusedName, "none")).catch(
+      (error: unknown) => {
+        // A client can be set to hide which users exist.
+        if (!(error instanceof UserNotFoundException || error instanceof NotAuthorizedException)) {
+          throw error;
+        }
+      },
+    );
+    await this.#translateErrors(attempt, clientId);
+  }
+
+  /** The user of that name, or `undefined` if it does not exist. */
+  async findUser(username: string): Promise<UserProfile | undefined> {
     const user = await this.#unlessAbsent(this.#client.send(
-      new AdminGetUserCommand({ UserPoolId: this.#userPoolId, Username: subject }),
+      new AdminGetUserCommand({ UserPoolId: this.#userPoolId, Username: username }),
     ));
     if (user?.Username === undefined) return undefined;
     return { username: user.Username, attributes: attributeNames(user.UserAttributes) };
@@ -200,13 +217,20 @@ export class CognitoPool implements UserPool {
     }));
   }
 
-  async #translateErrors<T>(request: Promise<T>): Promise<T> {
+  /** @param clientId The app client, for a request that names it instead of the pool. */
+  async #translateErrors<T>(request: Promise<T>, clientId?: string): Promise<T> {
     try {
       return await request;
     } catch (cause) {
       const name = cause instanceof Error ? cause.name : "";
       if (THROTTLED.has(name)) throw new PoolThrottled("Cognito is throttling requests", { cause });
       if (name === "InvalidSignatureException") this.#requireSameTime();
+      if (cause instanceof ResourceNotFoundException && clientId !== undefined) {
+        throw new PoolRefused(
+          `The Cognito app client ${clientId} does not exist. Check COGNITO_APP_CLIENT_ID and the region.`,
+          { cause },
+        );
+      }
       if (cause instanceof ResourceNotFoundException || REFUSED.has(name)) {
         throw new PoolRefused(
           `Access to the Cognito user pool ${this.#userPoolId} was denied. ` +
@@ -231,6 +255,14 @@ export class CognitoPool implements UserPool {
       throw new PoolLost(`Cannot reach Cognito. Check the network.${proxyAdvice()}`, { cause });
     }
   }
+}
+
+function signInCommand(ClientId: string, USERNAME: string, PASSWORD: string): InitiateAuthCommand {
+  return new InitiateAuthCommand({
+    ClientId,
+    AuthFlow: "USER_PASSWORD_AUTH",
+    AuthParameters: { USERNAME, PASSWORD },
+  });
 }
 
 function attributeNames(attributes: readonly AttributeType[] = []): string[] {

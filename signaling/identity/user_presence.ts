@@ -22,28 +22,28 @@ export class UserPresence {
     this.#log = log;
   }
 
-  /** Records that a peer of `subject` has connected. */
-  arrived(subject: string): void {
-    const before = this.#peers.get(subject) ?? 0;
-    this.#peers.set(subject, before + 1);
-    if (before === 0) this.#keep(subject);
+  /** Records that a peer of `username` has connected. */
+  arrived(username: string): void {
+    const before = this.#peers.get(username) ?? 0;
+    this.#peers.set(username, before + 1);
+    if (before === 0) this.#keep(username);
   }
 
-  /** Records that a peer of `subject` has disconnected. Call it once for each `arrived`. */
-  left(subject: string): void {
-    const before = this.#peers.get(subject) ?? 0;
-    if (before > 1) this.#peers.set(subject, before - 1);
-    else if (this.#peers.delete(subject)) {
+  /** Records that a peer of `username` has disconnected. Call it once for each `arrived`. */
+  left(username: string): void {
+    const before = this.#peers.get(username) ?? 0;
+    if (before > 1) this.#peers.set(username, before - 1);
+    else if (this.#peers.delete(username)) {
       this.#enqueue(async () => {
         // The user may have reconnected on another socket by now.
-        if (!this.#peers.has(subject)) await this.#identity.forget(subject);
+        if (!this.#peers.has(username)) await this.#identity.forget(username);
       });
     }
   }
 
   /** Reports every connected user. Call it every {@linkcode TOUCH_MS} (see `user_cleanup.ts`). */
   keepAll(): void {
-    for (const subject of this.#peers.keys()) this.#keep(subject);
+    for (const username of this.#peers.keys()) this.#keep(username);
   }
 
   /**
@@ -62,9 +62,9 @@ export class UserPresence {
     } while (seen !== this.#queue);
   }
 
-  #keep(subject: string): void {
+  #keep(username: string): void {
     this.#enqueue(async () => {
-      if (this.#peers.has(subject)) await this.#identity.keep(subject);
+      if (this.#peers.has(username)) await this.#identity.keep(username);
     });
   }
 

@@ -176,8 +176,8 @@ export class LegacyPeers implements LegacyAdapter {
     this.#pending.delete(socket);
     this.#bySocket.set(socket, peer);
     this.#rooms.set(room_id, (this.#rooms.get(room_id) ?? new Map()).set(peer_id, peer));
-    socket.subject = admission.subject;
-    if (socket.subject !== undefined) userPresence.arrived(socket.subject);
+    socket.username = admission.username;
+    if (socket.username !== undefined) userPresence.arrived(socket.username);
     if (role === "worker") keepRoom(room_id);
     meter.count({ kind: "legacy_used", feature: "socket register", client: socket.caller.program });
     this.#welcome(peer, registration.token);
@@ -311,7 +311,7 @@ async function admitLegacyPeer(
   { room_id, token, id_token }: LegacyRegistration,
   address: string,
   { store, identity, clock, authThrottle }: AdmissionPorts,
-): Promise<LegacyRefusal | { readonly room: StoredRoom; readonly subject?: string }> {
+): Promise<LegacyRefusal | { readonly room: StoredRoom; readonly username?: string }> {
   if (!isLegacyRoom(room_id)) {
     const reason = `Room ${room_id} is not a legacy room. Upgrade sleap-rtc, or ask for a room ` +
       "made with `sleap-rtc create-room --legacy`.";
@@ -322,7 +322,7 @@ async function admitLegacyPeer(
   if (signIn?.ok === false) return { code: "IDENTITY_REFUSED", reason: signIn.reason };
   const room = await store.findRoom(room_id, Math.floor(clock.wallMs() / SECOND_MS));
   if (isSameSecret(roomKeyOf(token).publicKey, room?.token_key ?? "") && room !== undefined) {
-    return { room, ...(signIn && { subject: signIn.subject }) };
+    return { room, ...(signIn && { username: signIn.username }) };
   }
   const waitMs = authThrottle.recordFailure(address, room_id, clock.now());
   if (waitMs > 0) {

@@ -73,7 +73,7 @@ export class Socket {
   readonly id: SocketId;
   readonly caller: Caller;
   /** The peer's signed-in user, if it registered with an ID token. */
-  subject: string | undefined;
+  username: string | undefined;
   /** When the last frame of any kind arrived. */
   heardAt: Instant;
   readonly #wire: Wire;
@@ -249,7 +249,7 @@ export class Socket {
         return;
       }
       this.#stage = "registered";
-      this.subject = admission.subject;
+      this.username = admission.username;
       this.#host.registered(this, admission.room, registration);
     }).catch((error: unknown) => {
       this.#fail("A registration could not be checked", error);

@@ -94,7 +94,7 @@ export class SocketHub implements LiveRooms {
       serialize: (message) => this.#serialize(message),
       admit: (registration, nonce, address) => this.#admit(registration, nonce, address),
       registered: (socket, room, registration) => {
-        if (socket.subject !== undefined) ports.userPresence.arrived(socket.subject);
+        if (socket.username !== undefined) ports.userPresence.arrived(socket.username);
         if (registration.role === "worker") this.#served.workerJoined(socket.id, room.room_id);
         const connectedAt = Math.floor(ports.clock.wallMs() / SECOND_MS);
         this.#rooms.step({ kind: "admitted", socket: socket.id, connectedAt, room, registration });
@@ -268,7 +268,7 @@ export class SocketHub implements LiveRooms {
     const left = (this.#socketsByAddress.get(address) ?? 1) - 1;
     if (left > 0) this.#socketsByAddress.set(address, left);
     else this.#socketsByAddress.delete(address);
-    if (socket.subject !== undefined) this.#ports.userPresence.left(socket.subject);
+    if (socket.username !== undefined) this.#ports.userPresence.left(socket.username);
     this.#ports.meter.count({ kind: "socket_closed" });
     this.#rooms.step({ kind: "closed", socket: socket.id });
   }

@@ -118,7 +118,8 @@ export class DynamoStore implements Store {
   }
 
   async createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
-    const { expires_at, ...rest } = room;
+    // DynamoDB's strings are UTF-8, which has no form for half of a surrogate pair.
+    const { expires_at, ...rest } = { ...room, name: room.name.toWellFormed() };
     const isCreated = await ifConditionHolds(this.#documents.send(
       new PutCommand({
         TableName: this.#table,

@@ -37,6 +37,7 @@ export interface FakeCognito {
 }
 
 export function startFakeCognito({ pages, trouble }: FakeCognitoOptions): FakeCognito {
+  Deno.env.set("AWS_EC2_METADATA_DISABLED", "true");
   Deno.env.set("AWS_ACCESS_KEY_ID", "nobody");
   Deno.env.set("AWS_SECRET_ACCESS_KEY", "nothing");
   const deleted: string[] = [];

@@ -85,9 +85,9 @@ export function testIdentity(
         const { id_token } = await identity.anonymousSignIn();
         const verdict = await identity.verify(id_token);
         assert(verdict.ok);
-        await identity.keep(verdict.subject);
-        await identity.forget(verdict.subject);
-        await identity.forget(verdict.subject);
+        await identity.keep(verdict.username);
+        await identity.forget(verdict.username);
+        await identity.forget(verdict.username);
         assert.deepEqual(await identity.verify(id_token), verdict);
       });
     } finally {

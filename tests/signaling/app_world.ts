@@ -97,7 +97,7 @@ export class AppWorld {
         return Promise.resolve(
           subject === undefined
             ? { ok: false, reason: "Expected a valid id token" }
-            : { ok: true, subject },
+            : { ok: true, subject, username: subject },
         );
       },
       keep: () => Promise.resolve(),

@@ -10,7 +10,7 @@ type Variables = Readonly<Record<string, string>>;
 const IS_WINDOWS = Deno.build.os === "windows";
 
 /** The variables that name a program for tests. A relative path must survive the change of folder. */
-const PROGRAM_VARIABLE = /^(SLEAP_NN|SLEAP_RTC_E2E_BIN|(SLEAP|MOVEMENT|ORIGINAL)_PYTHON)$/;
+const PROGRAM_VARIABLE = /^(SLEAP_NN|SLEAP_RTC_E2E_BIN|(SLEAP|MOTO|MOVEMENT|ORIGINAL)_PYTHON)$/;
 
 /** The variables that tests inherit. All others are removed. */
 const INHERITED = [

@@ -46,7 +46,7 @@ Deno.test("a member who is removed while their sign-in is verified is refused", 
   const verify = async () => {
     const { members } = await store.findRoom(ROOM.room_id, 1) ?? { members: "" };
     equal(await store.replaceMembers(ROOM.room_id, writeMembers(after), members), true);
-    return { ok: true, subject: "ann" } as const;
+    return { ok: true, subject: "ann", username: "ann" } as const;
   };
   const admission = await admit(said, "nonce", "192.0.2.1", {
     store,

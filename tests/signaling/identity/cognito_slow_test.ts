@@ -11,6 +11,7 @@ import { CognitoIdentity, keyAddresses } from "../../../signaling/identity/cogni
 import { remoteKeys, verifyIdToken } from "../../../signaling/identity/id_token.ts";
 import { IdentityUnavailable } from "../../../signaling/identity/identity.ts";
 import { testIdentity } from "../../contract/identity_contract.ts";
+import { useDummyCredentials } from "../aws_credentials.ts";
 import { startCognito } from "./cognito_stand_in.ts";
 
 testIdentity("cognito", async () => {
@@ -32,7 +33,7 @@ Deno.test("identity cognito: users are made in the pool, and deleted when they a
     const verdict = await identity.verify(ann.id_token);
     assert(verdict.ok);
     assert.notEqual(verdict.subject, ann.username, "a name can be given again, a subject cannot");
-    await identity.forget(verdict.subject);
+    await identity.forget(verdict.username);
     const people = {
       "anna.rossi": [],
       "anonymous-reviewer": [],
@@ -95,6 +96,7 @@ async function startProvider() {
 }
 
 function identityAt(endpoint: string, log: Log = SILENT_LOG): CognitoIdentity {
+  useDummyCredentials();
   const clock = { now: () => instant(0), wallMs: () => Date.now() };
   const options = { region: "eu-west-1", userPoolId: "eu-west-1_pool", clientId: "app", endpoint };
   return new CognitoIdentity(options, { clock, randomBytes, log });
@@ -104,12 +106,17 @@ Deno.test("identity cognito: issuer, audience, use, expiry, key and algorithm ar
   const provider = await startProvider();
   const identity = identityAt(provider.endpoint);
   try {
-    assert.deepEqual(await identity.verify(await provider.sign()), { ok: true, subject: "ann" });
+    assert.deepEqual(await identity.verify(await provider.sign()), {
+      ok: true,
+      subject: "ann",
+      username: "ann",
+    });
     for (const host of ["cognito-idp", "issuer-cognito-idp"]) {
       const iss = `https://${host}.eu-west-1.amazonaws.com/eu-west-1_pool`;
       assert.deepEqual(await identity.verify(await provider.sign({ iss })), {
         ok: true,
         subject: "ann",
+        username: "ann",
       });
     }
     const wrong: [string, Record<string, unknown>, { kid?: string }?][] = [
@@ -209,8 +216,6 @@ Deno.test("identity cognito: an outage is not a refusal, and cached keys keep wo
 });
 
 Deno.test("identity cognito: a pool that rejects generated names is explained in the log", async () => {
-  Deno.env.set("AWS_ACCESS_KEY_ID", "nobody");
-  Deno.env.set("AWS_SECRET_ACCESS_KEY", "nothing");
   const body = { __type: "InvalidParameterException", message: "Username should be an email." };
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },

@@ -34,7 +34,7 @@ Deno.test("identity local: a sign-in survives a restart, and is invalid on other
     const first = await LocalIdentity.open(folder, clock, randomBytes);
     const { id_token, username } = await first.anonymousSignIn();
     const second = await LocalIdentity.open(folder, clock, randomBytes);
-    assert.deepEqual(await second.verify(id_token), { ok: true, subject: username });
+    assert.deepEqual(await second.verify(id_token), { ok: true, subject: username, username });
     await inFolder(async (elsewhere) => {
       const stranger = await LocalIdentity.open(elsewhere, clock, randomBytes);
       assert.equal((await stranger.verify(id_token)).ok, false);
@@ -67,7 +67,11 @@ Deno.test("identity local: the key rotates with age, and old sign-ins stay valid
     for (const each of [identity, restarted]) {
       for (const signIn of [old, young, other]) {
         const verdict = await each.verify(signIn.id_token);
-        assert.deepEqual(verdict, { ok: true, subject: signIn.username });
+        assert.deepEqual(verdict, {
+          ok: true,
+          subject: signIn.username,
+          username: signIn.username,
+        });
       }
     }
     wallMs = START + 60 * DAY_MS;

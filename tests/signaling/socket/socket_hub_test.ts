@@ -102,7 +102,9 @@ Deno.test("socket hub: over the total buffer limit, the slowest readers are disc
 Deno.test("socket hub: a signed-in peer's arrival and departure are each reported once", async () => {
   const { told, enter } = await world((idToken) =>
     Promise.resolve(
-      idToken === "good" ? { ok: true, subject: "ann" } : { ok: false, reason: "Expected another" },
+      idToken === "good"
+        ? { ok: true, subject: "ann", username: "ann" }
+        : { ok: false, reason: "Expected another" },
     )
   );
   const { answer, socket } = await enter({ id_token: "good" });

@@ -30,8 +30,20 @@ export interface WeatherStation {
   stop(): Promise<void>;
 }
 
-/** Starts a proxy to `target`, initially without faults. */
-export function startWeather(target: string): WeatherStation {
+/** DynamoDB's answer to a request that exceeds the table's capacity. */
+export function throttled(): Response {
+  return Response.json({ __type: "ProvisionedThroughputExceededException" }, { status: 400 });
+}
+
+/**
+ * Starts a proxy to `target`, initially without faults.
+ *
+ * @param intercept May delay an operation such as `Scan`, or answer it in place of the target.
+ */
+export function startWeather(
+  target: string,
+  intercept?: (operation: string, body: string) => Response | undefined | Promise<undefined>,
+): WeatherStation {
   useDummyCredentials();
   let weather: Weather = "clear";
   let calm: (() => void)[] = [];
@@ -43,8 +55,10 @@ export function startWeather(target: string): WeatherStation {
       await new Promise<void>((resolve) => calm.push(resolve));
       return new Response("{}", { status: 500 });
     }
-    const body = await ask.arrayBuffer();
-    return await fetch(target, { method: "POST", headers: ask.headers, body });
+    const body = await ask.text();
+    const operation = ask.headers.get("x-amz-target")?.split(".")[1] ?? "";
+    return await intercept?.(operation, body) ??
+      await fetch(target, { method: "POST", headers: ask.headers, body });
   });
   return {
     endpoint: `http://127.0.0.1:${server.addr.port}`,
