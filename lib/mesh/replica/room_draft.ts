@@ -1,9 +1,22 @@
 /** Writes a worker's entry, queue rows and admin term to its Automerge document. */
 
-import type { CurrentJob, Property, WorkerEntry } from "../../protocol/worker/worker.ts";
+import {
+  currentJobSchema,
+  metadataSchema,
+  type Property,
+  type WorkerEntry,
+  workerEntrySchema,
+} from "../../protocol/worker/worker.ts";
 import { ADMIN_KEY, type AutomergeStore, ROOT_OBJECT, WORKERS_OBJECT } from "./automerge.ts";
 import { queueKey } from "./row_key.ts";
-import { changedSlotFields } from "./slot_fields.ts";
+import { slotFields } from "./slot_fields.ts";
+
+/** The values that replicas accept. A field of any other type fails the type check in `storedEntry`. */
+type Stored = Property | StoredMap | undefined;
+type StoredMap = { readonly [key: string]: Stored };
+
+/** The large maps, of which a change carries only the keys that differ. Others are replaced whole. */
+const UPDATED_BY_KEY = ["metadata", "properties"];
 
 /** The write operations on this worker's document. */
 export class RoomDraft {
@@ -26,43 +39,25 @@ export class RoomDraft {
   }
 
   /** Overwrites the whole entry: after a restart, or to resolve entries of other incarnations. */
-  replaceEntry({ peer_id, incarnation, status, current_job, metadata, slots }: WorkerEntry): void {
-    const entry = this.#store.putObject(WORKERS_OBJECT, peer_id, {});
-    this.#put(entry, "peer_id", peer_id);
-    this.#put(entry, "incarnation", incarnation);
-    this.#put(entry, "status", status);
-    this.#putJob(entry, current_job);
-    for (const [field, text] of changedSlotFields([], slots)) this.#put(entry, field, text);
-    const described = this.#store.putObject(entry, "metadata", {});
-    this.#put(described, "tags", metadata.tags);
-    const properties = this.#store.putObject(described, "properties", {});
-    for (const [name, value] of Object.entries(metadata.properties)) {
-      this.#put(properties, name, value);
-    }
+  replaceEntry(entry: WorkerEntry): void {
+    this.#put(WORKERS_OBJECT, entry.peer_id, storedEntry(entry));
   }
 
   /** Writes only the fields that differ. `before` must be the stored entry, without conflicts. */
   updateEntry(before: WorkerEntry, after: WorkerEntry): void {
     const entry = this.#child(WORKERS_OBJECT, after.peer_id);
-    if (before.status !== after.status) this.#put(entry, "status", after.status);
-    if (!same(before.current_job, after.current_job)) this.#putJob(entry, after.current_job);
-    for (const [field, text] of changedSlotFields(before.slots, after.slots)) {
-      this.#put(entry, field, text);
-    }
-    if (same(before.metadata, after.metadata)) return;
-    const metadata = this.#child(entry, "metadata");
-    const properties = this.#child(metadata, "properties");
-    if (!same(before.metadata.tags, after.metadata.tags)) {
-      this.#put(metadata, "tags", after.metadata.tags);
-    }
-    const names = new Set([
-      ...Object.keys(before.metadata.properties),
-      ...Object.keys(after.metadata.properties),
-    ]);
-    for (const name of names) {
-      const value = after.metadata.properties[name];
-      if (same(before.metadata.properties[name], value)) continue;
-      this.#put(properties, name, value);
+    this.#update(entry, storedEntry(before), storedEntry(after));
+  }
+
+  #update(object: string, before: StoredMap, after: StoredMap): void {
+    // An object would also find inherited keys, such as `constructor`.
+    const [olds, values] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+    for (const key of new Set([...olds.keys(), ...values.keys()])) {
+      const [old, value] = [olds.get(key), values.get(key)];
+      if (same(old, value)) continue;
+      if (UPDATED_BY_KEY.includes(key) && isMap(old) && isMap(value)) {
+        this.#update(this.#child(object, key), old, value);
+      } else this.#put(object, key, value);
     }
   }
 
@@ -72,22 +67,31 @@ export class RoomDraft {
     return found[1];
   }
 
-  #putJob(entry: string, job: CurrentJob | null): void {
-    if (job === null) return this.#put(entry, "current_job", null);
-    const stored = this.#store.putObject(entry, "current_job", {});
-    this.#put(stored, "job_id", job.job_id);
-    this.#put(stored, "client_id", job.client_id);
-    if (job.pass === undefined) return;
-    const pass = this.#store.putObject(stored, "pass", {});
-    for (const [name, value] of Object.entries(job.pass)) this.#put(pass, name, value);
-  }
-
-  #put(object: string, key: string, value: Property | undefined): void {
+  #put(object: string, key: string, value: Stored): void {
     if (value === undefined) return this.#store.delete(object, key);
+    if (isMap(value)) return this.#update(this.#store.putObject(object, key, {}), {}, value);
     if (!Array.isArray(value)) return this.#store.put(object, key, value, datatypeOf(value));
     const list = this.#store.putObject(object, key, []);
     value.forEach((item, index) => this.#store.insert(list, index, item, datatypeOf(item)));
   }
+}
+
+/** The schemas supply the names of the fields, so that a new one is stored without a change here. */
+function storedEntry({ slots, current_job: job, metadata, ...others }: WorkerEntry): StoredMap {
+  return {
+    ...fieldsOf(workerEntrySchema, others),
+    current_job: job && fieldsOf(currentJobSchema, job),
+    metadata: fieldsOf(metadataSchema, metadata),
+    ...slotFields(slots),
+  };
+}
+
+function fieldsOf({ shape }: { readonly shape: object }, value: StoredMap): StoredMap {
+  return Object.fromEntries(Object.keys(shape).map((name) => [name, value[name]]));
+}
+
+function isMap(value: Stored): value is StoredMap {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /**
@@ -97,7 +101,8 @@ function datatypeOf(value: Exclude<Property, readonly unknown[]>) {
   if (value === null) return "null";
   if (typeof value === "string") return "str";
   if (typeof value === "boolean") return "boolean";
-  return Number.isSafeInteger(value) ? "int" : "f64";
+  // Automerge reads the largest safe `int` back as a bigint, which would invalidate the entry.
+  return Number.isInteger(value) && Math.abs(value) < Number.MAX_SAFE_INTEGER ? "int" : "f64";
 }
 
 function same(one: unknown, other: unknown): boolean {

@@ -29,15 +29,9 @@ export function withSlotList(stored: unknown): unknown {
   return slots.length === 0 ? stored : { ...stored, slots };
 }
 
-/** The fields to write when the slots change from `before` to `after`; `undefined` removes one. */
-export function changedSlotFields(
-  before: readonly SlotEntry[] = [],
-  after: readonly SlotEntry[] = [],
-): (readonly [field: string, text: string | undefined])[] {
-  return (before.length > after.length ? before : after).flatMap((_, position) => {
-    const [old, text] = [before[position], after[position]].map((slot) =>
-      slot && JSON.stringify(slot)
-    );
-    return old === text ? [] : [[slotField(position), text] as const];
-  });
+/** Returns the fields that store `slots`. */
+export function slotFields(slots: readonly SlotEntry[] = []): Record<string, string> {
+  return Object.fromEntries(
+    slots.map((slot, position) => [slotField(position), JSON.stringify(slot)]),
+  );
 }
