@@ -16,7 +16,7 @@ import { legacyOption } from "./legacy/option.ts";
 import { linkSettings } from "./option/link_setting.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
-import { propertyFilter } from "./option/property_filter.ts";
+import { conditionWarnings, propertyFilter } from "./option/property_filter.ts";
 import { roomLayer, roomOptions } from "./option/room_option.ts";
 import { rtcLayer, rtcOption } from "./option/rtc_option.ts";
 import { gpuMemoryValue, wordValue } from "./option/typed_value.ts";
@@ -42,7 +42,7 @@ const parser = merge(
     })),
     properties: multiple(option("--property", string({ metavar: "CONDITION" }), {
       description:
-        message`Only workers that meet this condition, such as 'cuda>=12' (=, !=, >=, <=, >, <, in); may be repeated`,
+        message`Only workers that meet this condition, such as 'cuda_version>=12' (=, !=, >=, <=, >, <, in); may be repeated`,
     })),
   }),
   object({
@@ -77,6 +77,7 @@ export const discoverCommand = defineCommand({
     );
     const { loadIdentity } = await import("../settings/credentials.ts");
     const filters = filtersOf(flags);
+    const { askMatching } = await import("../protocol/worker/match.ts");
     const { from } = flags;
     const config = await loadConfig(
       { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) },
@@ -85,9 +86,14 @@ export const discoverCommand = defineCommand({
     );
     if (flags.legacy) {
       const { discover } = await import("./legacy/room_commands.ts");
-      await printAnswer(await discover(flags, { filters, config }, io), flags, io);
+      const answer = await askMatching(
+        filters,
+        (sent) => discover(flags, { filters: sent, config }, io),
+      );
+      await printAnswer(answer, flags, io);
       return EXIT.ok;
     }
+    for (const warning of conditionWarnings(flags.properties)) io.err(`Warning: ${warning}`);
     const { log, stop } = await openLog(flags, io, "warning");
     try {
       const options = {
@@ -105,7 +111,7 @@ export const discoverCommand = defineCommand({
           io,
         );
       }
-      const answer = await ask(filters, from, options);
+      const answer = await askMatching(filters, (sent) => ask(sent, from, options));
       await printAnswer(answer, flags, io);
       const hint = flags.json ? undefined : missingHint(answer.list, answer.via);
       if (hint !== undefined) io.out(withRoomFlags(hint, flags));

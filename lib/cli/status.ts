@@ -12,6 +12,7 @@ import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { appleGpuModel } from "../protocol/worker/gpu_fit.ts";
 import { isPool } from "../protocol/worker/pool.ts";
+import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import { cpuJobsOf, slotsOf } from "../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
@@ -120,9 +121,9 @@ function ownJobs(jobs: readonly JobView[]): JobView[] {
   return [...own.filter(isActive), ...own.filter((job) => !isActive(job)).slice(0, FINISHED_MAX)];
 }
 
-function gpuModel({ properties }: WorkerView["metadata"]): string | null {
-  const model = properties["gpu_model"];
-  return typeof model === "string" && model !== "none" ? model : null;
+function gpuModel(metadata: WorkerView["metadata"]): string | null {
+  const model = propertyOf(metadata, "gpu_model");
+  return model !== undefined && model !== "none" ? model : null;
 }
 
 function capacityJson(list: WorkerList): { workers: number; gpus: number; free_gpus: object[] } {

@@ -19,7 +19,8 @@ import { noticeWait } from "../os/wait_notice.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type TaskRecord } from "../protocol/job/task.ts";
-import { TASKS_PROPERTY, type TaskUpdate } from "../protocol/link/task_message.ts";
+import { type TaskUpdate } from "../protocol/link/task_message.ts";
+import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
@@ -227,7 +228,7 @@ export class LocalKeeper implements AsyncDisposable {
       this.#read(id);
     }
     const keepers = workers.filter(({ alive, metadata }) =>
-      alive && metadata.properties[TASKS_PROPERTY] === true
+      alive && propertyOf(metadata, "has_tasks") === true
     ).map(({ peer_id }) => peer_id);
     const tasks = ids.flatMap((id) => this.tasksOf(id));
     const holders = new Set(
@@ -267,7 +268,7 @@ export class LocalKeeper implements AsyncDisposable {
    */
   async publications(): Promise<KeptTask[]> {
     const answers = (await this.look()).workers.filter(({ peer_id, metadata }) =>
-      this.scheduler.presence.keepsModels(peer_id) && metadata.properties[TASKS_PROPERTY] === true
+      this.scheduler.presence.keepsModels(peer_id) && propertyOf(metadata, "has_tasks") === true
     ).map(({ peer_id }) => this.syncPublications(peer_id));
     // Most workers know every publication, so a silent one is awaited only briefly once another has answered.
     const all = Promise.allSettled(answers);

@@ -13,7 +13,6 @@ import type { FileCache } from "../files/transfer/file_cache.ts";
 import type { MeshView } from "../mesh/view/view.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
-import { MACHINE } from "../net/room/machine_hash.ts";
 import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { Claims } from "../os/claims.ts";
@@ -29,6 +28,7 @@ import { personOf } from "../protocol/member/person.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import { poolOf } from "../protocol/worker/pool.ts";
+import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { Departure } from "./core/handover.ts";
@@ -359,9 +359,10 @@ export class RoomKeeper implements KeptTasks {
   isBackedUp({ run: { is_kept, mandate } }: MandatedSpec): boolean {
     const task = this.#task(mandate.job_id);
     if (task === undefined) return is_kept === true;
-    const machineOf = (id: PeerId) =>
-      this.#workers.find(({ peer_id, alive }) => alive && peer_id === id)?.metadata
-        .properties[MACHINE];
+    const machineOf = (id: PeerId) => {
+      const worker = this.#workers.find(({ peer_id, alive }) => alive && peer_id === id);
+      return worker && propertyOf(worker.metadata, "machine");
+    };
     const own = machineOf(this.#options.self);
     return keepersOf(task).some((keeper) => (machineOf(keeper) ?? own) !== own);
   }

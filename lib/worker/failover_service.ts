@@ -17,13 +17,13 @@ import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
 import { pause } from "../os/pause.ts";
 import { isMandated } from "../protocol/job/mandate.ts";
-import { CLAIMS } from "../protocol/job/run_claim.ts";
 import type { CopyFromClient } from "../protocol/link/copy_message.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import type { JobFromClient } from "../protocol/link/job_message.ts";
-import { type TaskMessage, TASKS_PROPERTY } from "../protocol/link/task_message.ts";
+import { type TaskMessage } from "../protocol/link/task_message.ts";
 import type { TransferMessage } from "../protocol/link/transfer_message.ts";
 import { LEAVING_PROPERTIES } from "../protocol/worker/leaving.ts";
+import { declaredProperties } from "../protocol/worker/property.ts";
 import type { Properties } from "../protocol/worker/worker.ts";
 import { CopyRequests } from "./copy_requests.ts";
 import { CopySource } from "./copy_source.ts";
@@ -33,7 +33,7 @@ import { GATHERED_FOLDER, gatherFiles } from "./file_gathering.ts";
 import type { GuardedRun } from "./guarded_run.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
 import type { JobService } from "./jobs/job_service.ts";
-import { LabWebhook, WEBHOOK_PROPERTY } from "./lab_webhook.ts";
+import { LabWebhook } from "./lab_webhook.ts";
 
 /** Polling interval for new checkpoints. */
 const POLL_MS = SECOND_MS;
@@ -107,12 +107,12 @@ export class FailoverService implements TaskListener {
   /** The properties that advertise this worker's runs and tasks to the room. */
   get properties(): Properties {
     const claims = [...this.#runs.claims, ...this.keeper.claims].slice(0, CLAIMS_MAX);
-    return {
-      ...(claims.length > 0 && { [CLAIMS]: claims }),
-      ...(this.keeper.hasTasks && { [TASKS_PROPERTY]: true }),
+    return declaredProperties({
+      ...(claims.length > 0 && { runs: claims }),
+      ...(this.keeper.hasTasks && { has_tasks: true }),
       ...(this.keeper.isLeaving && LEAVING_PROPERTIES),
-      ...(this.#options.webhook && { [WEBHOOK_PROPERTY]: true }),
-    };
+      ...(this.#options.webhook && { has_webhook: true }),
+    });
   }
 
   /** Takes part in `room` until {@linkcode FailoverService.stop}. */

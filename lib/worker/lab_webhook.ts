@@ -23,9 +23,8 @@ import { type JobNotification, postWebhook } from "../os/webhook.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
 import { decodeNames } from "../protocol/name/name_encoding.ts";
+import { propertyOf } from "../protocol/worker/property.ts";
 
-/** The property of the worker that has the webhook. */
-export const WEBHOOK_PROPERTY = "has_webhook";
 /** How long a notice is resent to a worker that was offline. */
 const NOTICE_MS = DAY_MS;
 /** Any worker can send notices, and must not flood the lab's channel. */
@@ -68,7 +67,7 @@ export class LabWebhook {
    * Handles a new link. If that worker has the webhook, sends it the notices it may have missed.
    */
   opened(link: PeerLink, { peer_id, metadata }: Hello, finished: () => readonly JobId[]): void {
-    if (metadata.properties[WEBHOOK_PROPERTY] !== true) return;
+    if (propertyOf(metadata, "has_webhook") !== true) return;
     this.#listeners.set(link, peer_id);
     for (const message of finished().flatMap((jobId) => this.#messageAbout(jobId))) {
       this.#parts.send(peer_id, message);

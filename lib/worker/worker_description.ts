@@ -1,13 +1,14 @@
 /** Builds the metadata of a worker's entry: its machine, its GPUs and what it can run. */
 
-import { KEEP_DAYS_DEFAULT, KEEP_DAYS_PROPERTY } from "../files/core/retention.ts";
+import { KEEP_DAYS_DEFAULT } from "../files/core/retention.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { BackendName } from "../net/link/lifecycle/link.ts";
-import { MACHINE, machineHash } from "../net/room/machine_hash.ts";
+import { machineHash } from "../net/room/machine_hash.ts";
 import type { WorkerManager } from "../pool/slurm/worker_manager.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import { capabilityProperties } from "../protocol/worker/capability.ts";
 import { holdProperties, type WorkerHold } from "../protocol/worker/hold.ts";
+import { declaredProperties, type PropertyName } from "../protocol/worker/property.ts";
 import { cpuJobProperties } from "../protocol/worker/slots.ts";
 import {
   type CurrentJob,
@@ -74,10 +75,10 @@ export function describeWorker(
   );
   return {
     tags: [...new Set(["sleap-rtc", "training-worker", ...tags])],
-    properties: {
+    properties: declaredProperties({
       worker_name: name,
       hostname: Deno.hostname(),
-      [MACHINE]: machineHash(info.room.roomId),
+      machine: machineHash(info.room.roomId),
       ...summaryOf(gpus),
       ...trainer,
       ...tasks,
@@ -90,12 +91,12 @@ export function describeWorker(
       supported_job_types: ["training", "inference"],
       runners: [...runners],
       ...trainerProperties(trainers),
-      ...(commands.length === 0 ? {} : { commands }),
-      ...(mounts.labels.length === 0 ? {} : { mounts: mounts.labels }),
-      [KEEP_DAYS_PROPERTY]: info.keepDays ?? KEEP_DAYS_DEFAULT,
+      ...(commands.length > 0 && { commands }),
+      ...(mounts.labels.length > 0 && { mounts: mounts.labels }),
+      keep_results_days: info.keepDays ?? KEEP_DAYS_DEFAULT,
       is_sandboxed: sandbox !== undefined,
       rtc,
-    },
+    }),
   };
 }
 
@@ -107,7 +108,7 @@ function summaryOf(gpus: readonly Properties[]): Properties {
     gpuMemoryMb({ properties: other }) > gpuMemoryMb({ properties: one }) ? other : one
   );
   if (gpus.length === 1) return largest;
-  const names = ["gpu_memory_mb", "gpu_model", "driver_version", "cuda_version"];
-  const summary = Object.entries(largest).filter(([name]) => names.includes(name));
-  return { ...Object.fromEntries(summary), gpu_count: gpus.length };
+  const names: PropertyName[] = ["gpu_memory_mb", "gpu_model", "driver_version", "cuda_version"];
+  const summary = Object.entries(largest).filter(([name]) => names.some((one) => one === name));
+  return declaredProperties({ ...Object.fromEntries(summary), gpu_count: gpus.length });
 }

@@ -9,10 +9,11 @@ import {
   type PublishedFreeTime,
   shouldPublishFreeTime,
 } from "../protocol/worker/free_time.ts";
+import { declaredProperties } from "../protocol/worker/property.ts";
 import { CPU_SLOTS_MAX } from "../protocol/worker/slots.ts";
 import type { CurrentJob, Properties, SlotWork } from "../protocol/worker/worker.ts";
 import { type GpuSlot, GpuWatch } from "./gpu/gpu_watch.ts";
-import { gpuProperties, type GpuStatus } from "./gpu/status_throttle.ts";
+import { gpuProperties, type GpuStatus } from "./gpu/gpu_properties.ts";
 import { JobGpu } from "./jobs/job_gpu.ts";
 
 /** A slot as a worker offers it. */
@@ -135,10 +136,10 @@ export class WorkerSlots {
 }
 
 function propertiesOf(slot: Slot, status: GpuStatus | undefined): Properties {
-  return {
+  return declaredProperties({
     gpu_memory_mb: slot.memoryMb,
     gpu_model: slot.model ?? "none",
     ...(slot.device && status && gpuProperties(slot.device.gpu, status)),
     ...freeProperties(slot.freeTime.freeAtMs),
-  };
+  });
 }

@@ -3,7 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { instant } from "../../lib/base/time.ts";
 import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
-import { CLAIMS, claimsAbout } from "../../lib/protocol/job/run_claim.ts";
+import { claimsAbout } from "../../lib/protocol/job/run_claim.ts";
 import { GuardedRun } from "../../lib/worker/guarded_run.ts";
 import { GuardedRuns } from "../../lib/worker/guarded_runs.ts";
 import { jobOf } from "../mesh/queued.ts";
@@ -40,7 +40,7 @@ function scene() {
       }
     },
     claimed() {
-      const metadata = { tags: [], properties: { [CLAIMS]: runs.claims } };
+      const metadata = { tags: [], properties: { runs: runs.claims } };
       const worker = { peer_id: ADA, alive: true, status: "available", metadata } as const;
       return claimsAbout(mandateOf("long"), worker).map(({ state }) => state);
     },

@@ -20,6 +20,7 @@ import { resumptionText } from "../../keeper/core/resumption_text.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
@@ -264,11 +265,11 @@ function outputLines(
 
 function workerText({ worker, available }: JobProgress): string {
   if (worker === undefined) return "";
-  const model = worker.metadata.properties["gpu_model"];
+  const model = propertyOf(worker.metadata, "gpu_model");
   const info = [
     formatMemory(gpuMemoryMb(worker.metadata)),
     // A worker without a GPU reports the model `none`.
-    ...(typeof model === "string" ? [model === "none" ? "no GPU" : cleanText(model)] : []),
+    ...(model !== undefined ? [model === "none" ? "no GPU" : cleanText(model)] : []),
     ...(available === undefined ? [] : [`1 of ${available} available`]),
   ];
   return `${cleanText(workerName(worker))} (${info.filter((note) => note !== "-").join(", ")})`;

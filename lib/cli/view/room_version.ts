@@ -1,13 +1,13 @@
 /** Shows the sleap-rtc versions in a room, if any differs from this program's. */
 
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { Column } from "./table.ts";
 
 /** Returns the version that a worker reports. */
 function versionOf({ metadata }: WorkerView): string | undefined {
-  const stated = metadata.properties["sleap_rtc_version"];
-  return typeof stated === "string" ? stated : undefined;
+  return propertyOf(metadata, "sleap_rtc_version");
 }
 
 function isOther(version: string | undefined): boolean {

@@ -7,9 +7,10 @@ import { formatDuration } from "../../base/time.ts";
 import { namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, paint, wrapText } from "../../protocol/name/terminal_text.ts";
 import { awaitsRestart, isTryingTrainer } from "../../protocol/worker/fitness.ts";
-import { isLockedByOthers } from "../../protocol/worker/gpu_fit.ts";
+import { isLockedByOthers, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import { holdOn } from "../../protocol/worker/hold.ts";
 import { announcementOf, isPool, poolText } from "../../protocol/worker/pool.ts";
+import { type PropertyName, propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { timeLeftMs } from "../../protocol/worker/time_left.ts";
@@ -152,11 +153,16 @@ export function faultLines(
   nameOf: (peerId: PeerId) => string,
 ): string[] {
   return workers.filter(({ alive }) => alive).flatMap((worker) => {
-    const { trainer_fault: fault, tried_runner: runner } = worker.metadata.properties;
-    const gpus = slotsOf(worker).flatMap(({ metadata: { properties: { gpu_index, gpu_fault } } }) =>
-      typeof gpu_fault === "string" ? `GPU ${gpu_index} is out of service: ${gpu_fault}` : []
-    );
-    const trainer = typeof fault === "string" ? [`${runner} failed its self-test: ${fault}`] : [];
+    const fault = propertyOf(worker.metadata, "trainer_fault");
+    const runner = propertyOf(worker.metadata, "tried_runner");
+    const gpus = slotsOf(worker).flatMap(({ metadata }) => {
+      const [index, reason] = [
+        propertyOf(metadata, "gpu_index"),
+        propertyOf(metadata, "gpu_fault"),
+      ];
+      return reason === undefined ? [] : `GPU ${index} is out of service: ${reason}`;
+    });
+    const trainer = fault !== undefined ? [`${runner} failed its self-test: ${fault}`] : [];
     return [...trainer, ...gpus].map((text) => `${nameOf(worker.peer_id)}: ${cleanText(text)}`);
   });
 }
@@ -166,8 +172,9 @@ function commandLines(
   workers: readonly WorkerView[],
   nameOf: (peerId: PeerId) => string,
 ): string[] {
-  return workers.flatMap(({ peer_id, alive, metadata: { properties: { commands } } }) => {
-    if (!alive || !Array.isArray(commands)) return [];
+  return workers.flatMap(({ peer_id, alive, metadata }) => {
+    const commands = propertyOf(metadata, "commands");
+    if (!alive || commands === undefined) return [];
     return [cleanText(`${nameOf(peer_id)} offers \`sleap-rtc run\`: ${commands.join(", ")}`)];
   });
 }
@@ -190,22 +197,19 @@ export function statusText(view: WorkerView): string {
   if (isPool(view)) return view.alive ? "pool" : "pool (not responding)";
   if (!view.alive && view.status !== "left") return `${view.status} (offline)`;
   if (isTryingTrainer(view)) return `${view.status} (self-test running)`;
-  const { properties } = view.metadata;
-  if (typeof properties["gpu_fault"] === "string") return `${view.status} (GPU failed)`;
-  if (typeof properties["trainer_fault"] === "string") return `${view.status} (trainer failed)`;
-  if (isLockedByOthers(properties)) return `${view.status} (locked by another program)`;
+  const { metadata } = view;
+  if (propertyOf(metadata, "gpu_fault") !== undefined) return `${view.status} (GPU failed)`;
+  if (propertyOf(metadata, "trainer_fault") !== undefined) return `${view.status} (trainer failed)`;
+  if (isLockedByOthers(metadata.properties)) return `${view.status} (locked by another program)`;
   const hold = holdOn(view);
   if (hold !== undefined) {
     return `${view.status === "available" ? "" : `${view.status}, `}held by ${hold.person}`;
   }
-  return properties["gpu_in_use_by_others"] === true
-    ? `${view.status} (in use by others)`
-    : view.status;
+  return isUsedByOthers(metadata.properties) ? `${view.status} (in use by others)` : view.status;
 }
 
-function property(view: WorkerView, name: string): string {
-  const value = view.metadata.properties[name];
-  return value === undefined || value === null ? "-" : String(value);
+function property(view: WorkerView, name: PropertyName): string {
+  return String(propertyOf(view.metadata, name) ?? "-");
 }
 
 /** A line for each pool, and one for all workers that have a time limit. */

@@ -8,6 +8,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { LinkRates } from "../../client/room/link_rates.ts";
 import { clientName, namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
@@ -175,15 +176,14 @@ function workerColumns(
 /** Formats GPU memory as `3.1/24 GB`, or only the total if the worker does not report its use. */
 function memoryText({ metadata }: WorkerView): string {
   const total = gpuMemoryMb(metadata);
-  const used = metadata.properties["gpu_memory_used_mb"];
-  if (total <= 0 || typeof used !== "number" || used < 0) return formatMemory(total);
+  const used = propertyOf(metadata, "gpu_memory_used_mb");
+  if (total <= 0 || used === undefined || used < 0) return formatMemory(total);
   const unitMb = total < 1_000 ? 1 : 1_000;
   return `${Number((used / unitMb).toFixed(1))}/${formatMemory(total)}`;
 }
 
 function modelText({ metadata }: WorkerView): string {
-  const model = metadata.properties["gpu_model"];
-  return typeof model === "string" && model !== "" ? model : "-";
+  return propertyOf(metadata, "gpu_model") || "-";
 }
 
 type QueueRow = Waiting & { readonly place: string };

@@ -6,6 +6,7 @@ import type { RoomChange } from "../../client/room/room_change.ts";
 import type { WatchEvent } from "../../client/room/room_watch.ts";
 import { ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerView } from "../../protocol/worker/worker.ts";
 
@@ -118,7 +119,7 @@ function stateOf(worker: WorkerView): string {
 
 /** Returns a prefix such as `GPU 2 ` if the worker has several GPUs. */
 function gpuText({ slots }: WorkerView, { metadata }: WorkerView): string {
-  return slots === undefined ? "" : `GPU ${Number(metadata.properties["gpu_index"])} `;
+  return slots === undefined ? "" : `GPU ${propertyOf(metadata, "gpu_index") ?? "?"} `;
 }
 
 function differenceOf(before: WorkerView, after: WorkerView): string {

@@ -6,6 +6,7 @@ import { diskAmount } from "../../os/disk_space.ts";
 import type { DiskReport } from "../../protocol/link/disk_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { appleGpuModel, isLockedByOthers } from "../../protocol/worker/gpu_fit.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
 import type { Finding } from "./finding.ts";
 
@@ -23,9 +24,9 @@ export function healthOf(
     const next = "check that its computer is on and online, then restart `sleap-rtc worker` there";
     return { part: "worker", result: "error", message, next, kind: "no_worker" };
   }
-  const { gpu_fault: gpu, trainer_fault: trainer, gpu_model: model } = metadata.properties;
-  for (const [part, fault] of [["GPU", gpu], ["trainer", trainer]] as const) {
-    if (typeof fault !== "string") continue;
+  for (const [part, property] of [["GPU", "gpu_fault"], ["trainer", "trainer_fault"]] as const) {
+    const fault = propertyOf(metadata, property);
+    if (fault === undefined) continue;
     const message = `The ${part} on ${name} is not working: ${fault}`;
     const repair = part === "GPU"
       ? ""
@@ -33,11 +34,10 @@ export function healthOf(
     const next = `ask the worker's owner to fix it${repair}; other workers can still run jobs`;
     return { part: "worker", result: "error", message, next, kind: "no_worker" };
   }
-  const broken = slots.find(({ properties }) => "gpu_fault" in properties)?.properties;
-  if (broken !== undefined) {
-    const message = `GPU ${broken["gpu_index"]} on ${name} is out of service: ${
-      broken["gpu_fault"]
-    }`;
+  for (const slot of slots) {
+    const fault = propertyOf(slot, "gpu_fault");
+    if (fault === undefined) continue;
+    const message = `GPU ${propertyOf(slot, "gpu_index")} on ${name} is out of service: ${fault}`;
     return { part: "worker", result: "warning", message, next: "ask the worker's owner to fix it" };
   }
   if (isLockedByOthers(metadata.properties)) {
@@ -50,12 +50,13 @@ export function healthOf(
     };
   }
   const memory = gpuMemoryMb(metadata);
-  const card = typeof model === "string" && model !== "none" ? `${model}, ` : "";
+  const model = propertyOf(metadata, "gpu_model") ?? "none";
+  const card = model !== "none" ? `${model}, ` : "";
   const has = memory === 0
     ? appleGpuModel(metadata.properties) ?? "no GPU"
     : `${card}${Math.floor(memory / 1_000)} GB of GPU memory`;
-  const count = metadata.properties["gpu_count"];
-  const of = typeof count === "number" ? ` (the largest of ${count} GPUs)` : "";
+  const count = propertyOf(metadata, "gpu_count");
+  const of = count !== undefined ? ` (the largest of ${count} GPUs)` : "";
   return { part: "worker", result: "ok", message: `${name} is ${status}: ${has}${of}` };
 }
 

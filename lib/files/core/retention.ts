@@ -8,6 +8,7 @@
 
 import { KEEP_DAYS_MAX } from "../../base/limits.ts";
 import { DAY_MS } from "../../base/time.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 
 /** How long unfetched results are kept by default. */
@@ -16,13 +17,11 @@ export const KEEP_DAYS_DEFAULT = 90;
 export const SPARE_DAYS = 7;
 /** Spare items, and likewise history items, kept in one place. Higher: slower listings. */
 export const COUNT_MAX = 200;
-/** The worker property that says for how many days it keeps unfetched results. */
-export const KEEP_DAYS_PROPERTY = "keep_results_days";
 
 /** Returns for how many days a worker keeps undownloaded results, if it publishes that. */
 export function keepDaysOf(worker: Pick<WorkerEntry, "metadata"> | undefined): number | undefined {
-  const days = worker?.metadata.properties[KEEP_DAYS_PROPERTY];
-  return typeof days === "number" && days >= 1 && days <= KEEP_DAYS_MAX ? days : undefined;
+  const days = worker && propertyOf(worker.metadata, "keep_results_days");
+  return days !== undefined && days >= 1 && days <= KEEP_DAYS_MAX ? days : undefined;
 }
 
 /** What would be lost with a stored item. */

@@ -7,6 +7,7 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
 import { isLeaving } from "../../protocol/worker/leaving.ts";
 import { isPool, poolOf } from "../../protocol/worker/pool.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { SeenWorker } from "./presence.ts";
 
 /** Keepers of each task, on different machines if possible. A record lists up to `HOLDERS_MAX`. */
@@ -30,7 +31,7 @@ export interface KeeperInfo {
 /** Returns whether a worker leaves by itself, so that it must not be a task's only keeper. */
 export function isTemporary({ metadata }: Pick<SeenWorker, "metadata">): boolean {
   return !isPool({ metadata }) &&
-    ["started_by", "time_left_ms"].some((name) => name in metadata.properties);
+    (propertyOf(metadata, "started_by") ?? propertyOf(metadata, "time_left_ms")) !== undefined;
 }
 
 /**
@@ -49,7 +50,10 @@ export function chooseKeeper(
   { info, self, keepers, isEnding = false, isExcluded }: KeeperInfo,
 ): PeerId | undefined {
   const byId = new Map(workers.map((worker) => [worker.peer_id, worker]));
-  const machineOf = (id: PeerId) => byId.get(id)?.metadata.properties["machine"] ?? id;
+  const machineOf = (id: PeerId) => {
+    const worker = byId.get(id);
+    return (worker && propertyOf(worker.metadata, "machine")) ?? id;
+  };
   const machines = new Set(keepers.map(machineOf));
   const staying = keepers.filter((id) => {
     const worker = byId.get(id);

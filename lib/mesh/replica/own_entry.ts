@@ -1,6 +1,7 @@
 /** Composes this worker's own entry, for the room state, the server and elections. */
 
 import type { PeerId } from "../../base/id.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { FREE_SLOT } from "../../protocol/worker/slots.ts";
 import {
   type CurrentJob,
@@ -59,7 +60,7 @@ export class OwnEntry {
   /** The metadata for the server, with the status among the properties. */
   get presence(): Metadata {
     const { metadata, status } = this.#entry;
-    return { tags: metadata.tags, properties: { ...metadata.properties, status } };
+    return { ...metadata, properties: { ...metadata.properties, status } };
   }
 
   /** The entry without the queue's holds. */
@@ -111,6 +112,7 @@ export class OwnEntry {
 }
 
 /** A worker whose only idle GPU has failed is not available. */
-function rankOf({ status, properties }: SlotEntry): number {
-  return "gpu_fault" in properties ? SHOWN_FIRST.length : SHOWN_FIRST.indexOf(status);
+function rankOf(slot: SlotEntry): number {
+  const hasFailed = propertyOf(slot, "gpu_fault") !== undefined;
+  return hasFailed ? SHOWN_FIRST.length : SHOWN_FIRST.indexOf(slot.status);
 }

@@ -5,11 +5,10 @@
 import { createHash } from "node:crypto";
 import { hostname } from "node:os";
 import type { RoomId } from "../../base/id.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import { outwardAddresses, recentInterfaces } from "../link/webrtc/host_address.ts";
 
-/** The property with a worker's machine hash. */
-export const MACHINE = "machine";
 /** Hexadecimal digits of the hash. Higher: longer entries; lower: collisions between machines. */
 const DIGITS = 16;
 
@@ -19,8 +18,8 @@ export function machineHash(roomId: RoomId, machine: string = machineName()): st
 }
 
 /** Whether a peer's metadata names the machine with that hash. */
-export function isOnMachine({ properties }: Pick<Metadata, "properties">, mark: string): boolean {
-  return properties[MACHINE] === mark;
+export function isOnMachine(metadata: Pick<Metadata, "properties">, mark: string): boolean {
+  return propertyOf(metadata, "machine") === mark;
 }
 
 /**

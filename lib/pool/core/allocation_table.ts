@@ -5,6 +5,7 @@
 
 import { formatDuration, type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";
 import { isTryingTrainer } from "../../protocol/worker/fitness.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { type Allocation, hasEnded } from "./allocation.ts";
 
@@ -109,8 +110,8 @@ export class AllocationTable {
   }
 }
 
-function workerFault({ metadata: { properties } }: WorkerEntry): string | undefined {
-  const { trainer_fault: trainer, gpu_fault: gpu } = properties;
-  if (typeof gpu === "string") return `a broken GPU: ${gpu}`;
-  return typeof trainer === "string" ? `a trainer that does not work: ${trainer}` : undefined;
+function workerFault({ metadata }: WorkerEntry): string | undefined {
+  const [gpu, trainer] = [propertyOf(metadata, "gpu_fault"), propertyOf(metadata, "trainer_fault")];
+  if (gpu !== undefined) return `a broken GPU: ${gpu}`;
+  return trainer !== undefined ? `a trainer that does not work: ${trainer}` : undefined;
 }

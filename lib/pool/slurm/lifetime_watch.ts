@@ -4,6 +4,7 @@ import type { Log } from "../../base/log.ts";
 import { type Clock, formatDuration, msBetween, SECOND_MS } from "../../base/time.ts";
 import { PROCESS_START } from "../../os/clock.ts";
 import { pause } from "../../os/pause.ts";
+import { declaredProperties } from "../../protocol/worker/property.ts";
 import { timeLeftProperties } from "../../protocol/worker/time_left.ts";
 import { checkRetirement, type Lifetime } from "../core/lifetime.ts";
 import type { ManagedWorker, WorkerManager } from "./worker_manager.ts";
@@ -28,10 +29,10 @@ export class LifetimeWatch implements WorkerManager {
 
   get properties(): WorkerManager["properties"] {
     const { startedBy, timeLimitMs } = this.#options;
-    return {
+    return declaredProperties({
       ...(timeLimitMs < Infinity && timeLeftProperties(timeLimitMs, this.#ageMs)),
       ...(startedBy !== undefined && { started_by: startedBy }),
-    };
+    });
   }
 
   async run(worker: ManagedWorker, ended: AbortSignal): Promise<void> {

@@ -5,6 +5,7 @@ import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
 import { poolText, SEATS } from "../../protocol/worker/pool.ts";
+import { declaredProperties } from "../../protocol/worker/property.ts";
 import { timeLeftProperties } from "../../protocol/worker/time_left.ts";
 import { Pool, type PoolSettings } from "../core/pool.ts";
 import type { PoolInput, SchedulerRequest } from "../core/pool_step.ts";
@@ -41,7 +42,10 @@ export class PoolRunner implements WorkerManager {
 
   get properties(): WorkerManager["properties"] {
     const { clock, timeLimitMs } = this.#options;
-    return { ...this.#pool.announcement(clock.now()), ...timeLeftProperties(timeLimitMs, 0) };
+    return declaredProperties({
+      ...this.#pool.announcement(clock.now()),
+      ...timeLeftProperties(timeLimitMs, 0),
+    });
   }
 
   readonly findJob = (jobId: JobId): Promise<string | undefined> =>

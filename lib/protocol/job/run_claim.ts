@@ -9,11 +9,9 @@ import { z } from "zod";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import { jobIdSchema } from "../name/name.ts";
+import { propertyOf } from "../worker/property.ts";
 import type { WorkerEntry } from "../worker/worker.ts";
 import { type Mandate, RUNS_MAX } from "./run.ts";
-
-/** The property with a worker's claims. */
-export const CLAIMS = "runs";
 
 /** The state of a run on its worker. */
 export const runStateSchema = z.enum([
@@ -95,8 +93,7 @@ export function uncheckedClaims(worker: Claimant): RunClaim[] {
 }
 
 function linesOf({ metadata }: Claimant): readonly string[] {
-  const lines = metadata.properties[CLAIMS];
-  return Array.isArray(lines) ? lines : [];
+  return propertyOf(metadata, "runs") ?? [];
 }
 
 function parse(line: string): RunClaim[] {

@@ -9,9 +9,6 @@ import { taskInfoSchema, taskRecordSchema, TASKS_MAX } from "../job/task.ts";
 import { personSchema } from "../member/person.ts";
 import { jobIdSchema } from "../name/name.ts";
 
-/** The property that marks a worker with at least one task record. */
-export const TASKS_PROPERTY = "has_tasks";
-
 /** Tasks in one message. A message must also fit into `LINK_MESSAGE_BYTES_MAX`. */
 export const TASKS_PER_MESSAGE = 2_000;
 

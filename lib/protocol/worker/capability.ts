@@ -3,10 +3,8 @@
  * mix.
  */
 
-import type { Metadata, Property } from "./worker.ts";
-
-/** The property that lists them. */
-const CAPABILITIES = "capabilities";
+import { declaredProperties, propertyOf } from "./property.ts";
+import type { Metadata, Properties } from "./worker.ts";
 
 /**
  * - `queue`: serves the queue in the room state.
@@ -78,12 +76,11 @@ const KNOWN: readonly Capability[] = [
 ];
 
 /** Returns the property that advertises this version's capabilities. */
-export function capabilityProperties(): Readonly<Record<string, Property>> {
-  return { [CAPABILITIES]: [...KNOWN] };
+export function capabilityProperties(): Properties {
+  return declaredProperties({ capabilities: [...KNOWN] });
 }
 
 /** Whether a worker advertises `capability`. */
-export function isCapable({ properties }: Metadata, capability: Capability): boolean {
-  const named = properties[CAPABILITIES];
-  return Array.isArray(named) && named.includes(capability);
+export function isCapable(metadata: Metadata, capability: Capability): boolean {
+  return propertyOf(metadata, "capabilities")?.includes(capability) ?? false;
 }

@@ -6,6 +6,7 @@ import { formatDuration } from "../../base/time.ts";
 import { gpuShortage } from "./gpu_fit.ts";
 import type { Listed } from "./match.ts";
 import { announcementOf, isPool, poolOf, poolText, prospectiveWorker } from "./pool.ts";
+import { propertyOf } from "./property.ts";
 import type { Needs } from "./queue_message.ts";
 import { timeLeftMs } from "./time_left.ts";
 
@@ -24,13 +25,14 @@ export function unfitReason(member: Listed, needs: Needs): string | undefined {
   }
   const lack = needs.cpu_only ? undefined : gpuShortage(worker, needs);
   if (lack !== undefined) return lack;
-  const { trainer_fault: trainerFault, tried_runner: tried } = worker.metadata.properties;
-  if (needs.runner === tried && typeof trainerFault === "string") {
+  const trainerFault = propertyOf(worker.metadata, "trainer_fault");
+  const tried = propertyOf(worker.metadata, "tried_runner");
+  if (needs.runner === tried && trainerFault !== undefined) {
     return `failed its ${tried} self-test: ${trainerFault}`;
   }
-  const runners = worker.metadata.properties["runners"];
+  const runners = propertyOf(worker.metadata, "runners");
   // A worker that lists no runners is assumed to fit, and may refuse later.
-  if (!Array.isArray(runners) || runners.includes(needs.runner)) return undefined;
+  if (runners === undefined || runners.includes(needs.runner)) return undefined;
   return `lacks the runner ${needs.runner}`;
 }
 
@@ -53,10 +55,10 @@ export function maintenanceReason(worker: Pick<Listed, "metadata">, nowMs: numbe
 
 /** Whether a worker is still running its trainer's startup self-test. */
 export function isTryingTrainer({ metadata }: Pick<Listed, "metadata">): boolean {
-  return metadata.properties["is_trying_trainer"] === true;
+  return propertyOf(metadata, "is_trying_trainer") === true;
 }
 
 /** Whether a worker's program or trainer was replaced while it ran, so that it refuses jobs. */
 export function awaitsRestart({ metadata }: Pick<Listed, "metadata">): boolean {
-  return metadata.properties["needs_restart"] === true;
+  return propertyOf(metadata, "needs_restart") === true;
 }

@@ -1,9 +1,7 @@
 /** A busy worker's estimate of when it will be free, and the throttle on publishing it. */
 
-import type { Property, WorkerView } from "./worker.ts";
-
-/** The property with the estimate, in milliseconds since 1970 on the worker's clock. */
-const FREE_AT = "free_at_ms";
+import { declaredProperties, propertyOf } from "./property.ts";
+import type { Properties, WorkerView } from "./worker.ts";
 
 /** Smaller changes of the estimate are not published. Lower: more changes to the room state. */
 const CHANGE_MIN_MS = 60_000;
@@ -22,16 +20,15 @@ export interface PublishedFreeTime {
 }
 
 /** The properties of a worker that expects to be free at `freeAtMs`. */
-export function freeProperties(freeAtMs: number | undefined): Readonly<Record<string, Property>> {
-  return freeAtMs === undefined ? {} : { [FREE_AT]: Math.round(freeAtMs) };
+export function freeProperties(freeAtMs: number | undefined): Properties {
+  return freeAtMs === undefined ? {} : declaredProperties({ free_at_ms: Math.round(freeAtMs) });
 }
 
 /** Returns when a busy worker expects to be free, or `undefined` if it has no estimate. */
 export function freeAtMsOf(
   { metadata, current_job }: Pick<WorkerView, "metadata" | "current_job">,
 ): number | undefined {
-  const stated = metadata.properties[FREE_AT];
-  return current_job !== null && typeof stated === "number" ? stated : undefined;
+  return current_job === null ? undefined : propertyOf(metadata, "free_at_ms");
 }
 
 /** Whether `expected` differs enough from the published estimate to publish it now. */

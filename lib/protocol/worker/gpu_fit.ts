@@ -3,6 +3,7 @@
  */
 
 import { freeAtMsOf } from "./free_time.ts";
+import { propertyOf } from "./property.ts";
 import type { Needs } from "./queue_message.ts";
 import { slotsOf, type Slotted } from "./slots.ts";
 import { gpuMemoryMb, type Properties, type WorkerEntry } from "./worker.ts";
@@ -20,18 +21,19 @@ export type GpuNeeds = Pick<
 export function gpuUnfitReason(properties: Properties, needs: GpuNeeds): string | undefined {
   const memoryMb = gpuMemoryMb({ properties });
   if (memoryMb < needs.min_gpu_memory_mb) return `has ${memoryMb} MB of GPU memory`;
-  const { gpu_fault: fault, gpu_memory_free_mb: freeMb } = properties;
-  if (typeof fault === "string") return `has a GPU that failed: ${fault}`;
+  const fault = propertyOf({ properties }, "gpu_fault");
+  if (fault !== undefined) return `has a GPU that failed: ${fault}`;
   if (isLockedByOthers(properties)) {
     return "has a GPU in exclusive mode that another program is using";
   }
-  if (needs.suspects?.includes(String(properties["gpu_uuid"]))) {
+  if (needs.suspects?.includes(String(propertyOf({ properties }, "gpu_uuid")))) {
     return "has already failed to run this job on its GPU";
   }
   // Free memory matters only if other programs use the GPU. An earlier job's memory is released
   // before ours starts.
   const leastMb = Math.max(needs.min_gpu_memory_mb, needs.free_gpu_memory_mb ?? 0);
-  if (isUsedByOthers(properties) && typeof freeMb === "number" && freeMb < leastMb) {
+  const freeMb = propertyOf({ properties }, "gpu_memory_free_mb") ?? Infinity;
+  if (isUsedByOthers(properties) && freeMb < leastMb) {
     return `has ${freeMb} MB of GPU memory free; the rest is in use by others`;
   }
   return undefined;
@@ -39,17 +41,18 @@ export function gpuUnfitReason(properties: Properties, needs: GpuNeeds): string 
 
 /** Whether a program other than our jobs uses the GPU. */
 export function isUsedByOthers(properties: Properties): boolean {
-  return properties["gpu_in_use_by_others"] === true;
+  return propertyOf({ properties }, "gpu_in_use_by_others") === true;
 }
 
 /** Whether another program holds a GPU in exclusive compute mode, so that no job can start on it. */
 export function isLockedByOthers(properties: Properties): boolean {
-  return properties["gpu_locked_by_others"] === true;
+  return propertyOf({ properties }, "gpu_locked_by_others") === true;
 }
 
 /** The model of an Apple GPU, which has no memory of its own and so reports 0 MB by default. */
-export function appleGpuModel({ gpu_model: model }: Properties): string | undefined {
-  return typeof model === "string" && model.endsWith(" (MPS)") ? model : undefined;
+export function appleGpuModel(properties: Properties): string | undefined {
+  const model = propertyOf({ properties }, "gpu_model");
+  return model?.endsWith(" (MPS)") ? model : undefined;
 }
 
 /**
@@ -103,7 +106,7 @@ export function gpuShortage(worker: Slotted, needs: GpuNeeds): string | undefine
   const { gpus = 1 } = needs;
   const { length } = fittingSlotsOf(worker, needs);
   if (length >= gpus) return undefined;
-  if (length > 0 && worker.slots === undefined && "gpu_count" in worker.metadata.properties) {
+  if (length > 0 && worker.slots === undefined && propertyOf(worker.metadata, "gpu_count")) {
     return "has GPUs that cannot be listed until the server and all workers are updated";
   }
   if (length > 0) return `has ${length} of the ${gpus} GPUs that the job needs`;

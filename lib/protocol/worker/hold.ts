@@ -2,6 +2,7 @@
 
 import { personOf } from "../member/person.ts";
 import type { JobClient } from "../name/peer_name.ts";
+import { declaredProperties, propertyOf } from "./property.ts";
 import type { Metadata } from "./worker.ts";
 
 /** Reserves a worker for one person's jobs until a deadline. */
@@ -13,13 +14,15 @@ export interface WorkerHold {
 
 /** The properties of a worker under `hold`. */
 export function holdProperties(hold: WorkerHold | undefined): Metadata["properties"] {
-  return hold === undefined ? {} : { held_for: hold.person, held_until_ms: hold.untilMs };
+  if (hold === undefined) return {};
+  return declaredProperties({ held_for: hold.person, held_until_ms: hold.untilMs });
 }
 
 /** The hold on `worker`, if there is one. The worker withdraws it when the time is up. */
 export function holdOn(worker: { readonly metadata: Metadata }): WorkerHold | undefined {
-  const { held_for: person, held_until_ms: untilMs } = worker.metadata.properties;
-  if (typeof person !== "string" || typeof untilMs !== "number") return undefined;
+  const person = propertyOf(worker.metadata, "held_for");
+  const untilMs = propertyOf(worker.metadata, "held_until_ms");
+  if (person === undefined || untilMs === undefined) return undefined;
   return { person, untilMs };
 }
 

@@ -1,9 +1,11 @@
 /** Matches workers against query filters. The admin, the server and clients share this rule. */
 
 import type { PeerId } from "../../base/id.ts";
-import type { Condition, Filters } from "./query.ts";
+import { satisfies } from "./condition.ts";
+import { propertyType } from "./property.ts";
+import type { Filters, WorkerList } from "./query.ts";
 import { slotsOf, type Slotted } from "./slots.ts";
-import { gpuMemoryMb, type Property } from "./worker.ts";
+import { gpuMemoryMb } from "./worker.ts";
 
 /** The part of an entry that filters read. */
 export interface Listed extends Slotted {
@@ -23,37 +25,24 @@ function slotMatches(worker: Listed, filters: Filters): boolean {
   return Object.entries(filters.properties ?? {}).every(([name, wanted]) => {
     // The original keeps the status among the properties, and its clients ask for it there.
     const value = name === "status" ? worker.status : worker.metadata.properties[name];
-    return satisfies(value, conditionOf(wanted));
+    return satisfies(name, value, wanted);
   });
 }
 
-function satisfies(value: Property | undefined, condition: Condition): boolean {
-  const { $eq, $ne, $gte, $lte, $gt, $lt, $in } = condition;
-  if ($eq !== undefined && !equal(value, $eq)) return false;
-  if ($ne !== undefined && equal(value, $ne)) return false;
-  if ($in !== undefined && !$in.some((item) => equal(value, item))) return false;
-  const order = (bound: string | number) => compare(value, bound);
-  if ($gte !== undefined && !(order($gte) >= 0)) return false;
-  if ($lte !== undefined && !(order($lte) <= 0)) return false;
-  if ($gt !== undefined && !(order($gt) > 0)) return false;
-  if ($lt !== undefined && !(order($lt) < 0)) return false;
-  return true;
-}
-
-/** Returns NaN, which fails every comparison, if the two values cannot be ordered. */
-function compare(value: Property | undefined, bound: string | number): number {
-  if (typeof value === "number" && typeof bound === "number") return value - bound;
-  if (typeof value === "string" && typeof bound === "string") {
-    return value < bound ? -1 : value > bound ? 1 : 0;
-  }
-  return NaN;
-}
-
-function equal(one: Property | undefined, other: Property): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
-}
-
-function conditionOf(wanted: Property | Condition): Condition {
-  const bare = typeof wanted !== "object" || wanted === null || Array.isArray(wanted);
-  return bare ? { $eq: wanted } : wanted;
+/**
+ * Asks for the workers that match `filters`, and checks conditions on versions and lists here. An
+ * admin or server of release 0.3.0 or earlier would compare those as text.
+ */
+export async function askMatching<Answer extends { readonly list: WorkerList }>(
+  filters: Filters,
+  ask: (filters: Filters) => Promise<Answer>,
+): Promise<Answer> {
+  const conditions = Object.entries(filters.properties ?? {});
+  const sent = conditions.filter(([name]) =>
+    propertyType(name) !== "version" && propertyType(name) !== "list"
+  );
+  if (sent.length === conditions.length) return await ask(filters);
+  const answer = await ask({ ...filters, properties: Object.fromEntries(sent) });
+  const workers = answer.list.workers.filter((worker) => matches(worker, filters));
+  return { ...answer, list: { ...answer.list, workers } };
 }

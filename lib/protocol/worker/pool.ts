@@ -9,25 +9,20 @@ import { SLOTS_MAX, WORKERS_MAX } from "../../base/limits.ts";
 import { bindingIn, haveOneKey } from "../name/identity.ts";
 import { workerName } from "../name/peer_name.ts";
 import type { Listed } from "./match.ts";
+import { propertyOf } from "./property.ts";
 
 /**
  * Every possible seat number, including those of an earlier run of the pool with a higher limit.
  */
 export const SEATS: readonly number[] = Array.from({ length: WORKERS_MAX - 1 }, (_, at) => at + 1);
 
-/** The properties of a pool's entry. */
+/** The properties that a pool must have, with their limits. */
 const announcementSchema = z.object({
-  /** The scheduler that starts its workers, such as `Slurm`. */
   pool: z.string(),
-  /** Its status, as a phrase to follow its name. */
   pool_status: z.string(),
-  /** When its next worker is expected to start, in ms since 1970. */
   pool_start_at_ms: z.number().min(0).max(8e15).nullable(),
-  /** Why that worker is pending, in the scheduler's words. */
   pool_reason: z.string().nullable(),
-  /** GPUs of each worker. */
   pool_gpus: z.int().min(1).max(SLOTS_MAX),
-  /** Memory of their largest GPU in MB; null until it is known. */
   pool_gpu_memory_mb: z.number().nullable(),
 });
 export type PoolAnnouncement = z.infer<typeof announcementSchema>;
@@ -45,8 +40,8 @@ export function isPool(member: Pick<Listed, "metadata">): boolean {
 
 /** The pool that started `worker`. Only a worker that has the pool's key can claim one. */
 export function poolOf(worker: Pick<Listed, "peer_id" | "metadata">): PeerId | undefined {
-  const pool = worker.metadata.properties["started_by"];
-  const isOwn = typeof pool === "string" && isPeerId(pool) && haveOneKey(pool, worker.peer_id);
+  const pool = propertyOf(worker.metadata, "started_by");
+  const isOwn = pool !== undefined && isPeerId(pool) && haveOneKey(pool, worker.peer_id);
   return isOwn ? pool : undefined;
 }
 

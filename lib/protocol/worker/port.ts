@@ -1,6 +1,7 @@
 /** A worker's TCP port as it appears in its properties, so that every member can remember it. */
 
 import { z } from "zod";
+import { declaredProperties, propertyOf } from "./property.ts";
 import type { Metadata, Properties } from "./worker.ts";
 
 /**
@@ -20,16 +21,18 @@ export type PortAddress = z.infer<typeof portAddressSchema>;
 
 /** The properties that announce a port. The certificate is split into lines because strings are limited. */
 export function portProperties({ addresses, port, certificate }: PortAddress): Properties {
-  return {
+  return declaredProperties({
     direct_addresses: addresses,
     direct_port: port,
     direct_certificate: certificate.split("\n"),
-  };
+  });
 }
 
 /** The port that a worker announces; `undefined` if it has none or runs an older version. */
-export function portOf({ properties }: Pick<Metadata, "properties">): PortAddress | undefined {
-  const { direct_addresses: addresses, direct_port: port, direct_certificate: lines } = properties;
-  if (!Array.isArray(lines)) return undefined;
-  return portAddressSchema.safeParse({ addresses, port, certificate: lines.join("\n") }).data;
+export function portOf(metadata: Pick<Metadata, "properties">): PortAddress | undefined {
+  const certificate = propertyOf(metadata, "direct_certificate")?.join("\n");
+  if (certificate === undefined) return undefined;
+  const addresses = propertyOf(metadata, "direct_addresses");
+  const port = propertyOf(metadata, "direct_port");
+  return portAddressSchema.safeParse({ addresses, port, certificate }).data;
 }

@@ -1,9 +1,11 @@
 /** Reads the slots and jobs of a worker's entry, the same way for one GPU as for several. */
 
 import { decodeJson } from "../name/decode.ts";
+import { declaredProperties, propertyOf } from "./property.ts";
 import {
   type CurrentJob,
   currentJobSchema,
+  type Metadata,
   type Properties,
   type SlotWork,
   type WorkerEntry,
@@ -34,7 +36,7 @@ export function slotsOf<Worker extends Slotted>(worker: Worker): readonly Worker
       metadata: {
         tags: metadata.tags,
         properties: Object.assign({}, metadata.properties, properties),
-      },
+      } satisfies Required<Metadata>,
     })
   );
 }
@@ -64,18 +66,16 @@ export function jobsOf(
   return [...jobs.values(), ...onCpu.filter((job) => !jobs.has(`${job.job_id} ${job.client_id}`))];
 }
 
-/** The property that lists the runs in CPU slots, each as JSON. Earlier releases ignore it. */
-const CPU_JOBS = "cpu_jobs";
-
 /** Returns the property that advertises the runs in a worker's CPU slots. */
 export function cpuJobProperties(jobs: readonly CurrentJob[]): Properties {
-  return jobs.length === 0 ? {} : { [CPU_JOBS]: jobs.map((job) => JSON.stringify(job)) };
+  if (jobs.length === 0) return {};
+  return declaredProperties({ cpu_jobs: jobs.map((job) => JSON.stringify(job)) });
 }
 
 /** The runs of `worker` that have released their GPUs. */
 export function cpuJobsOf({ status, metadata }: Slotted): readonly SlottedJob[] {
-  const listed = metadata.properties[CPU_JOBS];
-  if (!Array.isArray(listed) || status === "left") return [];
+  const listed = propertyOf(metadata, "cpu_jobs");
+  if (listed === undefined || status === "left") return [];
   return listed.slice(0, CPU_SLOTS_MAX).flatMap((text) => {
     const job = decodeJson(text, currentJobSchema);
     return job.ok ? [{ isStarted: true, gpus: 0, ...job.value }] : [];

@@ -4,6 +4,7 @@
  */
 
 import type { Listed } from "./match.ts";
+import { propertyOf } from "./property.ts";
 
 /** Steps over a worker's life. Higher: more changes to the room state; lower: more time goes unused. */
 const STEPS = 20;
@@ -16,6 +17,5 @@ export function timeLeftProperties(limitMs: number, ageMs: number): { time_left_
 
 /** Returns the lower bound on a worker's remaining time, or `Infinity` if it has no limit. */
 export function timeLeftMs({ metadata }: Pick<Listed, "metadata">): number {
-  const stated = metadata.properties["time_left_ms"];
-  return typeof stated === "number" ? stated : Infinity;
+  return propertyOf(metadata, "time_left_ms") ?? Infinity;
 }

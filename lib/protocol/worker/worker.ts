@@ -5,6 +5,7 @@ import { METADATA_BYTES_MAX, SLOTS_MAX } from "../../base/limits.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
+import { propertyOf } from "./property.ts";
 
 /** A worker's status. `left` means that it shut down gracefully. */
 export const workerStatusSchema = z.enum([
@@ -28,7 +29,7 @@ export const propertySchema = z.union([
 export type Property = z.infer<typeof propertySchema>;
 
 const propertiesSchema = z.record(z.string().min(1).max(64), propertySchema);
-/** Named properties of a peer or a GPU. */
+/** Named properties of a peer or a GPU. `property.ts` declares a worker's. */
 export type Properties = z.infer<typeof propertiesSchema>;
 
 /** The tags and properties that queries can filter on. */
@@ -100,6 +101,5 @@ export type WorkerView = z.infer<typeof workerViewSchema>;
  * filters use this value.
  */
 export function gpuMemoryMb(metadata: Pick<Metadata, "properties">): number {
-  const stated = metadata.properties["gpu_memory_mb"];
-  return typeof stated === "number" && Number.isFinite(stated) ? stated : 0;
+  return propertyOf(metadata, "gpu_memory_mb") ?? 0;
 }

@@ -4,7 +4,8 @@ import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { Gpu, GpuReading, GpuSource } from "./gpu.ts";
 import { hasForeignProcess, type ProcessLookup } from "./ownership.ts";
-import { type GpuStatus, gpuStatusOf, GpuStatusThrottle } from "./status_throttle.ts";
+import { type GpuStatus, gpuStatusOf } from "./gpu_properties.ts";
+import { GpuStatusThrottle } from "./status_throttle.ts";
 
 /** Polling interval. Higher: other users are noticed later; lower: `nvidia-smi` costs more CPU. */
 const POLL_MS = 10 * SECOND_MS;

@@ -3,6 +3,7 @@
 import type { JobId } from "../../base/id.ts";
 import type { Clock } from "../../base/time.ts";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import type { Gpu } from "../gpu/gpu.ts";
 import { awaitRelease } from "../gpu/gpu_release.ts";
@@ -45,7 +46,7 @@ export class JobGpu {
 
   /** Why no job can run on it now, if so. */
   get refusal(): string | undefined {
-    const fault = this.properties["gpu_fault"];
+    const fault = propertyOf(this, "gpu_fault");
     return fault === undefined ? undefined : `The worker's GPU has failed: ${fault}`;
   }
 

@@ -9,6 +9,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, formatDuration, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
+import { declaredProperties } from "../../protocol/worker/property.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { patchWarning } from "../../sleap/runner/patch_notice.ts";
@@ -103,19 +104,27 @@ export class TrainerWatch {
   /** The trainer's properties in the worker's entry. */
   get properties(): Properties {
     const { runner: tried_runner } = this.#options;
-    if (this.fault !== undefined) return { tried_runner, trainer_fault: this.fault };
+    if (this.fault !== undefined) {
+      return declaredProperties({ tried_runner, trainer_fault: this.fault });
+    }
     const isWaiting = ({ testing, fault }: Slot) => testing !== undefined || fault !== undefined;
-    if (this.#slots.every(isWaiting)) return { tried_runner, is_trying_trainer: true };
+    if (this.#slots.every(isWaiting)) {
+      return declaredProperties({ tried_runner, is_trying_trainer: true });
+    }
     const devices = this.#slots.flatMap(({ passed }) => [...passed.values()]);
-    return devices.length === 0 ? {} : { tried_runner, trainer_device: devices[0] ?? null };
+    return devices.length === 0
+      ? {}
+      : declaredProperties({ tried_runner, trainer_device: devices[0] ?? null });
   }
 
   /** A slot's additional properties. Every release keeps jobs off a GPU with `gpu_fault`. */
   propertiesOf(position: number): Properties {
     const { testing, fault } = this.#slots[position] ?? {};
-    if (testing !== undefined) return { is_trying_trainer: true };
+    if (testing !== undefined) return declaredProperties({ is_trying_trainer: true });
     if (fault === undefined || this.fault !== undefined) return {};
-    return { gpu_fault: `${this.#options.runner} failed its self-test: ${fault}` };
+    return declaredProperties({
+      gpu_fault: `${this.#options.runner} failed its self-test: ${fault}`,
+    });
   }
 
   /** Tests all idle slots at once. Resolves when each has a result. */

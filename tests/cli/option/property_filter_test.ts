@@ -1,7 +1,7 @@
 /** Tests the parsing of `--property` conditions. */
 
-import { deepEqual, equal, throws } from "node:assert/strict";
-import { propertyFilter } from "../../../lib/cli/option/property_filter.ts";
+import { deepEqual, equal, match, throws } from "node:assert/strict";
+import { conditionWarnings, propertyFilter } from "../../../lib/cli/option/property_filter.ts";
 
 Deno.test("conditions become filters", () => {
   const cases: [string[], unknown][] = [
@@ -26,4 +26,31 @@ Deno.test("incomplete and contradictory conditions are refused", () => {
     throws(() => propertyFilter([text]), /is not a condition/, text);
   }
   throws(() => propertyFilter(["a=1", "a=2"]), /two = conditions on a/);
+});
+
+Deno.test("a value keeps the type of its property", () => {
+  const cases: [string, unknown][] = [
+    ["cuda_version>=12.10", { cuda_version: { $gte: "12.10" } }],
+    ["cuda_version in 11.8, 12", { cuda_version: { $in: ["11.8", "12"] } }],
+    ["worker_name=007", { worker_name: { $eq: "007" } }],
+    ["mounts=2026", { mounts: { $eq: "2026" } }],
+    ["gpu_count>1", { gpu_count: { $gt: 1 } }],
+    ["is_sandboxed=true", { is_sandboxed: { $eq: true } }],
+  ];
+  for (const [text, wanted] of cases) {
+    deepEqual([propertyFilter([text]), conditionWarnings([text])], [wanted, []]);
+  }
+});
+
+Deno.test("a condition that does not fit its property gets a warning", () => {
+  const cases = [
+    ["cuda>=12", /Did you mean cuda_version\?/],
+    ["constructor=1", /not a known property.*discover --json/],
+    ["gpu_memory_mb>=16GB", /a number without a unit, not "16GB"/],
+    ["cuda_version in 12,latest", /a version such as 12.4, not "latest"/],
+    ["cuda_version=12.x", /a version such as/],
+    ["is_sandboxed=yes", /true or false/],
+    ["sleap_nn_versions>0.3", /has no order/],
+  ] as const;
+  for (const [text, wanted] of cases) match(conditionWarnings([text]).join(), wanted);
 });

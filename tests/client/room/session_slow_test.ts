@@ -6,7 +6,7 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { type Discovery, Session, type SessionOptions } from "../../../lib/client/room/session.ts";
 import { WorkerClient } from "../../../lib/client/room/worker_client.ts";
 import type { LinkBackend } from "../../../lib/net/link/lifecycle/link.ts";
-import { MACHINE, machineHash } from "../../../lib/net/room/machine_hash.ts";
+import { machineHash } from "../../../lib/net/room/machine_hash.ts";
 import { SignalClient } from "../../../lib/net/room/signal_client.ts";
 import { newLinkId } from "../../../lib/os/random_ids.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
@@ -62,9 +62,9 @@ async function enterWorker(
 
 Deno.test("session: it knows which workers are on its machine, whenever they joined", () =>
   SignalingLab.with(async ({ room }) => {
-    const properties = { [MACHINE]: machineHash(room.roomId) };
+    const properties = { machine: machineHash(room.roomId) };
     const early = await enterWorker(room, "early", properties);
-    const far = await enterWorker(room, "far", { [MACHINE]: "0123456789abcdef" });
+    const far = await enterWorker(room, "far", { machine: "0123456789abcdef" });
     const session = await Session.open(optionsFor(room));
     const late = await enterWorker(room, "late", properties);
     await until("the late one", () => session.isNear(late.peerId));
@@ -76,7 +76,7 @@ Deno.test("session: it knows which workers are on its machine, whenever they joi
 
 Deno.test("worker link: only the first attempt assumes that a worker is on this machine", () =>
   SignalingLab.with(async ({ room }) => {
-    const near = await enterWorker(room, "near", { [MACHINE]: machineHash(room.roomId) });
+    const near = await enterWorker(room, "near", { machine: machineHash(room.roomId) });
     const session = await Session.open(optionsFor(room));
     const tried: unknown[] = [];
     const memory = new MemoryBackend();

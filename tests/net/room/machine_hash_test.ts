@@ -2,12 +2,7 @@
 
 import { equal, match, notEqual } from "node:assert/strict";
 import type { NetworkInterfaceInfo } from "node:os";
-import {
-  isOnMachine,
-  MACHINE,
-  machineHash,
-  machineName,
-} from "../../../lib/net/room/machine_hash.ts";
+import { isOnMachine, machineHash, machineName } from "../../../lib/net/room/machine_hash.ts";
 import { roomOf } from "../link/hello_self.ts";
 
 const ROOM = roomOf("room12345");
@@ -43,7 +38,7 @@ for (
   ] as const
 ) {
   Deno.test(`machine mark: ${isSame ? "the same for" : "not that of"} ${what}`, () => {
-    const metadata = { properties: { [MACHINE]: machineHash(ROOM, name) } };
+    const metadata = { properties: { machine: machineHash(ROOM, name) } };
     equal(isOnMachine(metadata, machineHash(ROOM, HERE)), isSame);
   });
 }
@@ -56,5 +51,5 @@ Deno.test("machine mark: it is an opaque hash that differs between rooms", () =>
 
 Deno.test("machine mark: a peer without a mark counts as another machine", () => {
   equal(isOnMachine({ properties: {} }, machineHash(ROOM)), false);
-  equal(isOnMachine({ properties: { [MACHINE]: null } }, machineHash(ROOM)), false);
+  equal(isOnMachine({ properties: { machine: null } }, machineHash(ROOM)), false);
 });

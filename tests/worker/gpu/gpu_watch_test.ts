@@ -5,7 +5,7 @@ import type { LogLevel } from "../../../lib/base/log.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { Gpu, GpuReading, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { GpuWatch } from "../../../lib/worker/gpu/gpu_watch.ts";
-import type { GpuStatus } from "../../../lib/worker/gpu/status_throttle.ts";
+import type { GpuStatus } from "../../../lib/worker/gpu/gpu_properties.ts";
 import { until } from "../../support/condition.ts";
 
 const GPU: Gpu = {

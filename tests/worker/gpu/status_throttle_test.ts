@@ -9,8 +9,8 @@ import {
   gpuProperties,
   type GpuStatus,
   gpuStatusOf,
-  GpuStatusThrottle,
-} from "../../../lib/worker/gpu/status_throttle.ts";
+} from "../../../lib/worker/gpu/gpu_properties.ts";
+import { GpuStatusThrottle } from "../../../lib/worker/gpu/status_throttle.ts";
 
 const GPU: Gpu = {
   state: "well",
