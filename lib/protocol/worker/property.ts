@@ -50,7 +50,7 @@ const GPU = {
 
 const PROGRAMS = {
   runners: ["list", "The runners that the worker offers"],
-  commands: ["list", "Its commands for `sleap-rtc run`"],
+  commands: ["list", "The programs that it offers to `run`"],
   supported_job_types: ["list", "Always `training` and `inference`"],
   is_sandboxed: ["boolean", "Jobs run in the sandbox"],
   sleap_nn_version: ["version", "Its default sleap-nn, unless a wrapper script starts that"],
