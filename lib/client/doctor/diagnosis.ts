@@ -1,6 +1,7 @@
 /** Runs the checks of `doctor`, from the server to a worker, in dependency order. */
 
 import { Failure } from "../../base/failure.ts";
+import { WEBSOCKET_ADVICE } from "../../net/paths/reverse_proxy.ts";
 import { clientName } from "../../protocol/name/peer_name.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { LinkedSession } from "../room/linked_session.ts";
@@ -75,6 +76,5 @@ function joinFailure({ kind, message: cause }: Failure, server: string): Finding
     return { part: "room", result: "error", message: cause, next, kind };
   }
   const message = `${server} responds, but the WebSocket connection failed`;
-  const next = "make sure that proxies and firewalls allow WebSockets over HTTP/1.1";
-  return { part: "server", result: "error", message, next, kind };
+  return { part: "server", result: "error", message, next: WEBSOCKET_ADVICE, kind };
 }

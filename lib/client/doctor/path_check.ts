@@ -28,7 +28,8 @@ export async function* checkPaths(
     disks = await tried.disks();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const next = "check that the server runs the same version and has not reached its relay limit";
+    const next = "check that any proxy passes WebSockets for /relay as well as /ws, and " +
+      "that the server runs the same version and has not reached its relay limit";
     const message = `The connection through the server failed: ${error.message}`;
     relayFault = { part: "relay", result: "warning", message, next };
   }

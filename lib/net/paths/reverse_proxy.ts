@@ -3,10 +3,17 @@
 import type { IncomingHttpHeaders } from "node:http";
 
 const GATEWAY_ERRORS = [502, 503, 504];
+/** The answers to a handshake that has lost its headers on the way. */
+const PLAIN_REQUEST_STATUSES = [200, 400, 404, 405, 426];
 /** A longer address is not shown. */
 const TARGET_LENGTH_MAX = 300;
 
-/** A redirect, or a proxy that cannot reach the server. The message is a clause about the address. */
+/** The remedy if HTTP reaches the server, but a WebSocket does not. */
+export const WEBSOCKET_ADVICE =
+  "make sure that proxies and firewalls allow WebSockets over HTTP/1.1, " +
+  "and pass on the Upgrade and Connection headers for /ws and /relay";
+
+/** A redirect, or a request that a proxy did not pass on. The message is a clause about the address. */
 export class ReverseProxyError extends Error {
   override readonly name = "ReverseProxyError";
   readonly next: string;
@@ -44,5 +51,19 @@ export function reverseProxyError(
   return new ReverseProxyError(
     `it redirects to ${address}`,
     "if that is your lab's server, give that address with --server",
+  );
+}
+
+/** Returns the problem if a WebSocket handshake was answered like an ordinary request. */
+export function droppedUpgradeError(
+  status: number,
+  headers: IncomingHttpHeaders,
+): ReverseProxyError | undefined {
+  // The server refuses a handshake in JSON, such as for a ticket or a limit.
+  const isJson = headers["content-type"]?.startsWith("application/json");
+  if (status === 429 || (isJson && !PLAIN_REQUEST_STATUSES.includes(status))) return undefined;
+  return new ReverseProxyError(
+    `it answers, but did not open a WebSocket (HTTP ${status})`,
+    `if the address is right, ${WEBSOCKET_ADVICE}`,
   );
 }

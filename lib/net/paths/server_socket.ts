@@ -2,7 +2,7 @@
 
 // @ts-types="@types/ws"
 import { WebSocket } from "ws";
-import { reverseProxyError } from "./reverse_proxy.ts";
+import { droppedUpgradeError, reverseProxyError } from "./reverse_proxy.ts";
 import { connectionOptions } from "./server_connection.ts";
 
 /** A WebSocket to the signaling server. */
@@ -43,7 +43,8 @@ export function openServerSocket(options: SocketOptions): ServerSocket {
   socket.once("close", () => closed.abort());
   socket.on("unexpected-response", (request, { statusCode = 0, headers }) => {
     const asked = new URL(`${server}${path}`);
-    const problem = reverseProxyError(statusCode, headers, asked, server);
+    const problem = reverseProxyError(statusCode, headers, asked, server) ??
+      droppedUpgradeError(statusCode, headers);
     request.emit("error", problem ?? new Error(`Unexpected server response: ${statusCode}`));
     request.destroy();
   });

@@ -44,3 +44,28 @@ for (const [what, answer, reason] of answers) {
     deepEqual(paths, ["/rtc/create-room", "/rtc/ws"]);
   });
 }
+
+Deno.test("a handshake that is answered like an ordinary request points to the proxy", async () => {
+  const cases = [
+    ["/ws", Response.json({}, { status: 404 }), true],
+    ["/relay", Response.json({}, { status: 404 }), true],
+    ["/ws", new Response("<html>"), true],
+    ["/ws", new Response("<html>", { status: 403 }), true],
+    ["/ws", Response.json({}, { status: 429 }), false],
+    ["/ws", Response.json({}, { status: 503 }), false],
+    ["/relay", Response.json({}, { status: 401 }), false],
+  ] as const;
+  for (const [path, response, isProxy] of cases) {
+    await using front = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      () => response,
+    );
+    const at = { server: `http://127.0.0.1:${front.addr.port}`, authority: undefined };
+    const socket = openServerSocket({ ...at, path, frameBytesMax: 100 });
+    const closed = new Promise((resolve) => socket.once("close", resolve));
+    const error = await new Promise((resolve) => socket.once("error", resolve));
+    await closed;
+    const problem = await explainConnectionError(error, at, new AbortController().signal);
+    equal(/WebSockets.*Upgrade.*\/relay/.test(problem?.next ?? ""), isProxy, `${response.status}`);
+  }
+});
