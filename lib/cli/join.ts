@@ -54,6 +54,7 @@ export const joinCommand = defineCommand({
     using _log = { [Symbol.dispose]: stop };
     const signal = io.interruption();
     const session = await Session.open({ room, identity, log, signal, needsServer: true });
+    const { outage } = session;
     await session.close();
 
     const { server, roomId, token, secret, authority } = room;
@@ -66,11 +67,13 @@ export const joinCommand = defineCommand({
     await rooms.save(saved);
     await selectRoom(roomId, io);
     const person = personOf({ client_id: session.peerId, pass });
+    if (outage !== undefined) io.err(cleanText(`Warning: ${outage.message}`));
     if (flags.json) io.out(jsonText({ ...roomJson(saved, rooms), person, role }));
     else {
       const name = person.startsWith("@") ? `the computer ${person.slice(1)}` : person;
       const label = roomLabel(roomId, saved.name);
-      io.out(cleanText(`Joined ${label} at ${server} as ${name} (role: ${role}).`));
+      const route = outage === undefined ? `at ${server}` : "through a worker, without its server,";
+      io.out(cleanText(`Joined ${label} ${route} as ${name} (role: ${role}).`));
       if (name !== person) {
         io.err(`This invite names no person, so your jobs are listed under ${person}.`);
       }

@@ -80,6 +80,8 @@ export const upCommand = defineCommand({
         atExit("the signaling server to stop", () => server.stop());
         return server.url;
       });
+      const watch = hosted.followAddress(log);
+      atExit("the new address to be saved", async () => await watch[Symbol.asyncDispose]());
       const user_invite = flags.noInvite ? null : await hosted.invite("user");
       if (!flags.json) printWelcome(hosted, user_invite, io);
       if (!flags.json && !flags.noDirect && !ALL_ADDRESSES.includes(flags.host ?? "::")) {

@@ -1,8 +1,9 @@
 /** Tests which address `up` puts into invites. */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { chooseUrl } from "../../lib/cli/room/hosted_room.ts";
+import { ADDRESS_CHECK_MS, chooseUrl, watchAddress } from "../../lib/cli/room/hosted_address.ts";
 import { lanAddresses } from "../../lib/net/room/lan_address.ts";
+import { holdTimers } from "../support/held_timers.ts";
 
 Deno.test("up: the default route comes first, VPNs and container bridges last", () => {
   const at = (address: string, internal = false) => [
@@ -41,5 +42,26 @@ Deno.test("up: the first address is kept for as long as the machine has it", () 
   ];
   for (const [state, available, url, address] of cases) {
     deepEqual(chooseUrl({ host: "0.0.0.0", port: 8080, ...state }, available), { url, address });
+  }
+});
+
+Deno.test("up: a new address is saved and reported once, and a lost network is not", async () => {
+  const first = "http://192.0.2.10:8080";
+  const cases = [[undefined, ["http://192.0.2.77:8080", first]], ["http://lab.test", []]] as const;
+  for (const [public_url, expected] of cases) {
+    using timers = holdTimers(ADDRESS_CHECK_MS);
+    const readings = [[], ["192.0.2.77"], [], ["192.0.2.77"], ["192.0.2.77", "192.0.2.10"]];
+    const saved: string[] = [];
+    const advised: unknown[] = [];
+    const watch = watchAddress({
+      place: { host: "0.0.0.0", port: 8080, address: "192.0.2.10", public_url },
+      url: public_url ?? first,
+      save: (url) => Promise.resolve(void saved.push(url)),
+      log: { write: (_, text) => advised.push(/`sleap-rtc join --server (\S+)`/.exec(text)?.[1]) },
+      addresses: () => readings.shift() ?? [],
+    });
+    for (const _ of readings) timers.fire();
+    await watch[Symbol.asyncDispose]();
+    deepEqual([saved, advised], [expected, expected]);
   }
 });

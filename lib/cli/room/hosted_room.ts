@@ -1,10 +1,11 @@
-/** Creates or reopens the room that `up` hosts, and chooses the address for its invites. */
+/** Creates or reopens the room that `up` hosts. */
 
-import { isIPv4, isIPv6 } from "node:net";
+import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { RoomId } from "../../base/id.ts";
 import { WORKERS_MAX } from "../../base/limits.ts";
+import type { Log } from "../../base/log.ts";
 import { quote } from "../../base/text.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { createRoom } from "../../client/room/room_api.ts";
@@ -22,6 +23,7 @@ import { newRoomSecret } from "../../settings/credentials.ts";
 import { readUpState, upFolder, type UpState, writeUpState } from "../../settings/up_state.ts";
 import { addressOf } from "../option/signal_option.ts";
 import type { Io } from "../terminal/io.ts";
+import { addressChangeText, chooseUrl, watchAddress } from "./hosted_address.ts";
 import { roomLabel, savedRooms, selectRoom } from "./saved_room.ts";
 
 interface HostFlags {
@@ -47,6 +49,8 @@ export interface HostedRoom {
    * Returns the shared invite for `role`. It stays the same across restarts until it is revoked.
    */
   invite(role: InviteRole): Promise<string>;
+  /** Keeps the saved room at this computer's current address, until it is disposed of. */
+  followAddress(log: Log): AsyncDisposable;
 }
 
 /** Ensures that only one `up` runs per installation. */
@@ -115,9 +119,7 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
   }
   if (key.server !== url) {
     await rooms.move(id, url);
-    io.err(
-      `Warning: the address changed from ${key.server} to ${url}. Members who cannot reach the old one must join again. A DNS name in --public-url avoids this.`,
-    );
+    io.err(`Warning: the ${addressChangeText(key.server, url)}`);
   }
   if (isLoopbackUrl(url)) {
     io.err(
@@ -134,23 +136,9 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
     }
     return encodeInvite({ ...key, server: url, token, room_key: roomKeyOf(key.token).publicKey });
   };
-  return { access, label, url, invite };
-}
-
-/**
- * Chooses the URL for invites, and the address to prefer next time. The first address stays
- * preferred while it is missing, because a service may start before the network does.
- */
-export function chooseUrl(
-  { host, port, public_url, address }: Pick<UpState, "host" | "port" | "public_url" | "address">,
-  available: readonly string[],
-): { url: string; address: string | undefined } {
-  const urlAt = (name: string): string => `http://${isIPv6(name) ? `[${name}]` : name}:${port}`;
-  if (public_url !== undefined) return { url: public_url, address };
-  if (host !== "0.0.0.0" && host !== "::") return { url: urlAt(host), address };
-  const usable = available.filter((one) => host === "::" || isIPv4(one));
-  const chosen = usable.find((one) => one === address) ?? usable[0];
-  return { url: urlAt(chosen ?? address ?? "127.0.0.1"), address: address ?? chosen };
+  const followAddress = (log: Log) =>
+    watchAddress({ place: state, url, save: (next) => rooms.move(id, next), log });
+  return { access, label, url, invite, followAddress };
 }
 
 async function createPermanentRoom(

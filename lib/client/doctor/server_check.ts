@@ -6,7 +6,11 @@ import { lookup } from "node:dns/promises";
 import { formatDuration, msBetween, SECOND_MS } from "../../base/time.ts";
 import { requestServer } from "../../net/paths/server_connection.ts";
 import { type Endpoint, endpointOf, proxyOf, throughProxy } from "../../net/paths/server_proxy.ts";
-import { explainBlockedNetwork, explainConnectionError } from "../../net/paths/connection_error.ts";
+import {
+  explainBlockedNetwork,
+  explainConnectionError,
+  NEW_ADDRESS_ADVICE,
+} from "../../net/paths/connection_error.ts";
 import { connectionCodes, connectTcp } from "../../net/paths/tcp_connection.ts";
 import { healthSchema, skewText } from "../../net/room/server_clock.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -98,11 +102,12 @@ async function portFault(
     return connectionCodes(error).includes("ECONNREFUSED")
       ? broken(
         `${name} is reachable, but nothing is listening on port ${port}`,
-        "run `sleap-rtc signal` on that computer",
+        "run `sleap-rtc signal` on that computer; " + NEW_ADDRESS_ADVICE,
       )
       : broken(
         `${name} is not responding on port ${port}`,
-        "check that it is running and that firewalls allow this TCP port; you may need a VPN",
+        "check that it is running and that firewalls allow this TCP port; you may need a VPN; " +
+          NEW_ADDRESS_ADVICE,
       );
   }
 }

@@ -310,6 +310,11 @@ export class Session {
     return this.#iceServers;
   }
 
+  /** Why the server is unavailable, if this session is using the workers without it. */
+  get outage(): Failure | undefined {
+    return this.#outage;
+  }
+
   /** Why the server has refused this client, if it has. */
   get refusal(): Failure | undefined {
     return this.#refusal;

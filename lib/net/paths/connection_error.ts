@@ -13,6 +13,10 @@ const INSPECT_MS = 3 * SECOND_MS;
 /** The codes of OpenSSL's certificate checks. */
 const CERTIFICATE_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$/;
 
+/** The way back into a room whose server has moved. */
+export const NEW_ADDRESS_ADVICE =
+  "if its address has changed, run `sleap-rtc join --server NEW_URL` with your invite";
+
 /** What is wrong with a server, and what to do next. */
 export interface ConnectionProblem {
   readonly reason: string;
@@ -81,7 +85,8 @@ function certificateProblem(
   if (Date.parse(certificate?.valid_to ?? "") < nowMs) {
     return {
       reason: "a certificate that has expired",
-      next: "the server's administrator must renew it; if it is new, set this computer's clock",
+      next:
+        "the server's administrator must renew it and restart the server; if it is new, set this computer's clock",
     };
   }
   if (Date.parse(certificate?.valid_from ?? "") > nowMs) {

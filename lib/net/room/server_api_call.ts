@@ -12,7 +12,7 @@ import { TOKEN_PROOF_HEADER, tokenProof } from "../../protocol/member/token_proo
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { requestServer } from "../paths/server_connection.ts";
 import { throughProxy } from "../paths/server_proxy.ts";
-import { explainConnectionError } from "../paths/connection_error.ts";
+import { explainConnectionError, NEW_ADDRESS_ADVICE } from "../paths/connection_error.ts";
 
 /** The response timeout. Higher: slow networks work; lower: a dead server is reported sooner. */
 const ANSWER_MS_MAX = 10 * SECOND_MS;
@@ -112,7 +112,8 @@ async function send(
     throw new Failure(
       "server_unreachable",
       `Cannot reach the signaling server at ${server}. Check your network and the address ` +
-        "(--server or SLEAP_RTC_SERVER), or start a server with `sleap-rtc signal`.",
+        "(--server or SLEAP_RTC_SERVER), or start a server with `sleap-rtc signal`; " +
+        `${NEW_ADDRESS_ADVICE}.`,
       { cause },
     );
   } finally {

@@ -21,7 +21,11 @@ import {
   type ToServer,
 } from "../../protocol/signal/signal_message.ts";
 import { openServerSocket, type ServerSocket } from "../paths/server_socket.ts";
-import { type ConnectionProblem, explainConnectionError } from "../paths/connection_error.ts";
+import {
+  type ConnectionProblem,
+  explainConnectionError,
+  NEW_ADDRESS_ADVICE,
+} from "../paths/connection_error.ts";
 import { isFinal, type Registrant, SignedRegistration } from "./registration.ts";
 import { SilenceTimer } from "./silence_timer.ts";
 
@@ -46,7 +50,7 @@ const BUFFERED_BYTES_MAX = 1024 * 1024;
 /** The advice for an unreachable server. */
 const NEXT_STEP =
   "check the address, and that the lab's computer is on and running `sleap-rtc up` or " +
-  "`sleap-rtc signal`";
+  "`sleap-rtc signal`; " + NEW_ADDRESS_ADVICE;
 
 const REGISTRY_IGNORED =
   "ENABLE_ROOM_REGISTRY=false has no effect with this server's version. Upgrade the server, or set " +
