@@ -138,7 +138,7 @@ export const workerCommand = defineCommand({
     }
     const room = roomAccessOf(config);
     if (isSavedUser(config)) throw new Failure("room_refused", USER_CANNOT_WORK);
-    return await serveRoom(flags, config, io, () => Promise.resolve({ room }));
+    return await serveRoom(flags, config, io, () => Promise.resolve({ room }), room);
   },
 });
 
@@ -147,6 +147,7 @@ export const workerCommand = defineCommand({
  *
  * @param openRoom Called once the worker's setup is known to be valid. Its `facts` are added to
  * the JSON ready line.
+ * @param existingRoom The same room, if it can be asked for its workers before that.
  */
 export async function serveRoom(
   flags: Omit<InferValue<typeof workerParser>, keyof RoomFlags> & Partial<RoomFlags>,
@@ -157,6 +158,7 @@ export async function serveRoom(
     worker: PeerId,
     atExit: AtExit,
   ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>,
+  existingRoom?: RoomAccess,
 ): Promise<number> {
   const { installationFolder } = await import("../settings/config.ts");
   const { loadIdentity } = await import("../settings/credentials.ts");
@@ -190,7 +192,13 @@ export async function serveRoom(
     if (smallAllocation !== undefined) log.write("warning", smallAllocation);
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
-    const { name, folder } = await claimPlace({ gpus: flags.gpus, config, home, identity }, log);
+    const listWorkers = existingRoom && (async () => {
+      const { discoverWorkers } = await import("../client/room/discovery.ts");
+      const options = { identity, log, signal: io.interruption() };
+      return (await discoverWorkers(existingRoom, {}, options)).list.workers;
+    });
+    const request = { gpus: flags.gpus, config, home, identity, listWorkers };
+    const { name, folder } = await claimPlace(request, log);
     const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),

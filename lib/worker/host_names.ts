@@ -35,6 +35,8 @@ export interface HostNames {
   readonly isInherited: boolean;
   /** The names that are this computer's for certain. */
   readonly own: readonly string[];
+  /** The names that other hardware has used. */
+  readonly foreign: readonly string[];
   readonly all: readonly string[];
 }
 
@@ -51,6 +53,7 @@ export async function readHostNames(home: string, host: HostIdentity): Promise<H
     current: current?.name,
     isInherited: current !== undefined && current.machine !== machine,
     own: namesOf(own),
+    foreign: namesOf(all.filter((record) => record.machine !== machine)),
     all: namesOf(all).toSorted(),
   };
 }

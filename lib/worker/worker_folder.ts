@@ -39,7 +39,7 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
     );
   }
   try {
-    const incarnation = await nextIncarnation(join(path, "incarnation"), nowMs);
+    const incarnation = await nextIncarnation(path, nowMs);
     return { path, incarnation, isLockLocal: lock.isLocal, [Symbol.dispose]: lock[Symbol.dispose] };
   } catch (error) {
     lock[Symbol.dispose]();
@@ -97,11 +97,16 @@ async function move(source: string, target: string): Promise<void> {
   await removeTree(source);
 }
 
+/** Returns the incarnation of the last start in that folder, or 0 if there was none. */
+export async function lastIncarnation(path: string): Promise<number> {
+  return Number(await readIfPresent(join(path, "incarnation")) ?? "0");
+}
+
 /** The number is saved before it is used, so it is never reused. */
 async function nextIncarnation(path: string, nowMs: number): Promise<number> {
-  const last = Number(await readIfPresent(path) ?? "0");
+  const last = await lastIncarnation(path);
   const incarnation = Math.max(Number.isSafeInteger(last) ? last + 1 : 0, Math.floor(nowMs));
-  await writeWhole(path, `${incarnation}\n`);
+  await writeWhole(join(path, "incarnation"), `${incarnation}\n`);
   return incarnation;
 }
 

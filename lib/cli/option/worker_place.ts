@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { Failure } from "../../base/failure.ts";
 import { isPeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { namesIn } from "../../os/folder_content.ts";
@@ -13,6 +14,7 @@ import {
   labelOf,
   PEER_NAME_LENGTH_MAX,
 } from "../../protocol/name/identity.ts";
+import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { Config } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import {
@@ -21,7 +23,7 @@ import {
   readHostNames,
   saveHostName,
 } from "../../worker/host_names.ts";
-import { isWorkerRunning } from "../../worker/worker_folder.ts";
+import { isWorkerRunning, lastIncarnation } from "../../worker/worker_folder.ts";
 
 /** Maximum number of earlier workers in a warning. */
 const NAMED_MAX = 3;
@@ -34,6 +36,8 @@ export interface WorkerPlace {
   readonly folder: string;
 }
 
+type ListedWorker = Pick<WorkerView, "peer_id" | "incarnation" | "alive">;
+
 /** What a worker's place depends on. */
 export interface PlaceRequest {
   /** The numbers of its GPUs, or none for all. */
@@ -44,6 +48,8 @@ export interface PlaceRequest {
   readonly identity: Pick<PeerIdentity, "peerIdOf">;
   /** Default: this computer. */
   readonly host?: HostIdentity;
+  /** Lists the room's workers. Absent if there is no room to ask yet. */
+  readonly listWorkers?: (() => Promise<readonly ListedWorker[]>) | undefined;
 }
 
 /** Returns the place of a worker that has been started here before. */
@@ -59,6 +65,8 @@ export async function findPlace(request: PlaceRequest): Promise<WorkerPlace> {
 /**
  * Returns the place of a worker that is about to start. Without a configured name, it keeps the one
  * that this computer has had, even if its host name is new.
+ *
+ * @throws {Failure} If that name was copied from another computer, whose worker is online.
  */
 export async function claimPlace(
   request: PlaceRequest,
@@ -73,8 +81,40 @@ export async function claimPlace(
   const isKnown = current !== undefined &&
     (!isInherited || await isStopped(placeOf(current, request)));
   const name = isKnown ? current : await nameForNewHost(host, names, request, log);
+  const place = placeOf(name, request);
+  if (names.foreign.includes(name) && await isStopped(place)) {
+    await refuseIfOnline(place, request, { hasRunHere: names.own.includes(name), log });
+  }
   await saveHostName(request.home, host, name, log);
-  return placeOf(name, request);
+  return place;
+}
+
+/**
+ * On disk, a cloned computer looks like the original with a new network card, so only the room can
+ * tell them apart. Its list may be outdated after a power cut, so this never renames the worker.
+ */
+async function refuseIfOnline(
+  { name, folder }: WorkerPlace,
+  { listWorkers, identity }: PlaceRequest,
+  { hasRunHere, log }: { readonly hasRunHere: boolean; readonly log: Log },
+): Promise<void> {
+  const workers = await listWorkers?.().catch((error: unknown) => {
+    if (!(error instanceof Failure)) throw error;
+    log.write("warning", `Cannot check whether another computer runs ${name}. ${error.message}`);
+    return [];
+  });
+  const online = workers?.find(({ peer_id, alive }) =>
+    alive && peer_id === identity.peerIdOf(name)
+  );
+  if (online === undefined) return;
+  // The room has not noticed yet that this computer's last process has ended.
+  if (hasRunHere && online.incarnation === await lastIncarnation(folder)) return;
+  throw new Failure(
+    "no_place",
+    `The worker ${name} is already online on another computer, from which this disk or home folder ` +
+      "was probably copied. Start this worker with its own --name. If this computer replaces that " +
+      "one, stop the worker there, and try again in a minute.",
+  );
 }
 
 async function nameForNewHost(

@@ -1,8 +1,10 @@
 /** Tests a worker's name and folder, also after its computer gets another host name. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { join, resolve } from "node:path";
-import { claimPlace, findPlace } from "../../../lib/cli/option/worker_place.ts";
+import { Failure } from "../../../lib/base/failure.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { claimPlace, findPlace, type PlaceRequest } from "../../../lib/cli/option/worker_place.ts";
 import { datedEntries } from "../../../lib/os/folder_content.ts";
 import { PEER_NAME_LENGTH_MAX } from "../../../lib/protocol/name/identity.ts";
 import { Config } from "../../../lib/settings/config.ts";
@@ -160,4 +162,33 @@ Deno.test("the host records of earlier releases tell a new machine from a rename
     const host = { hostname: "gpu1", machine: "m2" };
     const found = await findPlace({ gpus: [], config: new Config([]), home, identity, host });
     deepEqual([found.name, (await runOnce(home, "gpu1-old", "m1")).name], ["gpu1-2", "gpu1"]);
+  }));
+
+Deno.test("a cloned disk does not displace the original's worker", () =>
+  withFolder(async (home) => {
+    const claim = async (
+      hostname: string,
+      machine: string,
+      listWorkers: PlaceRequest["listWorkers"],
+    ) => {
+      const request = { gpus: [], config: new Config([]), home, identity, listWorkers };
+      return (await claimPlace({ ...request, host: { hostname, machine } }, SILENT_LOG)).name;
+    };
+    const listing = (incarnation: number, alive = true) => () =>
+      Promise.resolve([{ peer_id: identity.peerIdOf("gpu1"), incarnation, alive }]);
+    const refusal = { kind: "no_place", message: /gpu1 is already online.*--name/ };
+    const original = await runOnce(home, "gpu1", "m1");
+    equal(await claim("gpu1", "m1", () => fail("The original need not ask the room")), "gpu1");
+    await rejects(claim("gpu1", "m2", listing(original.incarnation)), refusal);
+    equal(await claim("gpu2", "m2", listing(original.incarnation)), "gpu2");
+
+    // This copy has started once while the original was off.
+    const { incarnation } = await runOnce(home, "gpu1", "m3");
+    for (const hostname of ["gpu1", "gpu3"]) {
+      await rejects(claim(hostname, "m3", listing(incarnation + 1)), refusal);
+    }
+    const unreachable = () => Promise.reject(new Failure("server_unreachable", "No answer"));
+    for (const room of [listing(incarnation), listing(incarnation + 1, false), unreachable]) {
+      equal(await claim("gpu1", "m3", room), "gpu1");
+    }
   }));
