@@ -148,8 +148,9 @@ async function printAnswer(
       jsonText({ ...list, epoch: list.term, via, ...answerer, ...room, took_ms: tookMs }),
     );
   }
-  const { workerLines } = await import("./view/worker_table.ts");
+  const { adminLines, workerLines } = await import("./view/worker_table.ts");
   for (const line of workerLines(list, answer, io, { showsAdmin: verbose })) io.out(line);
+  for (const line of verbose ? [] : adminLines(list)) io.out(line);
 }
 
 function filtersOf(

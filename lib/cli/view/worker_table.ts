@@ -114,6 +114,11 @@ export function workerLines(
   return [...tableLines(slots, columns, screen), "", ...footer];
 }
 
+/** Names the admin in a line of its own, which keeps the table's columns as scripts know them. */
+export function adminLines({ admin_peer_id: admin, workers }: WorkerList): string[] {
+  return admin === null ? [] : [cleanText(`Admin worker: ${namesAmong(workers)(admin)}`)];
+}
+
 function footerOf(
   list: WorkerList,
   answered: Answered,
@@ -195,6 +200,7 @@ function answererOf(answered: Answered, nameOf: (peerId: PeerId) => string): str
 /** Returns a worker's status, with any problem that affects it. */
 export function statusText(view: WorkerView): string {
   if (isPool(view)) return view.alive ? "pool" : "pool (not responding)";
+  if (!view.alive && view.status === "available") return "offline";
   if (!view.alive && view.status !== "left") return `${view.status} (offline)`;
   if (isTryingTrainer(view)) return `${view.status} (self-test running)`;
   const { metadata } = view;

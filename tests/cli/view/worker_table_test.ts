@@ -1,7 +1,7 @@
 /** Tests the content and width of the worker table. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { workerLines } from "../../../lib/cli/view/worker_table.ts";
+import { adminLines, workerLines } from "../../../lib/cli/view/worker_table.ts";
 import { decode } from "../../../lib/protocol/name/decode.ts";
 import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
@@ -50,10 +50,10 @@ const ADMIN = { via: "admin", tookMs: 3.21 } as const;
 
 Deno.test("the table lists the workers and the source of the answer", () => {
   deepEqual(workerLines(LIST, ADMIN, { columns: 100, isColored: false }, { showsAdmin: true }), [
-    "WORKER   STATUS               GPU MEMORY  MODEL      JOB           OWNER       SEEN",
-    "gpu-a *  available               24.5 GB  RTX A5000  -             -           0ms ago",
-    "gpu-b    busy                      16 GB  RTX A5000  job-12345678  ann@laptop  340ms ago",
-    "gpu-c    available (offline)           -  -          -             -           -",
+    "WORKER   STATUS     GPU MEMORY  MODEL      JOB           OWNER       SEEN",
+    "gpu-a *  available     24.5 GB  RTX A5000  -             -           0ms ago",
+    "gpu-b    busy            16 GB  RTX A5000  job-12345678  ann@laptop  340ms ago",
+    "gpu-c    offline             -  -          -             -           -",
     "",
     "3 workers, 1 available, admin gpu-a, answered by admin in 3.2 ms",
     "* admin",
@@ -128,7 +128,7 @@ Deno.test("a shared or failed GPU is shown beside the status", () => {
     [{ gpu_in_use_by_others: true }, true, "available (in use by others)"],
     [{ gpu_in_use_by_others: false }, true, "available"],
     [{ gpu_in_use_by_others: true, gpu_fault: "GPU is lost" }, true, "available (GPU failed)"],
-    [{ gpu_in_use_by_others: true }, false, "available (offline)"],
+    [{ gpu_in_use_by_others: true }, false, "offline"],
     [{ is_trying_trainer: true }, true, "available (self-test running)"],
     [{ trainer_fault: "No module named 'torch'" }, true, "available (trainer failed)"],
   ];
@@ -175,12 +175,12 @@ Deno.test("versions are shown only if one differs from ours", () => {
 Deno.test("on narrow screens the less important columns go first", () => {
   const heads: [number, string[]][] = [
     [100, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER", "SEEN"]],
-    [82, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER"]],
-    [70, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB", "OWNER"]],
-    [56, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB"]],
-    [42, ["WORKER", "STATUS", "GPU", "MEMORY"]],
-    [32, ["WORKER", "STATUS"]],
-    [28, ["WORKER", "STATUS"]],
+    [72, ["WORKER", "STATUS", "GPU", "MEMORY", "MODEL", "JOB", "OWNER"]],
+    [60, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB", "OWNER"]],
+    [46, ["WORKER", "STATUS", "GPU", "MEMORY", "JOB"]],
+    [32, ["WORKER", "STATUS", "GPU", "MEMORY"]],
+    [22, ["WORKER", "STATUS"]],
+    [18, ["WORKER", "STATUS"]],
   ];
   for (const [columns, wanted] of heads) {
     const lines = workerLines(LIST, ADMIN, { columns, isColored: false });
@@ -228,4 +228,10 @@ Deno.test("colors appear only if enabled", () => {
   ok(!plain.includes("\u001b"));
   // deno-lint-ignore no-control-regex -- colours are what is removed
   equal(colored.replace(/\u001b\[\d+m/g, ""), plain);
+});
+
+Deno.test("the admin is named even if a filter hides its row", () => {
+  deepEqual(adminLines(LIST), ["Admin worker: gpu-a"]);
+  deepEqual(adminLines({ ...LIST, workers: [] }), ["Admin worker: gpu-a"]);
+  deepEqual(adminLines({ ...LIST, admin_peer_id: null }), []);
 });
