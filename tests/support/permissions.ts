@@ -4,6 +4,7 @@
 const PURE_FOLDERS = [
   "base",
   "client/core",
+  "conformance",
   "files/core",
   "keeper/core",
   "mesh",
@@ -11,9 +12,10 @@ const PURE_FOLDERS = [
   "signaling/rooms",
   "worker/core",
 ];
-/** The files in those folders that need a permission, such as for a transcript or the YAML parser. */
+/** The files in those folders that need a permission, such as for a transcript or a socket. */
 const IMPURE_FILES = [
   "transcript_test.ts",
+  "conformance/signaling_test.ts",
   "mesh/view/subscribers_test.ts",
   "worker/core/jobs/eligibility_test.ts",
   "worker/core/slot/slot_pace_test.ts",

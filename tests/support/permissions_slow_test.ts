@@ -13,7 +13,9 @@ async function denoTest(...args: readonly string[]): Promise<string> {
 
 Deno.test("without permissions, the pure tests pass and the others name the flag", async () => {
   const output = await denoTest();
-  for (const folder of ["mesh/election", "mesh/replica", "mesh/queue", "keeper/core"]) {
+  for (
+    const folder of ["conformance", "mesh/election", "mesh/replica", "mesh/queue", "keeper/core"]
+  ) {
     match(output, new RegExp(`^running [1-9]\\d* tests from \\./tests/${folder}/`, "m"));
   }
   match(output, /Run `deno test -P`/);
