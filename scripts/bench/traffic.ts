@@ -17,6 +17,7 @@ import { type Traffic, TrafficMeter } from "./lab/traffic_meter.ts";
 const WAIT_MS = 120_000;
 /** A status display that refreshes every second, for a minute. */
 const REFRESHES = 60;
+const UNITS = ["requests", "upgrades", "messages", "bytes"] as const;
 const PARTS = [
   "start",
   "first_command",
@@ -56,7 +57,7 @@ export const bench: Bench = {
 };
 
 function compare(off: Traffic, on: Traffic): Measurement {
-  return Object.fromEntries((["requests", "messages", "bytes"] as const).flatMap((unit) => [
+  return Object.fromEntries(UNITS.flatMap((unit) => [
     [`${unit}_off`, off[unit]],
     [`${unit}_on`, on[unit]],
     ...off[unit] === 0
@@ -111,7 +112,12 @@ async function runWorkload({ workers, commands, bin }: Workload, hasMesh: boolea
   };
   const sum = (unit: keyof Traffic) =>
     Object.values(parts).reduce((total, part) => total + part[unit], 0);
-  const all = { requests: sum("requests"), messages: sum("messages"), bytes: sum("bytes") };
+  const all = {
+    requests: sum("requests"),
+    upgrades: sum("upgrades"),
+    messages: sum("messages"),
+    bytes: sum("bytes"),
+  };
   return { ...parts, all };
 }
 

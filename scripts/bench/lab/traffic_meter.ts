@@ -13,6 +13,8 @@ const READINGS_MAX = 40;
 export interface Traffic {
   /** HTTP requests, without WebSocket upgrades. */
   readonly requests: number;
+  /** HTTP requests that open a WebSocket. */
+  readonly upgrades: number;
   /** WebSocket frames, plus two for each request. Pings depend only on time, and are not counted. */
   readonly messages: number;
   /** TCP payload, including HTTP headers and pings. */
@@ -25,6 +27,7 @@ export class TrafficMeter implements AsyncDisposable {
   readonly #sockets = new Set<Socket>();
   readonly #proxy = createServer((socket) => this.#forward(socket));
   #bytes = 0;
+  #upgrades = 0;
 
   private constructor(server: string) {
     this.#server = new URL(server);
@@ -47,6 +50,7 @@ export class TrafficMeter implements AsyncDisposable {
     const after = await this.#readWhenQuiet();
     return {
       requests: after.requests - before.requests,
+      upgrades: after.upgrades - before.upgrades,
       messages: after.messages - before.messages,
       bytes: after.bytes - before.bytes,
     };
@@ -75,11 +79,19 @@ export class TrafficMeter implements AsyncDisposable {
         .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
     const requests = total("http_requests_total", /route="\/(metrics|ws)"/);
     const frames = total("frames_total", /type="p[io]ng"/);
-    return { requests, messages: frames + 2 * requests, bytes: this.#bytes };
+    return {
+      requests,
+      upgrades: this.#upgrades,
+      messages: frames + 2 * requests,
+      bytes: this.#bytes,
+    };
   }
 
   #forward(peer: Socket): void {
     const server = connect(Number(this.#server.port), this.#server.hostname);
+    peer.once("data", (head) => {
+      if (/^upgrade: websocket/im.test(head.toString())) this.#upgrades++;
+    });
     for (const [from, to] of [[peer, server], [server, peer]] as const) {
       this.#sockets.add(from);
       from.setNoDelay().pipe(to);
