@@ -18,9 +18,10 @@ Both versions are used from outside only. The groups of checks, for --only, are:
   upgraded     Finished, running and queued jobs survive an upgrade of all machines.
   stored       So do published models, installed trainers, `quality.csv`, a dashboard's link and
                the history of a watch.
+  records      So do the records of proofreading copies, of exports and of a lost copy of results.
 
 New keys and event types are allowed. A group is skipped if a release lacks a feature that it uses.
-The job groups are in scenarios.py, machine_fault.py and stored_data.py.
+The job groups are in scenarios.py, machine_fault.py, stored_data.py and stored_records.py.
 
 Each release's answers are recorded in tests/fixtures/release_answers, so its program runs only to
 store data for an upgrade or to share a room. After a change to the scripts that ask, the next run
@@ -45,7 +46,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "a2652985"
+LAST_RELEASE = "5f49df7c"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 

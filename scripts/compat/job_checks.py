@@ -16,6 +16,7 @@ from recording import SCRIPTS
 from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
 from stored_data import STAND_INS, InstalledRoom, stored
+from stored_records import QUALITY, STAGES, ProofreadingRoom, records
 from transcript import Entry, Transcript, entry_changes
 from verdict import FAULTS, fault_text
 
@@ -72,6 +73,13 @@ GROUPS = {
         ("old old old",),
         room_type=InstalledRoom,
         sources=(SCRIPTS / "stored_data.py", *sorted(STAND_INS.glob("*.*"))),
+    ),
+    "records": Group(
+        records,
+        ("review --swaps",),
+        ("old old old",),
+        room_type=ProofreadingRoom,
+        sources=(SCRIPTS / "stored_records.py", STAGES, QUALITY),
     ),
     "typescript": Group(scenarios.typescript_api, ("mod.ts",)),
     "cancelled": Group(scenarios.cancelled, (*SPLIT_JOBS, "rerun")),

@@ -1,0 +1,25 @@
+"""A stand-in for `numpy` and `h5py` that answers in place of an export or the quality measurement.
+
+No two tables are equal, so a replaced one shows. Every video has one possible swap.
+"""
+
+import json
+import runpy
+import sys
+from contextlib import suppress
+from pathlib import Path
+from uuid import uuid4
+
+SWAPS = {"count": 1, "frames": 2, "places": [{"kind": "contact", "range": [1, 2], "frame": 2}]}
+
+if "sleap_rtc_worker.export_predictions" in sys.modules:
+    Path(sys.argv[1]).with_suffix(".csv").write_text(f"export\n{uuid4()}\n")
+    sys.exit()
+if "sleap_rtc_worker.measure_quality" in sys.modules:
+    with suppress(SystemExit):
+        runpy.run_module("quality")
+    record = Path(sys.argv[-1])
+    measured = json.loads(record.read_text())
+    measured["videos"][0]["possible_swaps"] = SWAPS
+    record.write_text(json.dumps(measured))
+    sys.exit()
