@@ -2,7 +2,7 @@
 
 /**
  * A block is the unit that is checksummed, written, recorded and resent after a crash. Higher: a
- * crash or a corrupt byte costs more (0.4 s at werift's 10 MB/s), and both ends buffer more. Lower:
+ * crash or a corrupt byte costs more, and both ends buffer more. Lower:
  * more checksums to send and store (at 4 MiB, 5 GB is 1,193 blocks).
  */
 export const BLOCK_BYTES = 4 * 1024 * 1024;

@@ -24,7 +24,15 @@ Deno.test("ICE addresses are split into their parts", () => {
 
 Deno.test("each backend warns once about the ICE servers that it cannot use", () => {
   const servers = [
-    ...["turns:tls", "turn:udp", "turn:udp", "stun:plain", "stuns:secure"]
+    ...[
+      "turns:tls",
+      "turn:udp",
+      "turn:udp",
+      "turn:second",
+      "turn:third",
+      "stun:plain",
+      "stuns:secure",
+    ]
       .map((url) => ({ url, username: "lab", credential: "secret" })),
     { url: "turn:anonymous" },
     { url: "turn:lab:secret@bad:port" },
@@ -35,14 +43,17 @@ Deno.test("each backend warns once about the ICE servers that it cannot use", ()
     "turn:bad:port: the address must have the form stun:HOST:PORT or turn:HOST:PORT",
   ];
   const cases = [
-    ["native", "udp", "turns:tls: TURN over TCP or TLS needs --rtc werift"],
-    ["werift", "tls", "turn:udp: the werift backend's limit of TURN servers is 1"],
+    ["native", ["udp", "second"], [
+      "turns:tls: TURN over TCP or TLS needs --rtc werift",
+      "turn:third: the native backend's limit of TURN servers is 2",
+    ]],
+    ["werift", ["tls", "udp", "second", "third"], []],
   ] as const;
-  for (const [backend, turn, warning] of cases) {
+  for (const [backend, turn, own] of cases) {
     const warnings: string[] = [];
     const filter = new IceServerFilter(backend, { write: (_, text) => warnings.push(text) });
     filter.usable(servers);
-    deepEqual(filter.usable(servers).map(({ host }) => host), [turn, "plain"]);
-    deepEqual(warnings, [warning, ...common].map((text) => `Ignoring the ICE server ${text}`));
+    deepEqual(filter.usable(servers).map(({ host }) => host), [...turn, "plain"]);
+    deepEqual(warnings, [...own, ...common].map((text) => `Ignoring the ICE server ${text}`));
   }
 });

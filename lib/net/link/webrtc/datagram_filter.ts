@@ -1,7 +1,8 @@
 /**
  * Filters the datagrams of an open werift link, so that unauthenticated alerts, handshakes and STUN
  * requests never reach werift, and a stranger's data costs no decryption. This file parses DTLS 1.2
- * records (RFC 6347, 4.1) and uses werift's fields without importing it.
+ * records (RFC 6347, 4.1) and uses werift's fields without importing it. It would drop DTLS 1.3
+ * records, so that version must stay turned off.
  */
 
 import type { Buffer } from "node:buffer";
@@ -17,7 +18,7 @@ type Address = [host: string, port: number];
 
 /** A socket that receives datagrams. */
 interface Source {
-  onData: (datagram: Buffer, from: Address) => void;
+  onData(datagram: Buffer, from: Address, ...context: unknown[]): void;
 }
 
 /** An ICE candidate pair that has been checked. */
@@ -87,8 +88,8 @@ export function carriesData(datagram: Uint8Array): boolean {
 
 function filter(source: Source, passes: (datagram: Uint8Array, from: Address) => boolean): void {
   const deliver = source.onData;
-  source.onData = (datagram, from) => {
-    if (passes(datagram, from)) deliver(datagram, from);
+  source.onData = (datagram, from, ...context) => {
+    if (passes(datagram, from)) deliver(datagram, from, ...context);
   };
 }
 

@@ -26,8 +26,8 @@ const ICE_URL =
 const PLAIN_PORT = 3478;
 const TLS_PORT = 5349;
 const PORT_MAX = 65_535;
-/** TURN servers that each library uses. It ignores further ones. */
-const TURN_SERVERS_MAX: Readonly<Record<WebRtcName, number>> = { native: 2, werift: 1 };
+/** The native library ignores further TURN servers. werift uses them all. */
+const NATIVE_TURN_SERVERS_MAX = 2;
 /** Distinct warnings per process. The signaling server may announce new entries at any time. */
 const WARNINGS_MAX = 64;
 
@@ -83,13 +83,11 @@ export class IceServerFilter {
     const { kind, transport, username, credential } = endpoint;
     if (kind === "stun") return transport === "udp" ? undefined : "STUN works only over UDP";
     if (username === "" || credential === "") return "TURN needs a username and a credential";
-    if (this.#backend === "native" && transport !== "udp") {
-      return "TURN over TCP or TLS needs --rtc werift";
-    }
-    const limit = TURN_SERVERS_MAX[this.#backend];
-    return earlier.filter((other) => other.kind === "turn").length < limit
+    if (this.#backend === "werift") return undefined;
+    if (transport !== "udp") return "TURN over TCP or TLS needs --rtc werift";
+    return earlier.filter((other) => other.kind === "turn").length < NATIVE_TURN_SERVERS_MAX
       ? undefined
-      : `the ${this.#backend} backend's limit of TURN servers is ${limit}`;
+      : `the native backend's limit of TURN servers is ${NATIVE_TURN_SERVERS_MAX}`;
   }
 
   #warn({ url }: IceServer, problem: string): void {

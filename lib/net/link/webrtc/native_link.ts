@@ -16,7 +16,7 @@ type NativeIceServer = ConstructorParameters<
 >[1]["iceServers"][number];
 type DataChannel = ReturnType<PeerConnection["createDataChannel"]>;
 
-/** The data channel's label. It must be ASCII, or werift encodes the wrong length. */
+/** The data channel's label. */
 const LABEL = "sleap-rtc";
 /** Maximum frame size. Higher: werift cannot receive it; lower: more calls per byte. */
 const FRAME_BYTES_MAX = 64 * 1024;

@@ -22,7 +22,7 @@ type Library = typeof import("./werift_library.ts");
 type PeerConnection = InstanceType<Library["RTCPeerConnection"]>;
 type DataChannel = ReturnType<PeerConnection["createDataChannel"]>;
 
-/** The data channel's label. It must be ASCII, or werift encodes the wrong length. */
+/** The data channel's label. */
 const LABEL = "sleap-rtc";
 /** Maximum frame size. Higher: no faster, and a loss costs more; lower: more overhead. */
 const FRAME_BYTES_MAX = 16 * 1024;
@@ -67,6 +67,12 @@ class WeriftLink implements Link {
       iceUseDefaultStunServer: false,
       // By default werift omits loopback, veth and tun interfaces.
       iceAdditionalHostAddresses: [...hostAddresses()],
+      // Otherwise the peer's signals queue behind every silent STUN or TURN server.
+      iceGatheringCompletion: "standard",
+      // Otherwise STUN gets a socket of its own, whose backup checks double an idle link's cost.
+      iceInterfaceAddresses: { udp4: "0.0.0.0", udp6: "::" },
+      // Saves a key pair for each link. Frames are sealed, so nothing relies on the certificate.
+      certificateScope: "process",
     });
     this.#peer.onIceCandidate.subscribe((candidate) => {
       if (candidate === undefined || candidate.candidate === "") return;
@@ -79,7 +85,8 @@ class WeriftLink implements Link {
     });
     // The state is not enough: it stays `connected` for 30 s after the peer has closed.
     this.#peer.connectionStateChange.subscribe((state) => {
-      if (state === "failed" || state === "disconnected") this.#life.lost();
+      // werift reports `disconnected` after 5 s of silence, and recovers from it.
+      if (state === "failed") this.#life.lost();
       if (state === "closed") this.#life.end("The peer closed the connection");
     });
     this.#peer.onDataChannel.subscribe((channel) => {
@@ -170,7 +177,7 @@ class WeriftLink implements Link {
 
   async #offer(): Promise<void> {
     const offer = await this.#peer.createOffer();
-    // Send the offer before gathering candidates, so that a slow STUN server delays nothing.
+    // The offer must precede its candidates, because it starts the link at the peer.
     this.#life.signal({ kind: "offer", sdp: offer.sdp });
     await this.#peer.setLocalDescription(offer);
   }
