@@ -9,7 +9,7 @@ import { MINUTE_MS } from "../base/time.ts";
 import { recordClock } from "../files/jobs/clock_file.ts";
 import { DiskProbe } from "../files/mounts/disk_probe.ts";
 import type { BackendName, IceServer } from "../net/link/lifecycle/link.ts";
-import { selectBackend } from "../net/link/webrtc/backend.ts";
+import { selectBackend, selectMeshBackend } from "../net/link/webrtc/backend.ts";
 import { guardAgainstStrayFailures } from "../net/link/webrtc/guard.ts";
 import { DirectPort } from "../net/paths/direct_port.ts";
 import { loadAutomerge } from "../net/room/automerge_module.ts";
@@ -123,6 +123,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   await loadAutomerge();
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);
+  const meshBackend = await selectMeshBackend(options.rtc, backend, log);
   const peerId = identity.peerIdOf(options.name);
   await adoptOldFolder(folder.path, peerId, log);
   const over = Promise.withResolvers<void>();
@@ -296,6 +297,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     metadata: describeWorker(options, backend.name, dynamicInfo()),
     gpus: slots.properties,
     iceServers: options.iceServers,
+    meshBackend,
     port,
     log,
     doing: slots.work,

@@ -1,4 +1,4 @@
-/** Tests a room whose links are all werift's: its mesh, an election and a job. */
+/** Tests that the default mesh runs on werift, with an election, and a job from a werift client. */
 
 import assert from "node:assert/strict";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
@@ -21,13 +21,14 @@ function agreedAdmin(workers: readonly LabWorker[]): Promise<{ admin: LabWorker;
 }
 
 Deno.test({
-  name: "e2e: three workers on werift form a mesh, replace a killed admin and run a job",
+  name: "e2e: three workers form a mesh on werift, replace a killed admin and run a job",
   ...OBSERVES_LINKS,
   fn: () =>
-    onStage("werift", async (stage) => {
+    onStage("auto", async (stage) => {
       const trainer = [...await copyTrainer(stage.folder), "--untried", "--no-direct"];
       const workers = await stage.workers(["a", "b", "c"].map((name) => ({ name, trainer })));
-      await awaitMeshOn(stage, workers, () => "werift");
+      const toClients = await awaitMeshOn(stage, workers, () => "werift");
+      assert.ok(!toClients.has("werift"), "A link that may carry files uses werift");
 
       const before = await agreedAdmin(workers);
       before.admin.program.signal("SIGKILL");

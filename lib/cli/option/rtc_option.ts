@@ -9,7 +9,8 @@ import { wordValue } from "./typed_value.ts";
 /** `--rtc auto|native|werift`. */
 export const rtcOption = optional(
   option("--rtc", wordValue(["auto", "native", "werift"], { metavar: "BACKEND" }), {
-    description: message`WebRTC implementation; auto uses native if it is available`,
+    description:
+      message`WebRTC implementation; auto uses werift for the mesh, and native for files if it is available`,
   }),
 );
 

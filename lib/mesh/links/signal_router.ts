@@ -125,7 +125,9 @@ export class SignalRouter {
         });
       }
       const limitMs = dialLimitMs(this.#parts.answerMs, this.#parts.server.workers);
-      outbox.add({ type: "answer", linkId, peerId: from, limitMs });
+      // Only workers signal through other workers, and such an offer may outrun its introduction.
+      const isWorker = !stranger || route.by === "peer";
+      outbox.add({ type: "answer", linkId, peerId: from, isWorker, limitMs });
     } else if (dials.peerOf(linkId) !== from) {
       return;
     }

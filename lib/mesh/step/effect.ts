@@ -33,6 +33,8 @@ export type Effect =
     readonly type: "answer";
     readonly linkId: LinkId;
     readonly peerId: PeerId;
+    /** Whether the offer appears to be a worker's. The peer is not authenticated yet. */
+    readonly isWorker: boolean;
     readonly limitMs: number;
   }
   /** Pass a remote signal to a link. */

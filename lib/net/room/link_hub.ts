@@ -37,6 +37,16 @@ import { sendToPeer } from "./link_sending.ts";
  */
 const BUSY_MS = SECOND_MS;
 
+/** An attempt to open a link through signaling. */
+export interface LinkAttempt {
+  readonly linkId: LinkId;
+  readonly peerId: PeerId;
+  /** Whether the link is part of the mesh. A worker that copies files connects as a client. */
+  readonly isWorker: boolean;
+  /** The timeout for it to open. */
+  readonly limitMs: number;
+}
+
 /** A hub's events. */
 export interface HubHandlers {
   /** A link has produced a signal for its other end. */
@@ -62,9 +72,15 @@ const TICKETS_MAX = 64;
 const CALLS_MAX = 64;
 /** The timeout for a call's handshake. */
 const CALL_MS = 10 * SECOND_MS;
+/**
+ * How long a dial on werift runs before a relay is requested. Its handshake often takes longer than
+ * the usual head start. Higher: a worker without UDP joins later; lower: needless relays.
+ */
+const WERIFT_HEAD_START_MS = SECOND_MS;
 
 export class LinkHub {
   readonly #backend: LinkBackend;
+  readonly #meshBackend: LinkBackend;
   readonly #self: HelloSelf;
   readonly #relay: ServerRelay;
   readonly #workerRelay: WorkerRelay;
@@ -84,6 +100,8 @@ export class LinkHub {
   /** Links that began with a call to our port, until they open. */
   readonly #calls = new Set<LinkId>();
   readonly #admitsCaller: (hello: Hello) => boolean;
+  /** Whether the last dial opened on a relay. UDP may be blocked, so the next asks for one sooner. */
+  #wasRelayed = false;
   #isClosed = false;
   #emptied: () => void = () => {};
   /** When a client last sent a part of a file. */
@@ -92,6 +110,8 @@ export class LinkHub {
   constructor(
     backend: LinkBackend,
     options: {
+      /** The backend of links to workers. Links to clients use `backend`. */
+      meshBackend: LinkBackend;
       self: HelloSelf;
       relay: ServerRelay;
       /** Returns the possible relays for a link to that peer, in the order to try them. */
@@ -105,6 +125,7 @@ export class LinkHub {
     },
   ) {
     this.#backend = backend;
+    this.#meshBackend = options.meshBackend;
     this.#self = options.self;
     this.#relay = options.relay;
     this.#carriersTo = options.carriersTo;
@@ -129,14 +150,10 @@ export class LinkHub {
     this.#handlers = options.handlers;
   }
 
-  /** The WebRTC backend in use. */
-  get backend(): LinkBackend["name"] {
-    return this.#backend.name;
-  }
-
-  /** Starts a link as its offerer or answerer. It must open within `limitMs`. */
-  begin(role: LinkOptions["role"], linkId: LinkId, peerId: PeerId, limitMs: number): void {
-    if (!this.#links.has(linkId)) this.#begin(this.#backend, { role, linkId, peerId, limitMs });
+  /** Starts a link as its offerer or answerer. */
+  begin(role: LinkOptions["role"], { linkId, peerId, isWorker, limitMs }: LinkAttempt): void {
+    if (this.#links.has(linkId)) return;
+    this.#begin(isWorker ? this.#meshBackend : this.#backend, { role, linkId, peerId, limitMs });
   }
 
   /** Starts a link at a worker's port, if it answers there. */
@@ -183,6 +200,9 @@ export class LinkHub {
       self: this.#self,
       expectedPeerId: peerId,
       openTimeoutMs: limitMs,
+      relayAfterMs: backend.name === "werift" && !this.#wasRelayed
+        ? WERIFT_HEAD_START_MS
+        : undefined,
       allowanceAt,
       timers: systemTimers,
       handlers: {
@@ -191,6 +211,7 @@ export class LinkHub {
           this.#calls.delete(linkId);
           if (peerId === undefined && !this.#admitsCaller(hello)) return link.close(NOT_ADMITTED);
           peer = hello;
+          if (role === "offerer") this.#wasRelayed = isRelayed(link.backend);
           handlers.opened(link, hello);
           this.#invitations?.opened(link, role);
         },
@@ -296,13 +317,15 @@ export class LinkHub {
     return [...this.all].some((link) => link.hello?.role === "client" && link.bufferedBytes > 0);
   }
 
-  /** Closes every link and frees the backend. */
+  /** Closes every link and frees the backends. */
   async close(reason: string): Promise<void> {
     this.#isClosed = true;
     const emptied = new Promise<void>((resolve) => this.#emptied = resolve);
     for (const link of [...this.#links.values()]) link.close(reason);
     if (this.#links.size > 0) await emptied;
     await this.#relay.dispose();
-    await this.#backend.dispose();
+    await Promise.all(
+      new Set([this.#backend, this.#meshBackend]).values().map((one) => one.dispose()),
+    );
   }
 }

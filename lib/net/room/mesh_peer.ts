@@ -55,6 +55,8 @@ export interface MeshPeerOptions {
   /** The properties of each GPU, if it has several. */
   readonly gpus?: readonly Properties[] | undefined;
   readonly iceServers: readonly IceServer[];
+  /** The backend of links to other workers, if it differs from that of links to clients. */
+  readonly meshBackend?: LinkBackend;
   /** The port for direct connections, if it has one. */
   readonly port?: DirectPort | undefined;
   readonly log: Log;
@@ -121,6 +123,7 @@ export class MeshPeer {
         membership,
       },
       relay: new ServerRelay(room, (message) => this.#signaling.send(message)),
+      meshBackend: options.meshBackend ?? backend,
       port: options.port,
       admitsCaller: (hello) => memory.admitsCaller(hello),
       carriersTo: (peerId) => node.carriersTo(peerId),
@@ -146,7 +149,7 @@ export class MeshPeer {
     this.#runner = new MeshRunner(node, {
       clock: systemClock,
       log,
-      begin: (role, linkId, peerId, limitMs) => this.#hub.begin(role, linkId, peerId, limitMs),
+      begin: (role, attempt) => this.#hub.begin(role, attempt),
       link: (linkId) => this.#hub.get(linkId),
       refuseOwn: (linkId, reason) => {
         this.#ownRequests.get(linkId)?.(reason);

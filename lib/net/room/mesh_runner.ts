@@ -3,7 +3,7 @@
  * input and all its effects finish before the next begins.
  */
 
-import type { LinkId, PeerId } from "../../base/id.ts";
+import type { LinkId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { MeshNode } from "../../mesh/node.ts";
@@ -12,6 +12,7 @@ import type { Asker, Input } from "../../mesh/step/input.ts";
 import type { WorkerListMessage } from "../../protocol/link/directory_message.ts";
 import type { ToServer } from "../../protocol/signal/signal_message.ts";
 import type { PeerLink } from "../link/peer_link.ts";
+import type { LinkAttempt } from "./link_hub.ts";
 
 /** Maximum bytes buffered for a watching client. Higher: one that does not read costs more. */
 const SUBSCRIBER_BUFFERED_BYTES_MAX = 1024 * 1024;
@@ -21,7 +22,7 @@ export interface MeshRuntime {
   readonly clock: Clock;
   readonly log: Log;
   /** Starts a link as its offerer or answerer. `link_opened` or `link_closed` must follow. */
-  begin(role: "offerer" | "answerer", linkId: LinkId, peerId: PeerId, limitMs: number): void;
+  begin(role: "offerer" | "answerer", attempt: LinkAttempt): void;
   /** Returns a link, unless it has closed. */
   link(linkId: LinkId): PeerLink | undefined;
   /** Passes a queue's refusal to this worker's keeper. Returns whether the request was its own. */
@@ -110,9 +111,9 @@ export class MeshRunner {
         }
         return;
       case "dial":
-        return begin("offerer", effect.linkId, effect.peerId, effect.limitMs);
+        return begin("offerer", { ...effect, isWorker: true });
       case "answer":
-        return begin("answerer", effect.linkId, effect.peerId, effect.limitMs);
+        return begin("answerer", effect);
       case "deliver":
         return link(effect.linkId)?.accept(effect.signal);
       case "drop":

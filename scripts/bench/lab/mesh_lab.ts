@@ -18,7 +18,8 @@ export const SETTLE_MS = 5_000;
 /** The options of every mesh benchmark. */
 export const MESH_OPTIONS: Readonly<Record<string, BenchOption>> = {
   workers: { value: "N", summary: "Workers in the room, up to 32 (10 if left out)" },
-  rtc: { value: "BACKEND", summary: "native or werift (native where it loads)" },
+  rtc: { value: "BACKEND", summary: "auto, native or werift (auto if left out)" },
+  direct: { value: "on|off", summary: "Whether links may move to TLS (on if left out)" },
 };
 
 /** Reads {@linkcode MESH_OPTIONS}. */
@@ -26,6 +27,7 @@ export function meshOptions(options: ReadonlyMap<string, string>): MeshLabOption
   return {
     count: z.coerce.number().int().min(2).max(WORKERS_MAX).parse(options.get("workers") ?? "10"),
     rtc: rtcChoiceSchema.parse(options.get("rtc") ?? "auto"),
+    isDirect: z.stringbool().parse(options.get("direct") ?? "on"),
   };
 }
 
@@ -33,6 +35,8 @@ export function meshOptions(options: ReadonlyMap<string, string>): MeshLabOption
 export interface MeshLabOptions {
   readonly count: number;
   readonly rtc: z.infer<typeof rtcChoiceSchema>;
+  /** Whether the workers have ports. Defaults to true. */
+  readonly isDirect?: boolean;
 }
 
 /** One worker without jobs. The first has the largest GPU, and so becomes admin. */
@@ -81,13 +85,13 @@ export class MeshLab implements AsyncDisposable {
   }
 
   /** Starts the server and the workers. The workers do not join until {@linkcode form}. */
-  static async open({ count, rtc }: MeshLabOptions): Promise<MeshLab> {
+  static async open({ count, rtc, isDirect = true }: MeshLabOptions): Promise<MeshLab> {
     const stage = await Stage.open({ rtc });
     const { folder, lab } = stage;
     const workers = await Promise.all(Array.from({ length: count }, async (_, index) => {
       const program = new Program({
         script: join("scripts", "bench", "lab", "mesh_worker.ts"),
-        args: [`w${index}`, String(48_000 - 1_000 * index), rtc],
+        args: [`w${index}`, String(48_000 - 1_000 * index), rtc, String(isDirect)],
         // The same flags as `deno task start` and the compiled program.
         env: { ...lab.environment, DENO_V8_FLAGS: V8_FLAGS },
         cwd: folder,

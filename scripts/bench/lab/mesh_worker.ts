@@ -13,7 +13,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { z } from "zod";
 import type { Log } from "../../../lib/base/log.ts";
-import { selectBackend } from "../../../lib/net/link/webrtc/backend.ts";
+import { selectBackend, selectMeshBackend } from "../../../lib/net/link/webrtc/backend.ts";
 import { guardAgainstStrayFailures } from "../../../lib/net/link/webrtc/guard.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
 import { loadAutomerge } from "../../../lib/net/room/automerge_module.ts";
@@ -25,7 +25,12 @@ import { type WorkerEntry, workerStatusSchema } from "../../../lib/protocol/work
 import { rtcChoiceSchema } from "../../../lib/settings/config.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 
-const argumentsSchema = z.tuple([z.string().min(1), z.coerce.number(), rtcChoiceSchema]);
+const argumentsSchema = z.tuple([
+  z.string().min(1),
+  z.coerce.number(),
+  rtcChoiceSchema,
+  z.stringbool(),
+]);
 
 /** Unix time with sub-millisecond precision, comparable between processes on one machine. */
 function wallMs(): number {
@@ -37,7 +42,7 @@ function emit(event: string, info: Readonly<Record<string, unknown>> = {}): void
   writeSync(process.stdout.fd, `${JSON.stringify({ event, at: wallMs(), ...info })}\n`);
 }
 
-const [name, gpuMemoryMb, rtc] = argumentsSchema.parse(Deno.args);
+const [name, gpuMemoryMb, rtc, isDirect] = argumentsSchema.parse(Deno.args);
 const invite = decodeInvite(Deno.env.get("SLEAP_RTC_INVITE") ?? "");
 if (!invite.ok) throw new Error(invite.reason);
 const { server, room_id: roomId, token, secret } = invite.value;
@@ -50,13 +55,14 @@ const log: Log = {
 await loadAutomerge();
 using _guard = guardAgainstStrayFailures(log);
 const backend = await selectBackend(rtc, log);
+const meshBackend = await selectMeshBackend(rtc, backend, log);
 const identity = temporaryIdentity();
 const peerId = identity.peerIdOf(name);
-using port = await DirectPort.open({ port: 0, clock: systemClock, log });
+using port = isDirect ? await DirectPort.open({ port: 0, clock: systemClock, log }) : undefined;
 const statuses = new Map<string, string>();
 let entries: ReadonlyMap<string, WorkerEntry> = new Map();
 let peer: MeshPeer | undefined;
-emit("loaded", { peer_id: peerId, rtc: backend.name });
+emit("loaded", { peer_id: peerId });
 
 for await (const line of createInterface({ input: process.stdin })) {
   const [command, argument] = line.split(" ");
@@ -68,6 +74,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       incarnation: Date.now(),
       metadata: { tags: [], properties: { gpu_memory_mb: gpuMemoryMb, ...capabilityProperties() } },
       iceServers: [],
+      meshBackend,
       port,
       log,
       handlers: {

@@ -73,6 +73,7 @@ Deno.test("an offer makes a link, a second one replaces it, a repeated one does 
     type: "answer",
     linkId: link(id),
     peerId: peer("w0"),
+    isWorker: false,
     limitMs: 6_000,
   });
   post.router.receive(peer("w0"), link("l1"), OFFER, BY_SERVER);
@@ -85,6 +86,12 @@ Deno.test("an offer makes a link, a second one replaces it, a repeated one does 
     answer("l2"),
     deliver("l2"),
   ]);
+});
+
+Deno.test("an offer through another worker is a worker's, even before its introduction", () => {
+  const post = new Post();
+  post.router.receive(peer("w0"), link("l1"), OFFER, { by: "peer", peerId: peer("w9") });
+  assert.ok(post.said().some((effect) => effect.type === "answer" && effect.isWorker));
 });
 
 Deno.test("offers from invented peers get at most 32 answers, leaving room for known workers", () => {

@@ -1,9 +1,13 @@
 /** Tests which WebRTC backend is selected, and the reason that is logged. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
-import type { LogFields } from "../../../lib/base/log.ts";
+import { type LogFields, SILENT_LOG } from "../../../lib/base/log.ts";
 import type { LinkBackend, WebRtcName } from "../../../lib/net/link/lifecycle/link.ts";
-import { type BackendLoaders, selectBackend } from "../../../lib/net/link/webrtc/backend.ts";
+import {
+  type BackendLoaders,
+  selectBackend,
+  selectMeshBackend,
+} from "../../../lib/net/link/webrtc/backend.ts";
 
 function backend(name: WebRtcName): LinkBackend {
   return {
@@ -59,4 +63,17 @@ Deno.test("choosing native when it cannot load fails with the cause and the next
     );
     return error.cause instanceof Error;
   });
+});
+
+Deno.test("the mesh uses werift unless native is requested", async () => {
+  const cases = [
+    ["auto", both, "werift"],
+    ["auto", broken, "werift"],
+    ["werift", both, "werift"],
+    ["native", both, "native"],
+  ] as const;
+  for (const [choice, loaders, name] of cases) {
+    const selected = await selectBackend(choice, SILENT_LOG, loaders);
+    equal((await selectMeshBackend(choice, selected, SILENT_LOG, loaders)).name, name, choice);
+  }
 });

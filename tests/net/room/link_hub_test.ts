@@ -1,11 +1,12 @@
 /** Tests the hub that holds a process's links: lookup by ID, events and shutdown. */
 
 import { deepEqual, equal } from "node:assert/strict";
+import type { LinkId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { HelloSelf } from "../../../lib/net/link/hello.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
 import { ServerRelay } from "../../../lib/net/paths/server_relay.ts";
-import { LinkHub } from "../../../lib/net/room/link_hub.ts";
+import { type LinkAttempt, LinkHub } from "../../../lib/net/room/link_hub.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { isPathMessage, readBetweenWorkers } from "../../../lib/protocol/link/link_message.ts";
 import { until } from "../../support/condition.ts";
@@ -16,6 +17,10 @@ import { MemoryBackend, settled } from "../link/memory_backend.ts";
 const ONE = linkOf("one");
 const LIMIT_MS = 120_000;
 
+function attempt(linkId: LinkId, peerId: PeerId): LinkAttempt {
+  return { linkId, peerId, isWorker: peerId !== CLIENT.peerId, limitMs: LIMIT_MS };
+}
+
 /** A hub that records the events of its links. */
 class Hub {
   readonly told: string[] = [];
@@ -24,9 +29,14 @@ class Hub {
   constructor(
     backend: MemoryBackend,
     self: HelloSelf,
-    { server = "http://127.0.0.1:1", port }: { server?: string; port?: DirectPort } = {},
+    { server = "http://127.0.0.1:1", port, meshBackend = backend }: {
+      server?: string;
+      port?: DirectPort;
+      meshBackend?: MemoryBackend;
+    } = {},
   ) {
     this.hub = new LinkHub(backend, {
+      meshBackend,
       self,
       port,
       relay: new ServerRelay({ server }, () => false),
@@ -58,9 +68,9 @@ function pair(): [Hub, Hub] {
 
 Deno.test("link hub: a link's opening, messages and close are each reported once, with its peer", async () => {
   const [client, worker] = pair();
-  client.hub.begin("offerer", ONE, WORKER.peerId, LIMIT_MS);
-  client.hub.begin("offerer", ONE, WORKER.peerId, LIMIT_MS);
-  worker.hub.begin("answerer", ONE, CLIENT.peerId, LIMIT_MS);
+  client.hub.begin("offerer", attempt(ONE, WORKER.peerId));
+  client.hub.begin("offerer", attempt(ONE, WORKER.peerId));
+  worker.hub.begin("answerer", attempt(ONE, CLIENT.peerId));
   await settled();
   client.hub.get(ONE)?.sendMessage("hello");
   client.hub.get(ONE)?.sendData(2, 5, new Uint8Array(3));
@@ -80,8 +90,8 @@ Deno.test("link hub: a link's opening, messages and close are each reported once
 
 Deno.test("link hub: an unexpected peer is refused", async () => {
   const [client, worker] = pair();
-  client.hub.begin("offerer", ONE, CLIENT.peerId, LIMIT_MS);
-  worker.hub.begin("answerer", ONE, CLIENT.peerId, LIMIT_MS);
+  client.hub.begin("offerer", attempt(ONE, CLIENT.peerId));
+  worker.hub.begin("answerer", attempt(ONE, CLIENT.peerId));
   await settled();
   equal(client.told.length, 1);
   equal(client.told[0]?.startsWith("one closed unknown: "), true);
@@ -90,10 +100,10 @@ Deno.test("link hub: an unexpected peer is refused", async () => {
 
 Deno.test("link hub: closing ends every link, open or not, and resolves when all have ended", async () => {
   const [client, worker] = pair();
-  client.hub.begin("offerer", ONE, WORKER.peerId, LIMIT_MS);
-  worker.hub.begin("answerer", ONE, CLIENT.peerId, LIMIT_MS);
+  client.hub.begin("offerer", attempt(ONE, WORKER.peerId));
+  worker.hub.begin("answerer", attempt(ONE, CLIENT.peerId));
   await settled();
-  client.hub.begin("offerer", linkOf("two"), WORKER.peerId, LIMIT_MS);
+  client.hub.begin("offerer", attempt(linkOf("two"), WORKER.peerId));
   await client.hub.close("The peer stops");
   deepEqual(client.told.slice(1).toSorted(), [
     "one closed worker: The peer stops",
@@ -113,7 +123,7 @@ Deno.test("link hub: a relay ticket may arrive before the other end's first sign
   const url = `http://127.0.0.1:${server.addr.port}`;
   const { hub } = new Hub(new MemoryBackend(), WORKER, { server: url });
   hub.relayed(ONE, "ticket");
-  hub.begin("answerer", ONE, CLIENT.peerId, LIMIT_MS);
+  hub.begin("answerer", attempt(ONE, CLIENT.peerId));
   await until("the worker at the server", () => came === "Bearer ticket");
   await hub.close("The test is over");
 });
@@ -127,12 +137,22 @@ Deno.test("link hub: a link between workers moves to TLS, unless one of them has
   const answerer = new Hub(backend, WORKER, { port });
   const [portless, other] = [new Hub(backend, ann), new Hub(backend, bob, { port: otherPort })];
   for (const [{ hub }, linkId, { peerId }] of [[portless, ONE, ann], [other, two, bob]] as const) {
-    hub.begin("offerer", linkId, WORKER.peerId, LIMIT_MS);
-    answerer.hub.begin("answerer", linkId, peerId, LIMIT_MS);
+    hub.begin("offerer", attempt(linkId, WORKER.peerId));
+    answerer.hub.begin("answerer", attempt(linkId, peerId));
   }
   await until("the move", () => answerer.hub.get(two)?.backend === "tls");
   other.hub.get(two)?.sendMessage("hello");
   await until("the message", () => answerer.told.includes("two said hello"));
   equal(portless.hub.get(ONE)?.backend, backend.name);
   for (const { hub } of [answerer, portless, other]) await hub.close("The test is over");
+});
+
+Deno.test("link hub: only links to workers use the mesh's backend", async () => {
+  const meshBackend = new MemoryBackend(true, undefined, { name: "werift", frameBytesMax: 16_384 });
+  const { hub } = new Hub(new MemoryBackend(), WORKER, { meshBackend });
+  hub.begin("answerer", attempt(ONE, CLIENT.peerId));
+  hub.begin("answerer", attempt(linkOf("two"), selfOf("ann", "c").peerId));
+  hub.begin("offerer", attempt(linkOf("three"), selfOf("bob", "d").peerId));
+  deepEqual([...hub.all].map(({ backend }) => backend), ["native", "werift", "werift"]);
+  await hub.close("The test is over");
 });

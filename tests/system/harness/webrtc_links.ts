@@ -34,12 +34,14 @@ export const OBSERVES_LINKS = { sanitizeOps: false, sanitizeResources: false };
 /**
  * Waits until each of `workers` reports a link to every other one, on its expected backend. On a
  * busy machine WebRTC may miss its deadline, which leaves a link on the relay. Such a link is replaced.
+ * Returns the transports that the workers reported for their links to clients.
  */
 export async function awaitMeshOn(
   stage: Stage,
   workers: readonly LabWorker[],
   backendOf: (worker: LabWorker) => Backend,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
+  const toClients = new Set<string>();
   const expected = new Map(workers.map((worker) => {
     const others = workers.filter((other) => other !== worker);
     return [worker.peerId, new Map(others.map(({ peerId }) => [peerId, backendOf(worker)]))];
@@ -54,6 +56,7 @@ export async function awaitMeshOn(
       from,
       hear() {},
       measured({ worker, reported }) {
+        for (const { role, rtc } of reported) if (role === "client") toClients.add(rtc);
         const links = reported.filter(({ peer_id }) => expected.has(peer_id));
         actual.set(worker, new Map(links.map(({ peer_id, rtc }) => [peer_id, rtc])));
       },
@@ -78,6 +81,7 @@ export async function awaitMeshOn(
       }
       return isDeepStrictEqual(actual, expected);
     });
+    return toClients;
   } catch (cause) {
     throw new Error(`The workers reported these links: ${Deno.inspect(actual)}`, { cause });
   } finally {

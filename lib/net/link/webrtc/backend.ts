@@ -1,4 +1,4 @@
-/** Selects and loads this machine's WebRTC backend. */
+/** Selects and loads this machine's WebRTC backends. */
 
 import type { Log } from "../../../base/log.ts";
 import type { LinkBackend, WebRtcName } from "../lifecycle/link.ts";
@@ -7,7 +7,7 @@ import { loadNative } from "./native.ts";
 import { loadLibrary } from "./native_library.ts";
 import { loadWerift } from "./werift.ts";
 
-/** The `--rtc` setting. `auto` uses the fastest backend that loads. */
+/** The `--rtc` setting. `auto` uses werift for the mesh, and otherwise the fastest that loads. */
 export type BackendChoice = "auto" | WebRtcName;
 
 export type BackendLoaders = Readonly<Record<WebRtcName, (log: Log) => Promise<LinkBackend>>>;
@@ -47,6 +47,23 @@ export async function selectBackend(
     default:
       return choice satisfies never;
   }
+}
+
+/**
+ * Loads the backend of a worker's links to other workers, which carry no files.
+ *
+ * @param selected The result of {@linkcode selectBackend}, which serves all other links.
+ */
+export async function selectMeshBackend(
+  choice: BackendChoice,
+  selected: LinkBackend,
+  log: Log,
+  loaders: BackendLoaders = LOADERS,
+): Promise<LinkBackend> {
+  if (choice !== "auto" || selected.name === "werift") return selected;
+  const backend = await loaders.werift(log);
+  log.write("info", "The mesh between workers uses the werift WebRTC backend");
+  return backend;
 }
 
 /**
