@@ -29,6 +29,8 @@ export class DatagramRelay implements AsyncDisposable {
    * The end behind a stateful firewall, which drops incoming datagrams until that end has sent one.
    */
   readonly #walled: 0 | 1 | undefined;
+  /** Decides for each datagram whether it is lost. */
+  drops: () => boolean = () => false;
 
   private constructor(
     address: string,
@@ -83,6 +85,7 @@ export class DatagramRelay implements AsyncDisposable {
    */
   #carry(from: 0 | 1, to: 0 | 1): void {
     this.#faces[to].on("message", (datagram) => {
+      if (this.drops()) return;
       if (to === this.#walled && this.largest[to] === 0) return;
       this.largest[from] = Math.max(this.largest[from], datagram.length);
       const { type, headerBytes, clientHello } = HANDSHAKE;

@@ -24,6 +24,7 @@ import { until } from "../../support/condition.ts";
 import { DatagramRelay } from "./datagram_relay.ts";
 import { overheard } from "./eavesdropper.ts";
 import { linkOf, selfOf } from "./hello_self.ts";
+import { NETWORK_TROUBLE } from "./network_trouble.ts";
 import { talk } from "./talk.ts";
 
 const LOADERS = { native: () => loadNative(SILENT_LOG), werift: loadWerift };
@@ -143,6 +144,21 @@ for (const offering of ["native", "werift"] as const) {
       for (const backend of backends) await backend.dispose();
     });
   }
+}
+
+for (const [name, scenario] of Object.entries(NETWORK_TROUBLE)) {
+  Deno.test(`on and between both backends, ${name}`, WITH_WERIFT, async () => {
+    const backends = [await LOADERS.native(), await LOADERS.werift()];
+    const pairs = backends.flatMap((one) => backends.map((other) => [one, other] as const));
+    // The scenarios mostly wait, so the pairs run at once.
+    const failures = await Promise.all(
+      pairs.map((pair) =>
+        scenario(pair).then(() => [], (error) => [`${pair[0].name} to ${pair[1].name}: ${error}`])
+      ),
+    );
+    for (const backend of backends) await backend.dispose();
+    deepEqual(failures.flat(), []);
+  });
 }
 
 /**
