@@ -6,6 +6,7 @@ import type { Log } from "../../base/log.ts";
 import { msBetween } from "../../base/time.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { PeerLink } from "../../net/link/peer_link.ts";
+import { StallHistory } from "../../net/link/stall_history.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
 import { DialBack } from "../../net/paths/dial_back.ts";
 import { callPort, dialPort } from "../../net/paths/direct_dial.ts";
@@ -26,6 +27,15 @@ import type { Session } from "./session.ts";
 const DIAL_MS = [2_000, 3_000, 6_000] as const;
 /** Timeout for each step of connecting to a known port, before falling back to WebRTC. */
 const REDIAL_MS = 1_000;
+
+/** Kept by identity, so that one stall is enough for all the sessions of a batch. */
+const stallHistories = new WeakMap<PeerIdentity, StallHistory>();
+
+function stallHistoryOf(identity: PeerIdentity): StallHistory {
+  const history = stallHistories.get(identity) ?? new StallHistory(systemClock, 1);
+  stallHistories.set(identity, history);
+  return history;
+}
 
 /** How to reach a worker. */
 export interface WorkerLinkOptions {
@@ -237,6 +247,7 @@ export class WorkerLink {
     const { id, iceServers, limitMs, isNear, signal: abortSignal } = options;
     const dialled = Promise.withResolvers<WorkerLink>();
     let open: WorkerLink | undefined;
+    const mayRelay = backend.name !== "tls" && (options.isRelayed ?? true);
     const link = new PeerLink(backend, {
       id,
       role: "offerer",
@@ -247,6 +258,7 @@ export class WorkerLink {
       openTimeoutMs: limitMs,
       allowanceAt,
       relayAfterMs: options.relayAfterMs,
+      stalls: mayRelay ? stallHistoryOf(options.identity).forLink(worker) : undefined,
       timers: systemTimers,
       handlers: {
         signal: (signal) => {
@@ -265,9 +277,7 @@ export class WorkerLink {
           handlers.data(index, offset, bytes);
         },
         moved: () => handlers.moved?.(),
-        pathless: (asked) =>
-          asked === 0 && backend.name !== "tls" && (options.isRelayed ?? true) &&
-          session.askRelay(worker, id),
+        pathless: (asked) => asked === 0 && mayRelay && session.askRelay(worker, id),
         closed: (reason) => {
           stopListening();
           // Only the server can say whether this client is still a member.

@@ -25,6 +25,7 @@ import { PathChoice } from "./path_choice.ts";
 import { PathMove } from "./path_move.ts";
 import { PathRenewal } from "./path_renewal.ts";
 import { PathSearch } from "./path_search.ts";
+import type { LinkStalls } from "./stall_history.ts";
 
 /** The open timeout of the remaining paths once one is in use. Higher: dead attempts linger. */
 const FURTHER_TIMEOUT_MS = 20 * SECOND_MS;
@@ -77,6 +78,8 @@ export interface PathSetOptions
   readonly relayAfterMs?: number | undefined;
   /** Bytes after which the path is renewed. Default: 150 MB. */
   readonly renewAfterBytes?: number | undefined;
+  /** The stalls of earlier links to this peer, to which this link adds its own. */
+  readonly stalls?: LinkStalls | undefined;
   readonly timers: PathOptions["timers"];
   readonly handlers: PathSetHandlers;
 }
@@ -104,13 +107,20 @@ export class PathSet {
   #past = { sent: 0, received: 0 };
   readonly #search: PathSearch;
   #prefersRelay = false;
+  /**
+   * Whether the first path ignores the peer's signals, so that it never opens. Its offer is still
+   * sent, because that starts the link at the peer.
+   */
+  readonly #isDialAvoided: boolean;
 
   constructor(backend: LinkBackend, options: PathSetOptions) {
     this.#options = options;
+    this.#isDialAvoided = this.#avoidsWebRtc;
     this.#dialled = this.#open(backend);
     this.#renewal = new PathRenewal(
       options.role,
       (signal) => {
+        if (options.role === "offerer" && this.#avoidsWebRtc) return undefined;
         const path = this.#paths.size < PATHS_MAX ? this.#open(backend, signal) : undefined;
         if (this.#isOnBusyRelay) path?.resetOpenTimeout(BUSY_RELAY_TIMEOUT_MS);
         return path;
@@ -121,7 +131,7 @@ export class PathSet {
     this.#search = new PathSearch(
       options.timers,
       (attempts) => options.handlers.pathless(attempts),
-      options.relayAfterMs,
+      this.#isDialAvoided ? 0 : options.relayAfterMs,
     );
     if (options.role === "offerer") this.#search.begin();
   }
@@ -165,7 +175,7 @@ export class PathSet {
 
   /** Applies a description or candidate for the first path. */
   accept(signal: LinkSignal): void {
-    if (this.#paths.has(this.#dialled)) this.#dialled.accept(signal);
+    if (this.#paths.has(this.#dialled) && !this.#isDialAvoided) this.#dialled.accept(signal);
   }
 
   /**
@@ -220,6 +230,10 @@ export class PathSet {
   /** The path that new frames will use. */
   get #newest(): Path {
     return this.#move?.to ?? this.#current ?? this.#dialled;
+  }
+
+  get #avoidsWebRtc(): boolean {
+    return this.#options.stalls?.avoidsWebRtc() === true;
   }
 
   get #isBusy(): boolean {
@@ -322,7 +336,8 @@ export class PathSet {
 
   /** Activates the first path, or starts a switch to a later one. */
   #switchTo(path: Path): void {
-    const { handlers, timers } = this.#options;
+    const { handlers, stalls, timers } = this.#options;
+    stalls?.heard();
     if (this.#current === undefined) {
       this.#search.end();
       this.#current = path;
@@ -340,6 +355,7 @@ export class PathSet {
   }
 
   #receive(path: Path, frame: Uint8Array): void {
+    if (path === this.#newest) this.#options.stalls?.heard();
     const isAnswer = this.#choice.onFrame(path);
     if (isAnswer) this.#choose();
     const turn = decodeTurn(frame);
@@ -413,6 +429,8 @@ export class PathSet {
   #end(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    if (this.#current === undefined) this.#options.stalls?.failedToOpen();
+    else if (isWebRtc(this.backend)) this.#options.stalls?.closedOnWebRtc();
     this.#search.end();
     this.#move?.abandon();
     for (const path of [...this.#paths]) path.leave();

@@ -18,6 +18,7 @@ import type {
 import type { Timers } from "./lifecycle/timers.ts";
 import { PacedQueue, type SendAllowance } from "./paced_queue.ts";
 import { PathSet } from "./path_set.ts";
+import type { LinkStalls } from "./stall_history.ts";
 
 /** The timeout for a path to open. Higher: dead attempts linger; lower: slow paths fail. */
 const OPEN_TIMEOUT_MS = 10 * SECOND_MS;
@@ -65,6 +66,7 @@ export interface PeerLinkOptions {
   /** As in `PathSetOptions`. */
   readonly renewAfterBytes?: number;
   readonly relayAfterMs?: number | undefined;
+  readonly stalls?: LinkStalls | undefined;
 }
 
 /** One link to one peer, from its first attempt on. */

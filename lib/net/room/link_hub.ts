@@ -22,6 +22,7 @@ import {
   type LinkOptions,
 } from "../link/lifecycle/link.ts";
 import { PeerLink } from "../link/peer_link.ts";
+import { StallHistory } from "../link/stall_history.ts";
 import { systemTimers } from "../link/system_timers.ts";
 import { callPort, dialPort } from "../paths/direct_dial.ts";
 import type { DirectPort } from "../paths/direct_port.ts";
@@ -77,6 +78,11 @@ const CALL_MS = 10 * SECOND_MS;
  * the usual head start. Higher: a worker without UDP joins later; lower: needless relays.
  */
 const WERIFT_HEAD_START_MS = SECOND_MS;
+/**
+ * The stalls after which a worker avoids WebRTC to a peer. A paused peer looks like one stall, and
+ * must not leave a link of the mesh on a relay for good.
+ */
+const STALLS_MIN = 2;
 
 export class LinkHub {
   readonly #backend: LinkBackend;
@@ -91,6 +97,7 @@ export class LinkHub {
   /** The ICE servers that the signaling server has announced. */
   announcedIceServers: readonly IceServer[] = [];
   readonly #handlers: HubHandlers;
+  readonly #stalls = new StallHistory(systemClock, STALLS_MIN);
   readonly #links = new Map<LinkId, PeerLink>();
   /**
    * Tickets that arrived before their link's offer: a slow peer may request a relay before it has
@@ -203,6 +210,7 @@ export class LinkHub {
       relayAfterMs: backend.name === "werift" && !this.#wasRelayed
         ? WERIFT_HEAD_START_MS
         : undefined,
+      stalls: peerId === undefined ? undefined : this.#stalls.forLink(peerId),
       allowanceAt,
       timers: systemTimers,
       handlers: {

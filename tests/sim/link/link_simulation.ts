@@ -8,6 +8,8 @@
  * 3. A message never waits for a whole file, only for the bytes that its sender has buffered.
  * 4. At rest, the link uses the best available path. Once closed, it has ended at both ends and
  *    holds no timer.
+ *
+ * Each seed then runs the reconnections of `stalled_path.ts`.
  */
 
 import { below, pick, type Random, SeededRandom } from "../../../lib/base/random.ts";
@@ -19,6 +21,7 @@ import { type SimTime, Timeline } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
 import { type EndWatcher, type LinkFactory, SimEnd } from "./sim_end.ts";
 import { SimPath } from "./sim_path.ts";
+import { simulateStalledPath } from "./stalled_path.ts";
 
 const TROUBLE_MS = 20_000;
 const QUIET_MS = 15_000;
@@ -78,6 +81,7 @@ class LinkSimulation {
   readonly #random: Random;
   readonly #timeline = new Timeline();
   readonly #trace: ((line: string) => void) | undefined;
+  readonly #create: LinkFactory;
   readonly #digest = new Digest();
   readonly #paths: SimPath[] = [];
   readonly #stalls: { readonly from: SimTime; readonly until: SimTime }[] = [];
@@ -93,6 +97,7 @@ class LinkSimulation {
     this.#trace = trace;
     this.#isRough = this.#random.next() < 0.5;
     const create = createLink ?? ((backend, options) => new PeerLink(backend, options));
+    this.#create = create;
     const first = this.#path(pick(["native", "werift"] as const, this.#random) ?? "native");
     const common = {
       timeline: this.#timeline,
@@ -118,6 +123,14 @@ class LinkSimulation {
       isWhole = this.#ends.every(({ isOpen }) => isOpen);
       if (isWhole) this.#atRest();
       await this.#end();
+      await simulateStalledPath({
+        timeline: this.#timeline,
+        random: this.#random,
+        create: this.#create,
+        pass: (forMs) => this.#pass(forMs),
+        note: (what) => this.#note(what),
+        violated: (what) => this.#violation ??= what,
+      });
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
       this.#violation = `${error.message} (link, ${(this.#timeline.now / 1_000).toFixed(1)} s)`;

@@ -57,9 +57,10 @@ export class SimEnd {
     create: LinkFactory,
     backend: LinkBackend,
     self: HelloSelf,
-    { role, renewAfterBytes, timeline, watcher }: {
+    { role, renewAfterBytes, stalls, timeline, watcher }: {
       readonly role: LinkOptions["role"];
       readonly renewAfterBytes: number;
+      readonly stalls?: PeerLinkOptions["stalls"];
       readonly timeline: Timeline;
       readonly watcher: EndWatcher;
     },
@@ -73,6 +74,7 @@ export class SimEnd {
       self,
       expectedPeerId: undefined,
       renewAfterBytes,
+      stalls,
       timers: { set: (delayMs, callback) => this.#set(delayMs, callback) },
       handlers: {
         signal: (signal) => watcher.signal(signal),

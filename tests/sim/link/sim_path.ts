@@ -27,6 +27,10 @@ export interface PathNature {
   readonly frameBytesMax: number;
   /** Counted from when both ends have started. `Infinity` if the path never opens. */
   readonly opensAfterMs: number;
+  /** A larger frame never arrives, and blocks all that follow it. Default: no limit. */
+  readonly passingBytesMax?: number;
+  /** Whether the offerer starts only once it has the answer. Default: with its offer. */
+  readonly needsAnswer?: boolean;
 }
 
 /** One direction of a connection. Frames are sent one at a time and arrive in order. */
@@ -57,6 +61,7 @@ class Wire {
     this.#isLeaving = true;
     const { nature, timeline } = this.#way;
     const frame = this.#waiting.shift();
+    if ((frame?.length ?? 0) > (nature.passingBytesMax ?? Infinity)) return;
     this.#way.flow((frame?.length ?? 0) / nature.bytesPerMs, () => {
       this.#isLeaving = false;
       this.bufferedBytes -= frame?.length ?? 0;
@@ -128,15 +133,17 @@ class SimLink implements Link {
   readonly id: LinkId;
   readonly life: LinkLifecycle;
   readonly #connectionOf: (signal: LinkSignal) => Connection;
+  readonly #needsAnswer: boolean;
   #connection: Connection | undefined;
   #wire: Wire | undefined;
 
   constructor(
     { id, handlers }: LinkOptions,
-    { name, frameBytesMax }: PathNature,
+    { name, frameBytesMax, needsAnswer = false }: PathNature,
     connectionOf: (signal: LinkSignal) => Connection,
   ) {
     this.id = id;
+    this.#needsAnswer = needsAnswer;
     this.backend = name;
     this.frameBytesMax = frameBytesMax;
     this.#connectionOf = connectionOf;
@@ -162,8 +169,10 @@ class SimLink implements Link {
   }
 
   accept(signal: LinkSignal): void {
-    if (signal.kind === "offer" && this.#connection === undefined) {
-      this.join(this.#connectionOf(signal));
+    if (signal.kind === "candidate" || this.#connection !== undefined) return;
+    this.join(this.#connectionOf(signal));
+    if (signal.kind === "offer" && this.#needsAnswer) {
+      this.life.signal({ ...signal, kind: "answer" });
     }
   }
 
@@ -217,13 +226,14 @@ export class SimPath implements LinkBackend {
   }
 
   create(options: LinkOptions): Link {
-    const numberOf = (signal: LinkSignal) => signal.kind === "offer" ? Number(signal.sdp) : -1;
+    const numberOf = (signal: LinkSignal) => signal.kind === "candidate" ? -1 : Number(signal.sdp);
     const link = new SimLink(options, this.nature, (signal) => this.#connection(numberOf(signal)));
     const isOffered = this.name === "native" || this.name === "werift";
     if (!isOffered) link.join(this.#connection(0));
     else if (options.role === "offerer") {
       const number = this.#connections.length;
-      link.join(this.#connection(number));
+      const connection = this.#connection(number);
+      if (!this.nature.needsAnswer) link.join(connection);
       // Deferred, because the caller cannot handle a signal before `create` returns.
       queueMicrotask(() => options.handlers.signal({ kind: "offer", sdp: String(number) }));
     }

@@ -75,4 +75,31 @@ export const PLANTED_IN_LINKS: readonly PlantedFault[] = [
     }],
     report: /though no path that it needs has gone|timers outlive/,
   },
+  {
+    name: "a new link returns to the path that stalled",
+    replacements: [{
+      file: "path_set.ts",
+      sound: " && !this.#isDialAvoided",
+      faulty: "",
+    }],
+    report: /attempt 2 stalled/,
+  },
+  {
+    name: "a renewal returns to the path that stalled",
+    replacements: [{
+      file: "path_set.ts",
+      sound: 'options.role === "offerer" && this.#avoidsWebRtc',
+      faulty: "false",
+    }],
+    report: /attempt 2 \w+ on werift/,
+  },
+  {
+    name: "WebRTC is avoided although no relay works",
+    replacements: [{
+      file: "path_set.ts",
+      sound: "this.#options.stalls?.failedToOpen();",
+      faulty: "{}",
+    }],
+    report: /attempt 3 never opened/,
+  },
 ];
