@@ -20,6 +20,7 @@ const countSchema: z.ZodType<PredictionCount> = z.object({
   tracks: z.number(),
   missingParts: z.array(z.string()),
   hasOnlyCentroids: z.boolean(),
+  hasLabels: z.literal(true).exactOptional(),
 });
 
 const factsSchema = z.object({

@@ -41,6 +41,11 @@ export class FileContents implements AsyncDisposable {
     return (await this.signature(path))?.digest ?? await this.sha256(path);
   }
 
+  async hasLabels(path: string): Promise<boolean> {
+    const count = await this.#fact(path, "count", () => this.#reader.labels.countPredictions(path));
+    return count?.hasLabels === true;
+  }
+
   /** Returns whether two files come from the same predictions. */
   async areRelated(one: string, other: string): Promise<boolean | undefined> {
     const first = await this.signature(one);

@@ -109,6 +109,8 @@ export class StudyState implements AsyncDisposable {
     const counts = (sha256: string) =>
       away ? sha256 === away.sha256 : posesOf(sha256) === winner?.poses;
     const isUncorrected = (sha256: string) => uncorrected.has(posesOf(sha256));
+    const hasLabels = async () =>
+      winner !== undefined && await this.contents.hasLabels(winner.path);
     const paths = new Set([...members.keys(), ...moved.map(({ file }) => file)]);
     const places = [...paths].flatMap((path) => this.#placesOf(path));
     return {
@@ -123,7 +125,7 @@ export class StudyState implements AsyncDisposable {
           isCorrected: uncorrected.size > 0 && !isUncorrected(one.sha256),
         }
       )),
-      exports: await judgeExports(places, { counts, isUncorrected }, this),
+      exports: await judgeExports(places, { counts, isUncorrected, hasLabels }, this),
       superseded: moved.map(({ path }) => path),
     };
   }

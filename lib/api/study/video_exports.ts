@@ -25,6 +25,8 @@ export interface PlacedExport extends VideoExport {
 export interface InputJudge {
   counts(sha256: string): boolean;
   isUncorrected(sha256: string): boolean;
+  /** Whether even the predictions have labels, because their input had some. */
+  hasLabels(): Promise<boolean>;
 }
 
 /** Returns the files that belong to a place, the newest first. Only these may be replaced. */
@@ -71,9 +73,11 @@ export async function judgeExports(
     const saved = savedExports(place, { own, tracking: await folders.tracking(place.predictions) });
     byPlace.set(place, saved.filter(({ path }) => isExportedFile(path)));
   }
-  const isOutdated = ({ path, input_sha256, export_revision = 0 }: SavedExport) =>
-    export_revision < EXPORT_REVISION &&
-    (exportFormatOf(path) === "nwb" || !judge.isUncorrected(input_sha256));
+  const isOld = ({ export_revision = 0 }: SavedExport) => export_revision < EXPORT_REVISION;
+  const hasLabels = byPlace.values().some((saved) => saved.some(isOld)) && await judge.hasLabels();
+  const isOutdated = (one: SavedExport) =>
+    isOld(one) &&
+    (exportFormatOf(one.path) === "nwb" || hasLabels || !judge.isUncorrected(one.input_sha256));
   const exports = new Map<string, PlacedExport>();
   for (const [place, saved] of byPlace) {
     for (const one of saved) {
