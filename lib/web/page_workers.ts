@@ -10,6 +10,7 @@ import { maintenanceReason } from "../protocol/worker/fitness.ts";
 import { isUsedByOthers } from "../protocol/worker/gpu_fit.ts";
 import { holdOn } from "../protocol/worker/hold.ts";
 import { isPool } from "../protocol/worker/pool.ts";
+import { propertyOf } from "../protocol/worker/property.ts";
 import { jobsOf, slotsOf } from "../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
 import { isTransferring } from "./page/mesh_layout.ts";
@@ -51,14 +52,14 @@ function noteOf(worker: WorkerView, probed: ProbedWorker | undefined, nowMs: num
 }
 
 function gpuOf(slot: WorkerView, room: ShownRoom): PageGpu {
-  const { gpu_model: model, gpu_memory_used_mb: usedMb } = slot.metadata.properties;
+  const model = propertyOf(slot.metadata, "gpu_model") ?? "";
   const [state, note] = stateOf(slot, room);
   return {
-    model: typeof model === "string" ? cleanText(model).replace(/^NVIDIA (GeForce )?/, "") : "",
+    model: cleanText(model).replace(/^NVIDIA (GeForce )?/, ""),
     state,
     note: cleanText(note),
     totalMb: gpuMemoryMb(slot.metadata),
-    usedMb: slot.alive && typeof usedMb === "number" ? usedMb : null,
+    usedMb: slot.alive ? propertyOf(slot.metadata, "gpu_memory_used_mb") ?? null : null,
   };
 }
 
@@ -69,8 +70,9 @@ function stateOf(slot: WorkerView, room: ShownRoom): [PageGpuState, string] {
     if (status === "reserved") return ["reserved", `reserved for ${personOf(job)}`];
     return ["busy", runTitle(job.job_id, slot.peer_id, room)];
   }
-  const fault = properties["gpu_fault"] ?? properties["trainer_fault"];
-  if (typeof fault === "string") return ["down", fault];
+  const fault = propertyOf(slot.metadata, "gpu_fault") ??
+    propertyOf(slot.metadata, "trainer_fault");
+  if (fault !== undefined) return ["down", fault];
   if (status !== "available") return ["paused", status];
   const hold = holdOn(slot);
   if (hold !== undefined) return ["reserved", `held for ${hold.person}`];

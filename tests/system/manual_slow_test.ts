@@ -252,6 +252,12 @@ Deno.test("e2e: the guide to proofreading finds a swap, and exports its correcti
   );
   assert.equal(path.length, 180);
   assert.deepEqual(path, path.toSorted((one, other) => other - one), "That mouse never turns back");
+  const recipe = pageAt(PROOFREADING_PAGE).blocks.find(({ language }) => language === "python");
+  await Deno.writeTextFile(join(laptop.cwd, "tables.py"), recipe?.text ?? "");
+  const tables = await endsWith(laptop.type(`"${programPath("SLEAP_PYTHON")}" tables.py`), 0);
+  assert.match(tables.stdout, /^crossing\.predictions\.csv 360 poses$/m);
+  const again = await endsWith(laptop.type("sleap-rtc review --swaps --output proofread"), 0);
+  assert.match(again.stdout, /Kept 2 existing files/, "The export does not hide the study");
 });
 
 Deno.test("e2e: the README shows what the demo prints", async () => {

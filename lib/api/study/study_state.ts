@@ -108,7 +108,8 @@ export class StudyState implements AsyncDisposable {
     const [away] = moved;
     const counts = (sha256: string) =>
       away ? sha256 === away.sha256 : posesOf(sha256) === winner?.poses;
-    const isUncorrected = (sha256: string) => uncorrected.has(posesOf(sha256));
+    const isCorrected = (sha256: string) =>
+      uncorrected.size === 0 ? undefined : !uncorrected.has(posesOf(sha256));
     const hasLabels = async () =>
       winner !== undefined && await this.contents.hasLabels(winner.path);
     const paths = new Set([...members.keys(), ...moved.map(({ file }) => file)]);
@@ -122,10 +123,10 @@ export class StudyState implements AsyncDisposable {
         {
           ...one,
           counts: counts(one.sha256),
-          isCorrected: uncorrected.size > 0 && !isUncorrected(one.sha256),
+          isCorrected: isCorrected(one.sha256) === true,
         }
       )),
-      exports: await judgeExports(places, { counts, isUncorrected, hasLabels }, this),
+      exports: await judgeExports(places, { counts, isCorrected, hasLabels }, this),
       superseded: moved.map(({ path }) => path),
     };
   }

@@ -24,8 +24,9 @@ export interface PlacedExport extends VideoExport {
 /** What is known about the version of a video that had a digest. */
 export interface InputJudge {
   counts(sha256: string): boolean;
-  isUncorrected(sha256: string): boolean;
-  /** Whether even the predictions have labels, because their input had some. */
+  /** `undefined` if no record shows what the predictions were. */
+  isCorrected(sha256: string): boolean | undefined;
+  /** Whether the version that counts has labels, as even predictions do if their input had some. */
   hasLabels(): Promise<boolean>;
 }
 
@@ -75,9 +76,12 @@ export async function judgeExports(
   }
   const isOld = ({ export_revision = 0 }: SavedExport) => export_revision < EXPORT_REVISION;
   const hasLabels = byPlace.values().some((saved) => saved.some(isOld)) && await judge.hasLabels();
-  const isOutdated = (one: SavedExport) =>
-    isOld(one) &&
-    (exportFormatOf(one.path) === "nwb" || hasLabels || !judge.isUncorrected(one.input_sha256));
+  const isOutdated = (one: SavedExport) => {
+    const format = exportFormatOf(one.path);
+    // Only labels could spoil a CSV table, but an edit of the tracks could spoil an analysis file.
+    return isOld(one) &&
+      (format === "nwb" || hasLabels || (judge.isCorrected(one.input_sha256) ?? format !== "csv"));
+  };
   const exports = new Map<string, PlacedExport>();
   for (const [place, saved] of byPlace) {
     for (const one of saved) {

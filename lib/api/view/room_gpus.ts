@@ -3,6 +3,7 @@
 import { isLockedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import { holdOn } from "../../protocol/worker/hold.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
@@ -27,8 +28,8 @@ export function onlineGpus(list: WorkerList): WorkerView[] {
  * its GPU or trainer has failed.
  */
 export function isAvailable({ status, alive, metadata }: WorkerView): boolean {
-  const { gpu_fault: gpuFault, trainer_fault: trainerFault } = metadata.properties;
-  return alive && status === "available" && typeof gpuFault !== "string" &&
-    typeof trainerFault !== "string" && holdOn({ metadata }) === undefined &&
+  const fault = propertyOf(metadata, "gpu_fault") ?? propertyOf(metadata, "trainer_fault");
+  return alive && status === "available" && fault === undefined &&
+    holdOn({ metadata }) === undefined &&
     !isLockedByOthers(metadata.properties);
 }

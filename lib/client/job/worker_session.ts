@@ -19,6 +19,7 @@ import type { Hello } from "../../protocol/link/hello.ts";
 import type { JobFromClient } from "../../protocol/link/job_message.ts";
 import { isClientMessage } from "../../protocol/link/link_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import { ForeignResults } from "../../sleap/labels/foreign_results.ts";
 import { OFFER_MS } from "../core/client_timing.ts";
 import type { WorkerJobMessage } from "../core/job_requests.ts";
@@ -308,8 +309,7 @@ async function grantNearbyFiles(
 ): Promise<void> {
   const metadata = link.link.hello?.metadata;
   if (metadata === undefined || !isCapable(metadata, "copies")) return;
-  const { mounts } = metadata.properties;
-  const seen = Array.isArray(mounts) ? mounts : [];
+  const seen = propertyOf(metadata, "mounts") ?? [];
   const large = manifest.files.map((file, index) => ({ ...file, index }))
     .filter(({ bytes, shared }) =>
       bytes >= GRANTED_BYTES_MIN && !seen.includes(shared?.mount ?? "")

@@ -1,5 +1,6 @@
 /** Writes and reads the properties with which a worker describes its sleap-nn. */
 
+import { declaredProperties, propertyOf } from "../../protocol/worker/property.ts";
 import type { Metadata, Properties } from "../../protocol/worker/worker.ts";
 import type { InstalledProgram } from "./runner_command.ts";
 
@@ -28,21 +29,21 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
   const isWrapper = python === undefined && isVersionReported === true;
   const wrapped = isWrapper ? version : others.find((one) => one.python === undefined)?.version;
   const versions = trainers.flatMap((one) => one.version ?? []).slice(0, VERSIONS_MAX);
-  return {
+  return declaredProperties({
     ...(version && !isWrapper && { sleap_nn_version: version }),
     ...(wrapped && { wrapped_sleap_nn_version: wrapped }),
     ...(others.length > 0 && { sleap_nn_versions: versions }),
     ...(python === undefined && { lacks_trainer_python: true }),
-  };
+  });
 }
 
 /** Reads a worker's properties. */
-export function trainerInfoOf({ properties }: Metadata): TrainerInfo {
-  const { sleap_nn_versions: listed, wrapped_sleap_nn_version: wrapped } = properties;
-  const stated = properties["sleap_nn_version"] ?? wrapped;
-  const version = typeof stated === "string" ? stated : undefined;
-  const versions = Array.isArray(listed) ? listed : version === undefined ? [] : [version];
-  const withoutPython = properties["lacks_trainer_python"] === true ? version : wrapped;
+export function trainerInfoOf(metadata: Metadata): TrainerInfo {
+  const wrapped = propertyOf(metadata, "wrapped_sleap_nn_version");
+  const version = propertyOf(metadata, "sleap_nn_version") ?? wrapped;
+  const versions = propertyOf(metadata, "sleap_nn_versions") ??
+    (version === undefined ? [] : [version]);
+  const withoutPython = propertyOf(metadata, "lacks_trainer_python") ? version : wrapped;
   return { version, versions, withPython: versions.filter((one) => one !== withoutPython) };
 }
 

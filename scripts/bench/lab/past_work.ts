@@ -60,7 +60,7 @@ export function writeFinishedStudy(real: RealBatch, jobsFolder: string, videos: 
   const stamp = (path: string) => stampOf(Deno.statSync(path), Infinity);
   const known = new KnownPredictions(jobsFolder);
   const facts = known.get(place.predictions, stamp(place.predictions));
-  const { mtime } = Deno.statSync(source);
+  const { mtime, ino } = Deno.statSync(source);
   ok(facts.count && mtime, "The real batch lacks a cached count, or the time of its video");
   const records = recordsWithQuality(place);
   const folder = renamed(join(real.project, "videos"), real, 1, 1);
@@ -68,7 +68,10 @@ export function writeFinishedStudy(real: RealBatch, jobsFolder: string, videos: 
   for (let video = 1; video <= videos; video++) {
     const own = (text: string) => renamed(text, real, 1, video);
     for (const path of [source, place.predictions]) Deno.copyFileSync(path, own(path));
-    for (const [path, text] of records) Deno.writeTextFileSync(own(path), own(text));
+    const inode = `"inode": ${Deno.statSync(own(source)).ino},`;
+    for (const [path, text] of records) {
+      Deno.writeTextFileSync(own(path), own(text).replaceAll(`"inode": ${ino},`, inode));
+    }
     Deno.utimeSync(own(source), mtime, mtime);
     known.add(own(place.predictions), stamp(own(place.predictions)), facts);
   }
