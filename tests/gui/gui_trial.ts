@@ -9,6 +9,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { z } from "zod";
+import { KnownPredictions } from "../../lib/api/local/known_predictions.ts";
 import { LocalStore } from "../../lib/api/local/local_store.ts";
 import { reviewJob } from "../../lib/api/review/job_review.ts";
 import { reviewSwaps } from "../../lib/api/review/swap_review.ts";
@@ -252,7 +253,12 @@ Deno.test("swaps: SLEAP steps to each place, transposes from there on, and saves
     for (const tracks of ["ab", "abc"]) {
       await run(stage, PYTHON, "-c", WRITE_SWAPPED, video, predictions, tracks);
       const output = join(stage.folder, `${tracks}.slp`);
-      await reviewSwaps("job-1", { output }, () => Promise.resolve([row]));
+      await reviewSwaps(
+        "job-1",
+        { output },
+        () => Promise.resolve([row]),
+        new KnownPredictions("home"),
+      );
       const script = [join(HERE, "transpose_swaps.py"), output, join(SCREENSHOTS, "swaps.png")];
       const { stdout } = await run(stage, PYTHON, ...script, "3:a:b", "6:a:b");
       deepEqual(JSON.parse(stdout.trim().split("\n").at(-1) ?? ""), {
