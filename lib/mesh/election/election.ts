@@ -18,6 +18,8 @@
  *    while its record of the server is fresh. The server grants each term once.
  * 6. A group with only the server as its witness removes no voter that the server lists, and no
  *    other before `forgetMs`. Otherwise a short partition would leave two majorities behind.
+ * 7. A replaced admin claims again only once its live successor follows it, or after `verifyMs`.
+ *    After a freeze, the successor takes it for dead until they reconnect, and would outbid it.
  */
 
 import type { PeerId } from "../../base/id.ts";
@@ -52,6 +54,8 @@ export class Election {
   #server: ServerRecord | undefined;
   /** Workers that have no majority, and cannot or will not ask the server to be their witness. */
   readonly #ineligible = new Set<PeerId>();
+  /** The worker that has replaced us as admin, and the end of our wait for it (invariant 7). */
+  #successor: { readonly peerId: PeerId; until?: Instant } | undefined;
 
   constructor(self: PeerId, timing: MeshTiming) {
     this.#self = self;
@@ -98,6 +102,7 @@ export class Election {
 
   /** Resets the election, for a room that has no mesh and lists its workers through the server. */
   reset(): void {
+    this.#successor = undefined;
     this.#following = undefined;
     this.#leaderlessSince = undefined;
     this.#quorum = "majority";
@@ -134,7 +139,11 @@ export class Election {
    */
   onPeerTerm(term: number, adminPeerId: PeerId | undefined): void {
     if (!this.#term.onPeerTerm(term)) return;
-    if (adminPeerId !== undefined) this.majority.expect(adminPeerId);
+    if (adminPeerId === undefined) return;
+    this.majority.expect(adminPeerId);
+    if (this.admin === this.#self && adminPeerId !== this.#self) {
+      this.#successor = { ...this.#successor, peerId: adminPeerId };
+    }
   }
 
   /**
@@ -173,6 +182,9 @@ export class Election {
     this.majority.onReport(from, noted, isPartitioned ? report.agreedTerm : undefined);
     this.onPeerTerm(report.term, report.partitioned ? undefined : report.adminPeerId);
     if (report.partitioned || report.adminPeerId === undefined) return;
+    if (report.adminPeerId === this.#self && from === this.#successor?.peerId) {
+      this.#successor = undefined;
+    }
     if (report.adminPeerId === from || report.term === this.#term.held) {
       this.onVerified(report.adminPeerId);
     }
@@ -209,7 +221,7 @@ export class Election {
     if (quorum === "none") return decisions;
     this.#leaderlessSince ??= this.#following === undefined ? now : undefined;
     if (quorum === "witness") return [...decisions, ...this.#electWithWitness(situation, now)];
-    if (best === this.#self) decisions.push(...this.#lead(now));
+    if (best === this.#self) decisions.push(...this.#lead(situation.living, now));
     else if (best !== undefined) decisions.push(...this.#follow(best, situation, now));
     if (this.#following !== undefined && living.has(this.#following.peerId)) {
       this.majority.agree(living, situation.inGrace, this.#term.held);
@@ -225,6 +237,7 @@ export class Election {
       : FAR_PAST;
     const dueAts = [
       claimAt,
+      this.#successor?.until ?? FAR_PAST,
       yieldsUntil,
       this.majority.arrivingUntil,
       ...this.#verification.dueAts,
@@ -280,7 +293,7 @@ export class Election {
     const eligible = living.filter(({ peerId }) =>
       !this.#ineligible.has(peerId) || !linked.has(peerId)
     );
-    if (electAdmin(eligible) === this.#self) return this.#lead(now);
+    if (electAdmin(eligible) === this.#self) return this.#lead(living, now);
     const admin = server?.adminPeerId;
     return admin === undefined || admin === this.#self ? [] : this.#adopt(admin, now);
   }
@@ -291,10 +304,16 @@ export class Election {
     if (this.#following?.peerId === this.#self) this.#following = { peerId: this.#self, term: -1 };
   }
 
-  #lead(now: Instant): Decision[] {
+  #lead(living: Situation["living"], now: Instant): Decision[] {
     if (this.#holdsTerm) return [];
+    const successor = this.#successor;
+    if (successor !== undefined && living.some(({ peerId }) => peerId === successor.peerId)) {
+      successor.until ??= addMs(now, this.#timing.verifyMs);
+      if (now < successor.until) return [];
+    }
     if (now < addMs(this.#claimedAt, this.#timing.checkMs)) return [];
     this.#claimedAt = now;
+    this.#successor = undefined;
     const term = this.#term.next();
     this.#following = { peerId: this.#self, term };
     return [{ type: "claim", term, tookMs: this.#elapsedMs(now) }];
@@ -324,6 +343,7 @@ export class Election {
   #adopt(peerId: PeerId, now: Instant): Decision[] {
     const { admin: before, term } = this;
     this.#following = { peerId, term };
+    this.#successor = undefined;
     this.#verification.clear();
     // This also ends the wait if the same admin is back, so that the next election does not count it.
     const tookMs = this.#elapsedMs(now);

@@ -64,3 +64,15 @@ Deno.test("an admin that wakes up isolated stops leading as soon as it detects t
     }
   }
 });
+
+Deno.test("an admin that resumes after its replacement takes the role back in one term", () => {
+  for (const [size, pauseMs] of [[3, 9_000], [5, 20_000]] as const) {
+    using lab = new Lab(size);
+    lab.world.pause(lab.worker("w0"), pauseMs);
+    lab.pass(pauseMs - 100);
+    assert.equal(lab.leaders, "w1");
+    const { term } = lab.worker("w1").view;
+    lab.pass(10_000);
+    assert.deepEqual([lab.leaders, lab.worker("w1").view.term], ["w0", term + 1]);
+  }
+});
