@@ -62,10 +62,12 @@ export class CopyWriter implements AsyncDisposable {
     }
     const renamed = isListed && video.files.find(({ path }) => dirname(path) === dirname(file));
     if (renamed) return { type: "kept", file: renamed.path };
-    // A new folder starts over, but one from which a corrected copy was archived gets no twin of it.
-    const startsOver = video.superseded.length > 0 && !isListed;
-    const base = video.files.find(({ path, counts }) => counts && path === reviewed) ??
-      video.files.find(({ path }) => path === (startsOver ? video.superseded[0] : video.file));
+    const named = video.files.find(({ path }) => path === reviewed);
+    // If no version counts, a new folder starts from the one that the user has named. A folder from
+    // which the video's copy was archived gets no twin of it.
+    const base = named?.counts || video.file === null && !isListed
+      ? named
+      : video.files.find(({ path }) => path === video.file);
     if (base === undefined) {
       return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
     }
@@ -74,7 +76,7 @@ export class CopyWriter implements AsyncDisposable {
     this.#records.set(file, {
       ...await describeCopy(study, video, { folder, base }),
       sha256: written.sha256,
-      ...startsOver && { lacks_corrections: true },
+      ...video.superseded.length > 0 && { lacks_corrections: true },
     });
     return { type: "written", base, videos: written.videos };
   }

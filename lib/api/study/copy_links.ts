@@ -15,7 +15,7 @@ import type { StudyFolders } from "./study_folders.ts";
 import type { CopyRecord } from "./study_records.ts";
 
 /** A proofreading copy, which may no longer exist. */
-export interface Copy {
+export interface RecordedCopy {
   readonly path: string;
   /** The folder whose record lists it. */
   readonly folder: string;
@@ -23,10 +23,10 @@ export interface Copy {
 }
 
 interface FolderCopies {
-  readonly byPath: ReadonlyMap<string, Copy>;
+  readonly byPath: ReadonlyMap<string, RecordedCopy>;
   /** By the run of their predictions, and by the file name of those. */
-  readonly byRun: ReadonlyMap<string | undefined, readonly Copy[]>;
-  readonly byName: ReadonlyMap<string, readonly Copy[]>;
+  readonly byRun: ReadonlyMap<string | undefined, readonly RecordedCopy[]>;
+  readonly byName: ReadonlyMap<string, readonly RecordedCopy[]>;
 }
 
 export class CopyLinks {
@@ -55,7 +55,7 @@ export class CopyLinks {
   });
 
   /** Returns the copies that belong directly in a folder, by their paths. */
-  readonly lyingIn = memoized((folder: string): ReadonlyMap<string, Copy> =>
+  readonly lyingIn = memoized((folder: string): ReadonlyMap<string, RecordedCopy> =>
     new Map(
       ancestorsOf(folder).toReversed().flatMap((above) => this.#byFolder(above).get(folder) ?? []),
     )
@@ -67,7 +67,7 @@ export class CopyLinks {
 
   /** Returns where a copy's predictions are, or were if their record is still there. */
   readonly sourceOf = memoized(
-    async ({ path, folder, record }: Copy): Promise<string | undefined> => {
+    async ({ path, folder, record }: RecordedCopy): Promise<string | undefined> => {
       const recorded = resolve(folder, record.source);
       const isSource = async (file: string) =>
         record.run === undefined
@@ -90,8 +90,8 @@ export class CopyLinks {
   );
 
   /** Returns the copies of the predictions at `file`. */
-  async copiesOf(file: string): Promise<Copy[]> {
-    const copies = new Set<Copy>();
+  async copiesOf(file: string): Promise<RecordedCopy[]> {
+    const copies = new Set<RecordedCopy>();
     for (const [folder, isLinked] of this.#copyFolders(dirname(file))) {
       const { bySource, lost } = await this.#located(folder)(basename(file));
       const run = (await this.#folders.tracking(file))?.job_id;
@@ -107,7 +107,7 @@ export class CopyLinks {
   }
 
   /** Returns the copies of the same predictions near a copy, for when those are archived. */
-  siblingsOf({ folder, record: { run } }: Copy): Copy[] {
+  siblingsOf({ folder, record: { run } }: RecordedCopy): RecordedCopy[] {
     return run === undefined ? [] : this.#folders.neighbours(folder)
       .flatMap((near) => this.listedIn(near).byRun.get(run) ?? []);
   }
@@ -115,7 +115,7 @@ export class CopyLinks {
   /** Groups a folder's copies of one file name. Thousands of recordings may be called `video.mp4`. */
   readonly #located = memoized((folder: string) =>
     memoized(async (name: string) => {
-      const sources = new Map<Copy, string | undefined>();
+      const sources = new Map<RecordedCopy, string | undefined>();
       for (const copy of this.listedIn(folder).byName.get(name) ?? []) {
         sources.set(copy, await this.sourceOf(copy));
       }

@@ -15,7 +15,7 @@ import type { Proofreading } from "../../sleap/quality/proofreading.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import { type Copy, CopyLinks } from "./copy_links.ts";
+import { CopyLinks, type RecordedCopy } from "./copy_links.ts";
 import { chooseVersion, type Version } from "./core/version_choice.ts";
 import { FileContents } from "./file_contents.ts";
 import { SavedAs } from "./saved_as.ts";
@@ -44,7 +44,7 @@ interface Family {
   /** Where its predictions belong. Absent if only copies were found. */
   readonly predictions: string | undefined;
   readonly tracking: Provenance | undefined;
-  readonly copies: readonly Copy[];
+  readonly copies: readonly RecordedCopy[];
 }
 
 /** What a command knows beyond the folders' records. */
@@ -132,8 +132,8 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Returns each path of a video, with the copy that it is or descends from. */
-  async #members({ predictions, copies }: Family): Promise<Map<string, Copy | undefined>> {
-    const members = new Map<string, Copy | undefined>(
+  async #members({ predictions, copies }: Family): Promise<Map<string, RecordedCopy | undefined>> {
+    const members = new Map<string, RecordedCopy | undefined>(
       predictions ? [[predictions, undefined]] : [],
     );
     for (const copy of copies) members.set(copy.path, copy);
@@ -144,7 +144,7 @@ export class StudyState implements AsyncDisposable {
     return members;
   }
 
-  async #readVersions(family: Family, members: ReadonlyMap<string, Copy | undefined>) {
+  async #readVersions(family: Family, members: ReadonlyMap<string, RecordedCopy | undefined>) {
     const known = new Map<string | undefined, string>();
     for (const { record: { base, sha256 } } of family.copies) {
       if (base !== undefined) known.set(base.sha256, base.poses).set(sha256, base.poses);
@@ -173,7 +173,7 @@ export class StudyState implements AsyncDisposable {
 
   async #isOfOtherPredictions(
     { path, poses }: Pick<Version, "path" | "poses">,
-    { record: { run, base } }: Copy,
+    { record: { run, base } }: RecordedCopy,
     { predictions, tracking }: Family,
   ): Promise<boolean> {
     if (predictions === undefined) return false;

@@ -64,7 +64,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     edit(at(TRACKED), [2]);
     deepEqual(await summary(COPY), ["conflict", TRACKED, COPY]);
     doesNotMatch((await review()).warnings.join(), /away/);
-    await rejects(laptop.review(at("tracked"), at("second")), /different versions/);
+    match((await laptop.review(at("tracked"), at("second"))).warnings.join(), /different versions/);
+    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
     copyFileSync(at(COPY), at(TRACKED));
     deepEqual(await summary(), ["corrected", TRACKED, tableOf(COPY)]);
   },
