@@ -12,6 +12,7 @@ import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { ForeignLabels, ReaderCrashed } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
+import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
 import { JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
@@ -151,6 +152,34 @@ for (const [device, gpuUuids, wanted] of devices) {
       const prepare = () => Promise.resolve(job.pathsWith(new Map()));
       const verdict = await startRun(job, TRACKING, { labels, trainer, prepare, gpuUuids }).verdict;
       equal(verdict?.type === "done" ? verdict.device : verdict?.reason, wanted);
+    }));
+}
+
+const revisions: [what: string, spec: JobSpec, edit: string, wanted: number | undefined][] = [
+  ["that exports", { ...TRACKING, export: ["csv"] }, "", EXPORT_REVISION],
+  ["without exports", TRACKING, "", undefined],
+  [
+    "with an earlier release's plan",
+    { ...TRACKING, export: ["csv"] },
+    "s/export_revision/other/",
+    undefined,
+  ],
+];
+for (const [what, spec, edit, wanted] of revisions) {
+  Deno.test(`job run: a run ${what} has the export revision ${wanted}`, {
+    ignore: Deno.build.os === "windows",
+  }, () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const trainer = join(folder, "sleap-nn");
+      const script =
+        `#!/bin/sh\nsed -i.old '${edit}' '${job.run.path}/plan.json'\ntouch '${job.output}/done'\n`;
+      await Deno.writeTextFile(trainer, script, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      const verdict = await startRun(job, spec, { labels, trainer, prepare }).verdict;
+      equal(verdict?.type === "done" ? verdict.exportRevision : verdict, wanted);
     }));
 }
 
