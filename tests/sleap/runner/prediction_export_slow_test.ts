@@ -351,7 +351,7 @@ test("exports whose tracks cannot fit in memory are refused, and the others are 
   const refusal = (format: string, gb: string) =>
     `No ${format} file was written, because it needs about ${gb} GB of memory, and the worker has ` +
     "0.2 GB. Limit the tracks with --max-tracks, export csv, or use a worker with more memory.";
-  deepEqual(failedExports(warnings), [refusal("nwb", "1.0"), refusal("h5", "0.7")]);
+  deepEqual(failedExports(warnings), [refusal("nwb", "0.6"), refusal("h5", "0.7")]);
 });
 
 test("the same poses fit in memory with two tracks", async (folder) => {

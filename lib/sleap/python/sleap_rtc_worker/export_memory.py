@@ -19,7 +19,7 @@ from .memory_request import LABELS_COST, admit_stage, size_of_file
 # The most memory that the worker's jobs can have. It is not set without a worker.
 LIMIT_VARIABLE = "SLEAP_RTC_MEMORY_LIMIT"
 # A cell of an analysis file has three numbers. The objects of a series were measured with pynwb 4.2.
-SLOT_BYTES = {"h5": 24, "nwb": 50_000}
+SLOT_BYTES = {"h5": 24, "nwb": 30_000}
 
 
 def nwb_slots(file: Any) -> int:
