@@ -29,7 +29,7 @@ Deno.test("openapi: every route with its body, answer and refusals, from the sch
     assert(described?.responses["200"] !== undefined && described.responses["500"] !== undefined);
   }
   const text = JSON.stringify(document);
-  assert.match(text, /"by_seconds":\{"type":"integer","minimum":60/);
+  assert.match(text, /"by_seconds":\{"anyOf":\[\{"type":"integer","minimum":60[^\]]*"null"/);
   assert.match(text, /"name":"room_id","in":"query","required":true/);
   assert.match(JSON.stringify(components.schemas["ToServer"]), /claim_admin/);
   assert.match(JSON.stringify(components.schemas["FromServer"]), /room_expiring/);
