@@ -130,9 +130,7 @@ function pagePredictionsOf(
     version: proofreading ? cleanText(versionText(file, proofreading)) : "",
     notes: [
       ...videos > 1 ? [`This is video ${video + 1} of ${videos} in the labels.`] : [],
-      ...labelledFrames > 0
-        ? [`The skeletons in ${count(labelledFrames, "frame")} are user labels, not predictions.`]
-        : [],
+      ...labelledFrames > 0 ? [`User labels are shown in ${count(labelledFrames, "frame")}.`] : [],
       ...trackCount > tracks.length
         ? [`Only the ${tracks.length} longest of ${trackCount} tracks have a bar and a name.`]
         : [],

@@ -42,6 +42,7 @@ Deno.test("e2e: the README's five commands run a room and clean a user pool", as
     COGNITO_USER_POOL_ID: "eu-west-1_Fake",
     AWS_ACCESS_KEY_ID: "nobody",
     AWS_SECRET_ACCESS_KEY: "nothing",
+    AWS_EC2_METADATA_DISABLED: "true",
   }).finally(() => cognito.stop());
   assert.deepEqual(cognito.deleted, [old.username]);
 });

@@ -282,7 +282,10 @@ Deno.test({
 
       await test.step("labels play with their video", async () => {
         await page.getByRole("link", { name: "both_flies" }).click();
-        await browser.sees("Predictions", /Frame 0 of 100, 1 animal.*1 frame are user labels/);
+        await browser.sees(
+          "Predictions",
+          /Frame 0 of 100, 1 animal.*User labels are shown in 1 frame/,
+        );
         await goTo(42);
         await seesFrame(42);
         doesNotMatch(
@@ -297,7 +300,7 @@ Deno.test({
         await Deno.copyFile(fixture("predictions.slp"), path);
         await page.reload();
         await browser.sees("Predictions", /Frame \d+ of/);
-        doesNotMatch(await page.locator("#predictions").innerText(), /user labels|worker's copy/);
+        doesNotMatch(await page.locator("#predictions").innerText(), /User labels|worker's copy/);
         await Deno.rename(path, `${path}.moved`);
         await page.reload();
         await browser.sees("Predictions", "the worker's copy, without your edits");

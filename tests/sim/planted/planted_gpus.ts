@@ -85,9 +85,10 @@ export const PLANTED_IN_GPU_ROOMS: readonly PlantedFault[] = [
   {
     name: "the room hears only of changes to the first slot",
     replacements: [{
-      file: "replica/slot_fields.ts",
-      sound: "old === text ?",
-      faulty: "old === text || (old !== undefined && position > 0) ?",
+      file: "replica/room_draft.ts",
+      sound: "if (same(old, value)) continue;",
+      faulty:
+        "if (same(old, value) || (old !== undefined && /^slot\\D*[1-9]/.test(key))) continue;",
     }],
     report: /in the room state|its own entry says/,
     firstSeed: 10,

@@ -40,9 +40,9 @@ export const LATER: readonly Edit[] = [
   ],
   [
     "lib/mesh/replica/room_draft.ts",
-    `this.#put(entry, "status", status);`,
-    `this.#put(entry, "status", status); this.#put(entry, "later", "a field of its row");
-     this.#put(ROOT_OBJECT, \`later_row/\${peer_id}/one\`, "of a kind that is new");`,
+    "this.#put(WORKERS_OBJECT, entry.peer_id, storedEntry(entry));",
+    `this.#put(WORKERS_OBJECT, entry.peer_id, { ...storedEntry(entry), later: "a field of its row" });
+     this.#put(ROOT_OBJECT, \`later_row/\${entry.peer_id}/one\`, "of a kind that is new");`,
   ],
 ];
 
