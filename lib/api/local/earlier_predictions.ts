@@ -14,7 +14,7 @@ import { provenancePathOf, readProvenance, type RequestInfo } from "../../client
 import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
-import { fileStamp, fileStampSync } from "../../os/disk/file_stamp.ts";
+import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
@@ -163,7 +163,7 @@ export class EarlierPredictions implements AsyncDisposable {
     read: () => Promise<NonNullable<KnownPrediction[Name]>>,
   ): Promise<NonNullable<KnownPrediction[Name]>> {
     return await this.#known.fact(
-      { path: predictions, stamp: await fileStamp(predictions) },
+      { path: predictions, stamp: fileStampSync(predictions) },
       name,
       read,
     );

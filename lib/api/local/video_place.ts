@@ -53,8 +53,13 @@ export class VideoPlace {
 
   /** Returns whether the predictions exist. An empty file only claims their name. */
   async isFilled(): Promise<boolean> {
-    const info = await infoIfPresent(this.predictions);
-    return info?.isFile === true && info.size > 0;
+    return hasContent(await infoIfPresent(this.predictions));
+  }
+
+  /** Like {@linkcode isFilled}, for a scan of thousands of videos. A share that hangs blocks it. */
+  hasPredictionsSync(): boolean {
+    const { predictions } = this;
+    return existsSync(predictions) && hasContent(Deno.lstatSync(predictions));
   }
 
   /** Returns the task that made the predictions, if their provenance says so. */
@@ -98,6 +103,10 @@ export class VideoPlace {
       `${this.predictions} already exists and was not replaced. The new results are in ${saved}.`,
     );
   }
+}
+
+function hasContent(info: Deno.FileInfo | undefined): boolean {
+  return info?.isFile === true && info.size > 0;
 }
 
 function makerIn(record: Provenance | undefined): JobId | undefined {

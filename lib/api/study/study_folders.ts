@@ -25,7 +25,7 @@ import {
   oldCopyRecordSchema,
 } from "./study_records.ts";
 
-const RECORD_TEXT = { what: "study record", bytesMax: 256 * 1024 ** 2 };
+const RECORD_BYTES_MAX = 256 * 1024 ** 2;
 /** Levels above a folder that are searched for a renamed one. Three reach over `study/day1/predictions`. */
 const LEVELS_MAX = 3;
 /** A folder with more subfolders is not searched. Higher: a study with a folder per video is slower. */
@@ -133,9 +133,12 @@ export class StudyFolders {
   }
 
   #read<Value>(path: string, schema: z.ZodType<Value>): Value | undefined {
-    if (fileInfo(path) === undefined) return undefined;
+    const info = fileInfo(path);
+    if (info === undefined) return undefined;
+    // The reader allocates its whole limit. Another command may have just replaced the file.
+    const bytesMax = Math.min(RECORD_BYTES_MAX, 2 * info.size + 65_536);
     try {
-      const decoded = decodeJson(readTextSync(path, RECORD_TEXT), schema);
+      const decoded = decodeJson(readTextSync(path, { what: "study record", bytesMax }), schema);
       if (decoded.ok) return decoded.value;
       const advice = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.";
       this.problems.set(dirname(path), `${path} is damaged or from a later release. ${advice}`);

@@ -139,7 +139,7 @@ async function scanFiles(
       : Deno.statSync(file);
     const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
     videos.push(video);
-    if (isExportOnly ? existsSync(place.record) : await place.isFilled()) finished.push(video);
+    if (isExportOnly ? existsSync(place.record) : place.hasPredictionsSync()) finished.push(video);
   }
   requireTaskCount(videos.length - finished.length);
   const counts = await checkFinished(finished, plan, { known: store.predictions, study, signal });

@@ -44,12 +44,16 @@ export async function readText(path: string, kind: TextKind): Promise<string> {
   }
 }
 
+/** Inline reads in one turn of the event loop. Higher: a slow disk delays other work for longer. */
+const INLINE_READS_MAX = 16;
+let inlineReads = 0;
+
 /**
  * {@linkcode readText} for each of thousands of files, where handing the calls to a thread would cost
- * more than the calls. Other work runs between two files, but a share that hangs blocks it.
+ * more than the calls. Other work runs after every few files, but a share that hangs blocks it.
  */
 export async function readTextInline(path: string, kind: TextKind): Promise<string> {
-  await setImmediate();
+  if (++inlineReads % INLINE_READS_MAX === 0) await setImmediate();
   try {
     const { isFile, size } = Deno.statSync(path);
     if (!isFile || size > UNSTREAMED_BYTES_MAX) return await readText(path, kind);

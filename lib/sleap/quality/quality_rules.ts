@@ -59,38 +59,44 @@ export function assessQuality(
   ignored: readonly QualityFlagKind[] = [],
 ): VideoQuality[] {
   const batch = describeBatch(inputs);
-  return inputs.flatMap(({ record, hasFailed, video, ...input }): VideoQuality[] => {
-    if ("unmeasured" in record) {
-      const isFlagged = hasFailed && !ignored.includes("no_predictions");
-      const flags = isFlagged ? [flag("no_predictions", "it has no predictions")] : [];
-      const { unmeasured } = record;
-      const severity = severityOf(flags, 1);
-      return [{
-        ...input,
-        video: video ?? "",
-        videoIndex: 0,
-        figures: undefined,
-        unmeasured,
-        flags,
-        severity,
-      }];
-    }
-    return record.videos.map((measures) => {
-      const flags = flagsOf(measures, batch, ignored);
-      return {
-        ...input,
-        video: video === undefined || record.videos.length === 1
-          ? video ?? measures.name
-          : `${video}: ${measures.name}`,
-        videoIndex: measures.index,
-        figures: figuresOf(measures, batch),
-        unmeasured: undefined,
-        flags,
-        ...measures.possible_swaps && { possibleSwaps: measures.possible_swaps.places },
-        severity: severityOf(flags, measures.frames_expected),
-      };
-    });
-  });
+  return inputs.flatMap(
+    ({ record, hasFailed, video, taskId, predictions, proofreading }): VideoQuality[] => {
+      if ("unmeasured" in record) {
+        const isFlagged = hasFailed && !ignored.includes("no_predictions");
+        const flags = isFlagged ? [flag("no_predictions", "it has no predictions")] : [];
+        const { unmeasured } = record;
+        const severity = severityOf(flags, 1);
+        return [{
+          taskId,
+          predictions,
+          video: video ?? "",
+          videoIndex: 0,
+          figures: undefined,
+          unmeasured,
+          flags,
+          severity,
+          ...proofreading && { proofreading },
+        }];
+      }
+      return record.videos.map((measures) => {
+        const flags = flagsOf(measures, batch, ignored);
+        return {
+          taskId,
+          predictions,
+          video: video === undefined || record.videos.length === 1
+            ? video ?? measures.name
+            : `${video}: ${measures.name}`,
+          videoIndex: measures.index,
+          figures: figuresOf(measures, batch),
+          unmeasured: undefined,
+          flags,
+          ...measures.possible_swaps && { possibleSwaps: measures.possible_swaps.places },
+          severity: severityOf(flags, measures.frames_expected),
+          ...proofreading && { proofreading },
+        };
+      });
+    },
+  );
 }
 
 function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {
