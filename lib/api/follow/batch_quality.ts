@@ -13,6 +13,7 @@ import { type Study, trackAdvice } from "../../requests/study.ts";
 import {
   assessQuality,
   type QualityInput,
+  rowName,
   withEarlierExpectations,
 } from "../../sleap/quality/quality_rules.ts";
 import {
@@ -237,8 +238,7 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
     const earlier = states
       .map((state) => ({ ...input, ...withoutResults(state) }))
       .find((one) => listed.has(tableOf([one]).split("\r\n")[1] ?? "")) ?? input;
-    const [first] = assessQuality([earlier]);
-    if (first !== undefined) byVideo.set(csvCell(first.video), earlier);
+    byVideo.set(csvCell(rowName(earlier)), earlier);
   }
   const named = lines.flatMap((line) => byVideo.get(videoOf(line)) ?? []);
   const table = tableOf(named);

@@ -26,6 +26,8 @@ export interface VideoResults extends ResultFiles {
 export class VideoPlace {
   /** The common prefix of the results' paths: `predictions/trial1`. */
   readonly stem: string;
+  /** Kept, because a large study looks each path up many times. */
+  #predictions: string | undefined;
 
   constructor(stem: string) {
     this.stem = stem;
@@ -33,7 +35,7 @@ export class VideoPlace {
 
   /** The path of the predictions. They are moved into place last, after all other results. */
   get predictions(): string {
-    return this.pathOf(PREDICTIONS_NAME);
+    return this.#predictions ??= this.pathOf(PREDICTIONS_NAME);
   }
 
   /** The path of the provenance record. */

@@ -1,5 +1,6 @@
 /** Reads the folders of a study and the records in them, each at most once. */
 
+import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import type { z } from "zod";
 import { memoized } from "../../base/memoized.ts";
@@ -12,7 +13,7 @@ import {
 } from "../../client/job/provenance.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
 import { readTextInline, readTextSync, TextFileError } from "../../os/disk/text_file.ts";
-import { ancestorsOf } from "../../os/platform/paths.ts";
+import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import {
   CORRECTION_ENDING,
@@ -41,6 +42,7 @@ interface Listing {
 export class StudyFolders {
   /** A sentence for each record that cannot be read, by its folder. */
   readonly problems = new Map<string, string>();
+  readonly #home = homedir();
   readonly #provenances = new Map<string, Promise<Provenance | undefined>>();
 
   readonly list = memoized((folder: string): Listing => {
@@ -59,15 +61,21 @@ export class StudyFolders {
   /** Returns the folders in which the rest of a study may lie, the nearest first. */
   readonly neighbours = memoized((folder: string): string[] => {
     const above = ancestorsOf(folder);
-    // Looking into everything in `/home` or `/mnt` would mount other people's shares.
-    const levels = Math.max(1, Math.min(LEVELS_MAX, above.length - 3));
-    return [...new Set(above.slice(0, levels + 1).flatMap(this.#withSubfolders))];
+    // The folders in `/mnt`, `/home` or a home folder may be shares that hang, or need macOS's consent.
+    const searched = above.filter((one, level) =>
+      level <= 1 || level <= Math.min(LEVELS_MAX, above.length - 3) && !isWithin(one, this.#home)
+    );
+    return [...new Set(searched.flatMap(this.#withSubfolders))];
   });
 
+  /** Links are left out for the same reason. */
   readonly #withSubfolders = memoized((folder: string): string[] => {
-    const { folders } = this.list(folder);
-    const names = folders.size > SUBFOLDERS_MAX ? [] : [...folders].sort();
-    return [folder, ...names.map((name) => join(folder, name))];
+    const { files, folders } = this.list(folder);
+    const names = [...folders].filter((name) => !files.has(name)).sort();
+    return [
+      folder,
+      ...names.length > SUBFOLDERS_MAX ? [] : names.map((name) => join(folder, name)),
+    ];
   });
 
   readonly record = memoized((folder: string): FolderRecord => this.#readRecord(folder));

@@ -71,7 +71,9 @@ export async function judgeExports(
   const byPlace = new Map<ExportPlace, SavedExport[]>();
   for (const place of places) {
     const own = await folders.provenance(place.record);
-    const saved = savedExports(place, { own, tracking: await folders.tracking(place.predictions) });
+    const tracking = await folders.tracking(place.predictions);
+    if (own === undefined && !tracking?.results.some(({ path }) => isExportedFile(path))) continue;
+    const saved = savedExports(place, { own, tracking });
     byPlace.set(place, saved.filter(({ path }) => isExportedFile(path)));
   }
   const isOld = ({ export_revision = 0 }: SavedExport) => export_revision < EXPORT_REVISION;

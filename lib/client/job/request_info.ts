@@ -165,8 +165,7 @@ export class RequestComparison {
       const name = now?.path === then.path ? `an earlier version of ${then.path}` : then.path;
       if (now?.fingerprint !== then.fingerprint) return name;
       // Samples can miss a small edit, so a file that was moved or written to is read completely.
-      const isUntouched = trustsDates && now.path === then.path && now.modified === then.modified &&
-        now.inode === (then.inode ?? now.inode);
+      const isUntouched = trustsDates && now.path === then.path && now.modified === then.modified;
       if (isUntouched || then.sha256 === null) continue;
       if (await this.#digest(paths[index] ?? "") !== then.sha256) return name;
     }

@@ -69,7 +69,7 @@ export function assessQuality(
         return [{
           taskId,
           predictions,
-          video: video ?? "",
+          video: rowName({ video, record }),
           videoIndex: 0,
           figures: undefined,
           unmeasured,
@@ -78,14 +78,12 @@ export function assessQuality(
           ...proofreading && { proofreading },
         }];
       }
-      return record.videos.map((measures) => {
+      return record.videos.map((measures, at) => {
         const flags = flagsOf(measures, batch, ignored);
         return {
           taskId,
           predictions,
-          video: video === undefined || record.videos.length === 1
-            ? video ?? measures.name
-            : `${video}: ${measures.name}`,
+          video: rowName({ video, record }, at),
           videoIndex: measures.index,
           figures: figuresOf(measures, batch),
           unmeasured: undefined,
@@ -97,6 +95,16 @@ export function assessQuality(
       });
     },
   );
+}
+
+/** Returns the `video` of an input's row. A file with several videos has a row for each. */
+export function rowName(
+  { video, record }: Pick<QualityInput, "video" | "record">,
+  row = 0,
+): string {
+  const videos = "videos" in record ? record.videos : [];
+  const name = videos[row]?.name ?? "";
+  return video === undefined || videos.length <= 1 ? video ?? name : `${video}: ${name}`;
 }
 
 function figuresOf(video: VideoMeasures, batch: Batch): QualityFigures {

@@ -2,8 +2,10 @@
 
 import { deepEqual, doesNotMatch, equal, match, rejects } from "node:assert/strict";
 import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { ExportPlace } from "../../../lib/api/local/export_place.ts";
+import { StudyFolders } from "../../../lib/api/study/study_folders.ts";
 import {
   FOLDER_RECORD,
   OLD_COPY_RECORD,
@@ -218,4 +220,16 @@ Deno.test("the state of a study", async (t) => {
 Deno.test("the signature that studies have recorded stays the same", async () => {
   const { digest, sample } = await readPoseSignature(fixture("predictions.slp"));
   deepEqual([digest, sample[0]], ["a70d4ebc020b98e739dd2e6046e8cecd", 13189505]);
+});
+
+Deno.test("the search for a renamed folder stays out of links and the rest of the home folder", () => {
+  const at = (name: string) => join(homedir(), name);
+  for (const name of ["share", "study/tracked", "study/checked"]) {
+    Deno.mkdirSync(at(name), { recursive: true });
+  }
+  Deno.symlinkSync(at("share"), at("study/videos"), { type: "junction" });
+  deepEqual(
+    new StudyFolders().neighbours(at("study/tracked")),
+    ["study/tracked", "study", "study/checked"].map(at),
+  );
 });
