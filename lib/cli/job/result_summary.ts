@@ -155,7 +155,7 @@ function adviceLines(results: LocalResults, found: PredictionCount | undefined):
         "Train for more epochs, or run `sleap-rtc track` with a lower --peak-threshold " +
         "(default: 0.2).",
       ]
-      : viewingHints(results)),
+      : viewingHints(results, results.state?.proofreading?.file)),
     ...runs.map(({ path }) =>
       `To send the run to Weights & Biases: wandb sync ${shellWord(dirname(join(folder, path)))}`
     ),

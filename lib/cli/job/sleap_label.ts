@@ -14,9 +14,16 @@ const SLEAP = {
   advice: "install SLEAP there",
 };
 
-/** Returns one line per predictions file, with the command that opens it. */
-export function viewingHints(results: SavedResults): string[] {
-  return predictionsIn(results).map((file) => `To view them in SLEAP: ${labelCommand(file)}`);
+/**
+ * Returns one line per predictions file, with the command that opens it.
+ *
+ * @param proofread The file that counts after proofreading, in place of the first predictions.
+ */
+export function viewingHints(results: SavedResults, proofread?: string | null): string[] {
+  const files = predictionsIn(results);
+  return (proofread ? files.with(0, proofread) : files).map((file) =>
+    `To view them in SLEAP: ${labelCommand(file)}`
+  );
 }
 
 /** Opens predictions in a detached SLEAP process, or prints the command if SLEAP is not found. */
