@@ -130,7 +130,7 @@ def write_study() -> None:
         pictures = [draw(cage_moment(cage, frame), cage == 3) for frame in range(FRAMES)]
         film(Path("day1", f"cage{cage}.mp4"), pictures)
     for model, scale, sigma, turn, steps in [
-        ("centroid", 0.25, 1.5, 15.0, 80),
+        ("centroid", 0.25, 1.5, 15.0, 160),
         ("centered_instance", 0.5, 2.5, 180.0, 100),
     ]:
         config = CONFIG.format(model=model, scale=scale, sigma=sigma, turn=turn, steps=steps)
