@@ -37,7 +37,13 @@ Deno.test("e2e: every job of a resumed study reports on all its videos", {
       "quality.csv",
     ]);
     const table = await Deno.readTextFile(path("predictions/quality.csv"));
-    deepEqual(table.match(/clip\d/g), ["clip0", "clip1", "clip2"]);
+    // Each row names its video, its predictions and the file that counts.
+    deepEqual(
+      table.trim().split("\n").slice(1).map((row) => row.match(/clip\d[\w.]+/g)),
+      [0, 1, 2].map((
+        n,
+      ) => [`clip${n}.mp4`, `clip${n}.predictions.slp`, `clip${n}.predictions.slp`]),
+    );
 
     await run(...track.with(1, "clip1.mp4"), "--output", "one");
     await Deno.writeTextFile(path("one/predictions.slp"), "an edit", { append: true });
