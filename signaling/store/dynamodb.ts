@@ -56,7 +56,7 @@ const THROTTLED_BACKOFF: Backoff = {
   baseMs: 4 * SECOND_MS,
   capMs: 60 * SECOND_MS,
 };
-/** Failed deletions that end a sweep. Higher: a sweep goes on for longer while DynamoDB is down. */
+/** Failed deletions that end a sweep. Higher: a sweep continues for longer while DynamoDB is down. */
 const SWEEP_FAILURES_MAX = 10;
 
 /** The expiry, in Unix seconds. */

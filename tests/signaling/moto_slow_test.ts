@@ -167,7 +167,7 @@ Deno.test(
 );
 
 Deno.test(
-  "moto: a sweep outlasts a slow scan, and goes on after a room that fails",
+  "moto: a sweep outlasts a slow scan, and continues after a room that fails",
   NEEDS,
   async () => {
     await using stack = new AsyncDisposableStack();

@@ -17,9 +17,9 @@ export const SETTLE_MS = 5_000;
 
 /** The options of every mesh benchmark. */
 export const MESH_OPTIONS: Readonly<Record<string, BenchOption>> = {
-  workers: { value: "N", summary: "Workers in the room, up to 32 (10 if left out)" },
-  rtc: { value: "BACKEND", summary: "auto, native or werift (auto if left out)" },
-  direct: { value: "on|off", summary: "Whether links may move to TLS (on if left out)" },
+  workers: { value: "N", summary: "Workers in the room, up to 32 (default: 10)" },
+  rtc: { value: "BACKEND", summary: "auto, native or werift (default: auto)" },
+  direct: { value: "on|off", summary: "Whether links may move to TLS (default: on)" },
 };
 
 /** Reads {@linkcode MESH_OPTIONS}. */
