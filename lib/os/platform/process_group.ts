@@ -5,8 +5,10 @@
 
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import process from "node:process";
 import type { Writable } from "node:stream";
+import { mapInGroups } from "../in_groups.ts";
 import { JobObject } from "./job_object.ts";
 import { PLATFORM } from "./platform.ts";
 import { readProcFile } from "./proc_file.ts";
@@ -15,7 +17,7 @@ import { WindowsPipe } from "./windows_pipe.ts";
 /** Time for killed processes to exit. One that is blocked on disk I/O can be slow. */
 const GROUP_GONE_MS = 5_000;
 const GROUP_POLL_MS = 20;
-/** A sandbox's first process ends just after its leader. Waiting saves reading every process's state. */
+/** Most groups end just after their leader. Waiting saves reading every process's state. */
 const GROUP_EXIT_MS = 5;
 const HAS_GROUPS = PLATFORM.processTrees === "group";
 
@@ -192,33 +194,38 @@ function signalIfAlive(target: number, signal: Deno.Signal): void {
  */
 export async function isGroupGone(pid: number): Promise<boolean> {
   if (groupExists(pid)) await new Promise((resolve) => setTimeout(resolve, GROUP_EXIT_MS));
+  let members: number[] = [];
   for (let waitedMs = 0; groupExists(pid); waitedMs += GROUP_POLL_MS) {
-    if (PLATFORM.hasProc && (await groupMembers(pid)).length === 0) return true;
+    // The whole machine is searched only when no known member is left.
+    members = await groupMembers(pid, members);
+    if (members.length === 0) members = await groupMembers(pid);
+    if (PLATFORM.hasProc && members.length === 0) return true;
     if (waitedMs >= GROUP_GONE_MS) return false;
     await new Promise((resolve) => setTimeout(resolve, GROUP_POLL_MS));
   }
   return true;
 }
 
-/** Lists the IDs of the group's live processes. Empty without `/proc`. */
-export async function groupMembers(group: number): Promise<number[]> {
-  if (!PLATFORM.hasProc) return [];
-  return (await processesInProc()).filter((each) => each.group === group).map(({ pid }) => pid);
+/** Lists the IDs of the group's live processes, or of those `among` them. Empty without `/proc`. */
+export async function groupMembers(group: number, among?: readonly number[]): Promise<number[]> {
+  if (!PLATFORM.hasProc || !groupExists(group)) return [];
+  return (await processesInProc(among)).filter((each) => each.group === group).map(({ pid }) => pid);
 }
 
-async function processesInProc(): Promise<{ pid: number; parent: number; group: number }[]> {
-  const living = [];
-  for await (const { name } of Deno.readDir("/proc")) {
-    if (!/^\d+$/.test(name)) continue;
-    const stat = await readProcFile(`/proc/${name}/stat`);
+async function processesInProc(
+  among?: readonly number[],
+): Promise<{ pid: number; parent: number; group: number }[]> {
+  const pids = among ?? (await readdir("/proc")).filter((name) => /^\d+$/.test(name)).map(Number);
+  const living = await mapInGroups(pids, async (pid) => {
+    const stat = await readProcFile(`/proc/${pid}/stat`);
     // Fields 3, 4, 5 and 20 of proc_pid_stat(5). A name may hold spaces and parentheses.
     const fields = stat?.slice(stat.lastIndexOf(")") + 2).split(" ") ?? [];
     const [state, parent, group, threads] = [fields[0], fields[1], fields[2], fields[17]];
     // A zombie may still have live threads, such as one blocked in the GPU driver.
     const hasEnded = state === "Z" && Number(threads) <= 1;
-    if (!hasEnded) living.push({ pid: Number(name), parent: Number(parent), group: Number(group) });
-  }
-  return living;
+    return hasEnded ? [] : [{ pid, parent: Number(parent), group: Number(group) }];
+  });
+  return living.flat();
 }
 
 function groupExists(pid: number): boolean {

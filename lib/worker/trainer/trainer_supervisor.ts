@@ -16,6 +16,7 @@ import { explainStartError } from "../../os/executable.ts";
 import { writeTextSync } from "../../os/line_writer.ts";
 import { pause } from "../../os/pause.ts";
 import { lockFile } from "../../os/platform/file_lock.ts";
+import { OrphanReaper } from "../../os/platform/orphans.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { bindDescendants, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess } from "../../os/process_identity.ts";
@@ -125,6 +126,8 @@ async function run(
   folder: RunFolder,
   { asked, stopLimitMs }: { readonly asked: AbortSignal; readonly stopLimitMs: number },
 ): Promise<RunEnd> {
+  // Without a sandbox, orphans could pile up here as zombies for as long as the trainer runs.
+  using orphans = plan.sandbox === undefined ? undefined : new OrphanReaper();
   let trainer: SupervisedTrainer;
   try {
     trainer = new SupervisedTrainer(plan, folder, stopLimitMs);
@@ -134,7 +137,7 @@ async function run(
   }
   try {
     await folder.writeProcess("trainer", await identifyProcess(trainer.pid));
-    return await trainer.end(asked);
+    return await trainer.end(asked, orphans);
   } catch (error) {
     signalGroup(trainer.pid, "SIGKILL");
     return { type: "broken", reason: `Cannot monitor the trainer: ${messageOf(error)}` };
@@ -184,7 +187,7 @@ class SupervisedTrainer {
   }
 
   /** Waits for the trainer and its children to exit, and applies stop requests meanwhile. */
-  async end(asked: AbortSignal): Promise<RunEnd> {
+  async end(asked: AbortSignal, orphans: OrphanReaper | undefined): Promise<RunEnd> {
     const reading = Promise.all(this.#outputs.map((output) => output.read()));
     // A trainer that cannot be monitored must not keep running. The error is thrown below.
     reading.catch(() => this.#process.kill());
@@ -206,6 +209,7 @@ class SupervisedTrainer {
     for (const stream of ["stdout", "stderr"] as const) {
       this.#print(stream, this.#limiters[stream].end());
     }
+    await orphans?.reap(this.pid);
     return {
       type: "exited",
       exit_code: status.code,

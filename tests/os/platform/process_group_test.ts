@@ -1,6 +1,8 @@
 /** Tests starting and ending process groups, and detecting their remaining members. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { OrphanReaper } from "../../../lib/os/platform/orphans.ts";
 import {
   groupMembers,
   isGroupGone,
@@ -97,4 +99,24 @@ Deno.test("process group: a child can be signalled, also after it has exited", a
   signalChild(child, "SIGKILL");
   equal((await child.status).success, false);
   signalChild(child, "SIGKILL");
+});
+
+Deno.test({
+  name: "process group: once its orphans are reaped, it no longer exists",
+  ignore: Deno.build.os !== "linux",
+  fn: async () => {
+    using orphans = new OrphanReaper();
+    const leader = new Deno.Command("sh", {
+      args: ["-c", "sleep 300 & echo $!"],
+      stdout: "piped",
+      detached: true,
+    }).spawn();
+    await leader.status;
+    signalGroup(leader.pid, "SIGKILL");
+    const orphan = `/proc/${Number(await new Response(leader.stdout).text())}`;
+    equal(await isGroupGone(leader.pid), true);
+    equal(existsSync(orphan), true, "the zombie waits for this process");
+    await orphans.reap(leader.pid);
+    equal(existsSync(orphan), false);
+  },
 });
