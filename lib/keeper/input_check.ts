@@ -1,12 +1,12 @@
 /** Checks a task's stored inputs, and tells a changed file from one that is only out of reach. */
 
+import { lstatSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { type Clock, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../base/time.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
 import { systemClock } from "../os/clock.ts";
-import { infoIfPresent } from "../os/folder_content.ts";
 import { HangGuard } from "../os/hang_guard.ts";
 import { isWithin } from "../os/platform/paths.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
@@ -61,7 +61,7 @@ export class InputCheck {
     const { pathOf } = copy.files;
     for (const [index, entry] of copy.info.inputs.files.entries()) {
       const given = pathOf(index);
-      const path = isWithin(copy.folder, given) ? await linkTarget(given) : given;
+      const path = isWithin(copy.folder, given) ? linkTarget(given) : given;
       const isStored = isWithin(copy.folder, path);
       const mount = this.#mounts.labels.find((label) => label === entry.shared?.mount);
       let isIntact: boolean;
@@ -127,7 +127,7 @@ function isAbsent(error: unknown): boolean {
 }
 
 /** A worker stores an input that is on one of its mounts as a symbolic link. */
-async function linkTarget(path: string): Promise<string> {
-  const isLink = (await infoIfPresent(path))?.isSymlink === true;
-  return isLink ? resolve(dirname(path), await Deno.readLink(path)) : path;
+function linkTarget(path: string): string {
+  const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  return isLink ? resolve(dirname(path), Deno.readLinkSync(path)) : path;
 }

@@ -1,9 +1,14 @@
 /** Copies files in one pass, and checks the bytes that it writes. */
 
+import { lstatSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { readParts, writeFully } from "../../os/file_bytes.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { sha256OfBytes } from "./file_digest.ts";
 import { knownCrc32, StreamDigest } from "./stream_digest.ts";
+
+/** Higher: reading and hashing a small file blocks the process for longer. */
+const SMALL_BYTES_MAX = 512 * 1024;
 
 /** The source and the destination of a copy. */
 export interface FileCopy {
@@ -52,4 +57,13 @@ export async function copyChecked(entry: FileEntry, copy: FileCopy): Promise<boo
     },
   });
   return crc === expected && bytes === entry.bytes;
+}
+
+/** Returns the content of a small file on this machine's own disk, if it is that of `entry`. */
+export function readSmallVerified(entry: FileEntry, path: string): Uint8Array | undefined {
+  // A link may lead to a mount that hangs.
+  const info = entry.bytes <= SMALL_BYTES_MAX && lstatSync(path, { throwIfNoEntry: false });
+  if (!info || !info.isFile() || info.size !== entry.bytes) return undefined;
+  const bytes = Deno.readFileSync(path);
+  return sha256OfBytes(bytes) === entry.sha256 ? bytes : undefined;
 }

@@ -4,7 +4,9 @@
  */
 
 import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { QuotaRelief } from "../../base/disk_shortage.ts";
 import { Failure } from "../../base/failure.ts";
 import {
@@ -15,12 +17,13 @@ import {
   shortageOf,
 } from "../../os/disk_space.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { namesInSync } from "../../os/folder_content.ts";
 import { type LinkCalls, tryHardLink, trySymlink } from "../../os/platform/links.ts";
-import { renamePath } from "../../os/platform/renaming.ts";
+import { renamePath, renamePathSync } from "../../os/platform/renaming.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { chooseSnapshots, isEditable } from "../core/snapshot.ts";
 import type { FileCache } from "./file_cache.ts";
-import { copyChecked, copyFile, copyVerified } from "./file_copy.ts";
+import { copyChecked, copyFile, copyVerified, readSmallVerified } from "./file_copy.ts";
 import { digestFile } from "./file_digest.ts";
 import type { PartFile } from "./part_file.ts";
 
@@ -73,9 +76,9 @@ export class FileDestination {
 
   async prepare(): Promise<void> {
     const { folder, partsFolder } = this.#options;
-    await Promise.all([partsFolder, folder].map((path) => Deno.mkdir(path, { recursive: true })));
+    for (const path of [partsFolder, folder]) Deno.mkdirSync(path, { recursive: true });
     this.#made.add(join(folder));
-    this.#isEmpty = await isEmpty(folder);
+    this.#isEmpty = namesInSync(folder).length === 0;
   }
 
   /** Returns true if the file is already at its destination, or can be moved or linked there. */
@@ -85,7 +88,7 @@ export class FileDestination {
       return true;
     }
     const temporary = wholePathOf(this.#options.partsFolder, entry);
-    if (await matchesEntry(temporary, entry, { followsLinks: false, beat })) {
+    if (existsSync(temporary) && await matchesEntry(temporary, entry, { followsLinks: false, beat })) {
       await renamePath(temporary, await this.#preparePath(entry));
       return true;
     }
@@ -150,6 +153,18 @@ export class FileDestination {
     if (stored === undefined && await cache?.has(entry) !== true) return false;
     const temporary = this.#temporaryPath();
     try {
+      // The GPU waits for this, and handing each step to a thread costs more than a small copy.
+      const small = located === undefined && stored !== undefined && readSmallVerified(entry, stored);
+      if (small) {
+        const path = this.#pathOf(entry);
+        Deno.writeFileSync(temporary, small, { mode: 0o600 });
+        beat();
+        Deno.mkdirSync(dirname(path), { recursive: true });
+        renamePathSync(temporary, path);
+        // A job may have thousands of such files, and heartbeats must pass between them.
+        await setImmediate();
+        return true;
+      }
       // Only the job's own trainer can have changed a stored file, but others may write to a mount.
       const copy = located === undefined ? copyChecked : copyVerified;
       const isCopied = (stored !== undefined &&
@@ -305,7 +320,7 @@ export async function measureLeftovers(
   files: readonly FileEntry[],
 ): Promise<Leftovers> {
   const wanted = new Map(files.map((entry) => [partPathOf(partsFolder, entry), 0]));
-  for (const path of await pathsIn(partsFolder, ".part")) {
+  for (const path of pathsIn(partsFolder, ".part")) {
     if (!wanted.has(path)) continue;
     // A partial file is sparse, with holes for its missing blocks.
     const info = await infoIfFile(path);
@@ -334,21 +349,15 @@ async function completeLeftovers(
   partsFolder: string,
 ): Promise<{ readonly path: string; readonly bytes: number }[]> {
   const wholes = [];
-  for (const path of await pathsIn(partsFolder, ".whole")) {
+  for (const path of pathsIn(partsFolder, ".whole")) {
     wholes.push({ path, bytes: (await infoIfFile(path))?.size ?? 0 });
   }
   return wholes;
 }
 
 /** Lists the paths in `folder` with the given suffix. Empty if the folder does not exist. */
-async function pathsIn(folder: string, ending: string): Promise<string[]> {
-  try {
-    const entries = await Array.fromAsync(Deno.readDir(folder));
-    return entries.flatMap(({ name }) => name.endsWith(ending) ? [join(folder, name)] : []);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return [];
-    throw error;
-  }
+function pathsIn(folder: string, ending: string): string[] {
+  return namesInSync(folder).flatMap((name) => name.endsWith(ending) ? [join(folder, name)] : []);
 }
 
 function partPathOf(partsFolder: string, { sha256 }: FileEntry): string {
@@ -382,11 +391,6 @@ async function matchesEntry(
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;
   }
-}
-
-async function isEmpty(folder: string): Promise<boolean> {
-  for await (const _entry of Deno.readDir(folder)) return false;
-  return true;
 }
 
 async function removeUnlessCopied(copying: Promise<boolean>, to: string): Promise<boolean> {

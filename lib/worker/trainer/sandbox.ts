@@ -3,7 +3,7 @@
  * paths exist, and `sandbox_view.ts` decides how they are mounted.
  */
 
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -162,6 +162,7 @@ export class Sandbox {
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
       if (as === "empty" || needs.inputs.includes(path) || programs.includes(path)) return true;
+      if (as === "write" || as === "device") return existsSync(path);
       const isSystem = as === "read" && !needs.data.includes(path);
       return (await (isSystem ? look(path, () => namesOf(path)) : namesOf(path))).length > 0;
     }));
@@ -250,17 +251,22 @@ function modelsIn(folder: string): Promise<readonly string[]> {
 
 /** Returns the targets of the worker's symlinks below `folder`, and the folders of target files. */
 async function symlinkTargets(folder: string): Promise<readonly string[]> {
-  const entries = await ifAccessible(() =>
-    readdir(folder, { recursive: true, withFileTypes: true })
-  );
   const places = new Set<string>();
-  for (const entry of entries.filter((entry) => entry.isSymbolicLink())) {
-    const [, place] = await namesOf(join(entry.parentPath, entry.name));
+  for (const link of await ifAccessible(() => Promise.try(symlinksIn, folder))) {
+    const [, place] = await namesOf(link);
     if (place === undefined) continue;
     places.add(place);
     if ((await Deno.stat(place)).isFile) places.add(dirname(place));
   }
   return [...places];
+}
+
+/** The folder is on the worker's own disk. Only the links' targets may hang. */
+function symlinksIn(folder: string): string[] {
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
+  return [...Deno.readDirSync(folder)].flatMap(({ name, isSymlink, isDirectory }) =>
+    isSymlink ? [join(folder, name)] : isDirectory ? symlinksIn(join(folder, name)) : []
+  );
 }
 
 /** Returns the callback's result, or nothing if a path is missing or inaccessible. */

@@ -29,6 +29,8 @@ export function isHdf5(head: Uint8Array): boolean {
 
 /** An HDF5 file may start with a user block, whose size is this times a power of two. */
 const USER_BLOCK_BYTES = 512;
+/** One read covers the first eight places at which a superblock may be. */
+const FIRST_READ_BYTES = 128 * USER_BLOCK_BYTES;
 
 /** Returns the offset of the HDF5 superblock, found as HDF5's readers find it, if there is one. */
 export function hdf5Start(file: Deno.FsFile): number | undefined {
@@ -79,7 +81,11 @@ export async function isLabels(path: string): Promise<boolean> {
   if (!isFile) return false;
   // No synchronous call, since a worker's main thread reads files on mounts with this.
   using file = await Deno.open(path);
+  const start = new Uint8Array(Math.min(size, FIRST_READ_BYTES));
+  await readFully(file, start);
   for (const offset of superblockOffsets(size)) {
+    if (isHdf5(start.subarray(offset))) return true;
+    if (offset < start.length) continue;
     const head = new Uint8Array(HDF5.length);
     await file.seek(offset, Deno.SeekMode.Start);
     await readFully(file, head);

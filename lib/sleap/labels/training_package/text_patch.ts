@@ -33,7 +33,7 @@ export async function overwriteTexts(
   const start = commonStart(patches.map(({ before }) => before));
   if (start.length === 0) throw new Error("The texts to replace do not share a prefix");
   const longest = Math.max(...patches.map(({ before }) => before.length));
-  const buffer = Buffer.alloc(CHUNK_BYTES + longest);
+  const buffer = Buffer.alloc(Math.min(CHUNK_BYTES, file.statSync().size) + longest);
   let [place, kept] = [0, 0];
   for (;;) {
     const count = await file.read(buffer.subarray(kept));
