@@ -1,35 +1,35 @@
 /** Gives files a second name without copying them, and writes them through to the disk. */
 
+import { lstatSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { removeIfPresent } from "../os/file_removal.ts";
-import { infoIfPresent } from "../os/folder_content.ts";
+import { namesInSync } from "../os/folder_content.ts";
 import { flushFile } from "../os/platform/flushing.ts";
 import { tryHardLink, trySymlink } from "../os/platform/links.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
 
-/** Makes `to` the same file as `from`. Copies it on file systems without hard links. */
-export async function linkOrCopy(from: string, to: string): Promise<void> {
-  await Deno.mkdir(dirname(to), { recursive: true, mode: 0o700 });
-  await removeIfPresent(to);
-  const isLinked = (await Deno.lstat(from)).isSymlink
+/** Makes `to` the same file as `from`. Without hard links, it copies the file and returns false. */
+export async function linkOrCopy(from: string, to: string): Promise<boolean> {
+  Deno.mkdirSync(dirname(to), { recursive: true, mode: 0o700 });
+  if (lstatSync(to, { throwIfNoEntry: false })) await removeIfPresent(to);
+  const isLinked = Deno.lstatSync(from).isSymlink
     ? await trySymlink(resolve(dirname(from), await Deno.readLink(from)), to)
     : await tryHardLink(from, to);
   if (!isLinked) await Deno.copyFile(from, to);
+  return isLinked;
 }
 
-/** Waits until the files below `path` would survive a power cut. Links are not followed. */
-export async function syncTree(path: string): Promise<void> {
-  await syncEntry(path, await infoIfPresent(path));
-}
-
-async function syncEntry(
-  path: string,
-  info: Pick<Deno.FileInfo, "isDirectory" | "isFile"> | undefined,
-): Promise<void> {
-  if (info?.isDirectory === true) {
-    for await (const entry of Deno.readDir(path)) await syncEntry(join(path, entry.name), entry);
-  } else if (info?.isFile === true) {
-    using file = await Deno.open(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
+/**
+ * Waits until the files below `path` would survive a power cut. Links are not followed.
+ *
+ * @param flushed Paths that are further names of files that are already flushed.
+ */
+export async function syncTree(path: string, flushed?: ReadonlySet<string>): Promise<void> {
+  const info = flushed?.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false });
+  if (info?.isDirectory()) {
+    for (const name of namesInSync(path)) await syncTree(join(path, name), flushed);
+  } else if (info?.isFile()) {
+    using file = Deno.openSync(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
     await flushFile(file);
   }
 }

@@ -3,6 +3,7 @@
  * checkpoints.
  */
 
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { Sha256 } from "../base/id.ts";
@@ -10,7 +11,7 @@ import { msBetween } from "../base/time.ts";
 import type { SentInputs } from "../client/job/worker_session.ts";
 import { PROCESS_START, systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { infoIfPresent, namesIn, removeTree } from "../os/folder_content.ts";
+import { infoIfPresent, namesIn, namesInSync, removeTree } from "../os/folder_content.ts";
 import { readJsonFile } from "../os/json_file.ts";
 import { renamePath } from "../os/platform/renaming.ts";
 import { CHECKPOINT_FOLDER, epochsSaved } from "../protocol/job/checkpoint.ts";
@@ -30,6 +31,8 @@ const CLOCK_DRIFT_MS = 5_000;
 export const COPY_INFO_NAME = "copy.json";
 /** The empty folder that marks a copy whose inputs were evicted. */
 const EVICTED_NAME = "evicted";
+/** The empty file that marks a copy whose inputs and checkpoints are no longer needed. */
+const RELEASED_NAME = "released";
 const copyInfoSchema = z.object({
   spec: jobSpecSchema.extend({ run: runOrderSchema }),
   inputs: manifestSchema,
@@ -80,7 +83,8 @@ export class JobCopy {
     const path = join(folder, COPY_INFO_NAME);
     const expected = `the job backup ${path} (delete its folder if it is damaged)`;
     const info = await readJsonFile(path, copyInfoSchema, expected);
-    return info && new JobCopy(folder, info, quota);
+    const isReleased = existsSync(join(folder, RELEASED_NAME));
+    return info && new JobCopy(folder, isReleased ? released(info) : info, quota);
   }
 
   get info(): CopyInfo {
@@ -226,15 +230,25 @@ export class JobCopy {
     for (const name of await namesIn(evicted)) await removeTree(join(evicted, name));
   }
 
+  /** Records that its files will be deleted. If a power cut loses the mark, they are released again. */
+  markReleased(): Promise<void> {
+    this.#info = released(this.#info);
+    return this.#inTurn(() => Deno.writeTextFile(join(this.folder, RELEASED_NAME), ""));
+  }
+
   /** Records that its inputs are complete again. */
-  async clearEviction(): Promise<void> {
-    await removeTree(join(this.folder, EVICTED_NAME));
+  async markComplete(): Promise<void> {
+    await this.#remove([EVICTED_NAME, RELEASED_NAME]);
   }
 
   /** Removes its inputs and the checkpoints to resume from, and keeps its facts. */
   async empty(): Promise<void> {
-    for (const name of ["inputs", "checkpoints", "held", "parts", EVICTED_NAME]) {
-      await removeTree(join(this.folder, name));
+    await this.#remove(["inputs", "checkpoints", "held", "parts", EVICTED_NAME]);
+  }
+
+  async #remove(names: readonly string[]): Promise<void> {
+    for (const name of namesInSync(this.folder)) {
+      if (names.includes(name)) await removeTree(join(this.folder, name));
     }
   }
 
@@ -243,6 +257,10 @@ export class JobCopy {
     this.#writing = Promise.allSettled([done]);
     return done;
   }
+}
+
+function released(info: CopyInfo): CopyInfo {
+  return { ...info, is_released: true, checkpoints: [] };
 }
 
 /** Increases while the machine sleeps, because only the wall clock advances then. */

@@ -10,6 +10,7 @@ import { shortageOf } from "../os/disk_space.ts";
 import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { claimedChange } from "./core/claim_reading.ts";
+import { isRecoverable } from "./core/deferred_flush.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import {
@@ -89,7 +90,7 @@ export class Keeper {
     this.#isStopped = true;
     for (const running of this.#running.values()) running.abort(new Error("The keeper stopped"));
     await Promise.all(this.#work);
-    this.#flush();
+    this.#write();
   }
 
   #readClaims(workers: readonly SeenWorker[]): void {
@@ -133,9 +134,11 @@ export class Keeper {
       input.inputs.every((one) => one.type === "record_update" && one.from !== undefined);
   }
 
-  #flush(): void {
+  #write(): void {
     try {
-      this.#parts.store.flush();
+      // An idle keeper takes no further step that could make up for a deferred flush.
+      if (this.#isStopped || this.scheduler.isIdle) this.#parts.store.flush();
+      else this.#parts.store.write();
     } catch (error) {
       this.#warn(undefined, errorMessage(error));
     }
@@ -144,8 +147,15 @@ export class Keeper {
   #perform(effects: readonly SchedulerEffect[], mayDefer: boolean): void {
     const { store, self, tell, query } = this.#parts;
     const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
-    for (const task of saved) store.save(task);
-    if (!mayDefer || effects.some(({ type }) => type !== "save" && type !== "tell")) this.#flush();
+    const isOnlyNews = mayDefer && effects.every(({ type }) => type === "save" || type === "tell");
+    // Only an offer and a deletion rely on a client's record being on the disk.
+    const isRepeatable = mayDefer && effects.every(({ type }) => type !== "begin" && type !== "release");
+    for (const task of saved) {
+      const isAwaited = this.scheduler.isAwaited(task.info.id);
+      const defersFlush = self === undefined ? isRepeatable : isRecoverable(task, self, isAwaited);
+      store.save(task, { defersFlush });
+    }
+    if (!isOnlyNews) this.#write();
     const told = Map.groupBy(effects.filter((one) => one.type === "tell"), ({ worker }) => worker);
     for (const [worker, all] of told) tell(worker, all.map(({ task }) => task));
     if (saved.length > 0) this.#parts.saved(saved);

@@ -159,7 +159,7 @@ export class RunningOperation {
     const signal = this.#signal;
     const failure = this.#parts.dependencyRefusal?.(this.#task.info);
     if (failure !== undefined) return this.#record({ failure });
-    store.flush();
+    store.write();
     const copy = await this.#usableCopy();
     await this.#salvage(copy);
     const { files, origins, writer } = await this.#inputs(copy);
@@ -199,7 +199,7 @@ export class RunningOperation {
       commit: (worker) => {
         const at_ms = systemClock.wallMs();
         const run = { number, worker, at_ms, copies: [], ...(origins.length > 0 && { origins }) };
-        this.#testDisk();
+        this.#testDisk(number);
         push({ type: "starting", id: this.#id, run });
         if (!scheduler.isCommitted(this.#id)) throw new Error("The run is no longer needed");
         store.flush();
@@ -222,10 +222,14 @@ export class RunningOperation {
     }
   }
 
-  /** A recorded run counts toward the task's limit even if it cannot be saved, and so never starts. */
-  #testDisk(): void {
-    this.#parts.store.save(this.#task);
-    this.#parts.store.flush();
+  /**
+   * A recorded run counts toward the task's limit even if it cannot be saved, and so never starts. NFS
+   * reports a full disk only at a flush, which a task with runs to spare can risk once.
+   */
+  #testDisk(number: number): void {
+    const mayRisk = number === 1 && this.#task.info.runs_max > 1;
+    this.#parts.store.save(this.#task, { defersFlush: mayRisk });
+    this.#parts.store.write();
   }
 
   /** Gets the last checkpoint from a worker that has lost its run and still answers. */
@@ -416,7 +420,7 @@ export class RunningOperation {
     const wanted = run.end?.digest === undefined ? end : run.end;
     const isLost = hasFiles(run.end) && results?.copyState(this.#runId(run), wanted) === "lost";
     if (isLost) return false;
-    if (hasFiles(end)) await Promise.all(found.folder.servedPaths.map(syncTree));
+    if (hasFiles(end)) await syncTree(found.folder.output);
     this.#ended(run, end, hasFiles(end) ? [self] : []);
     return true;
   }

@@ -111,7 +111,7 @@ export class RunResults {
     try {
       await folder.create(spec, owner, inputs);
       if (!await fill(folder, join(staging, "parts"))) return false;
-      await Promise.all(folder.servedPaths.map(syncTree));
+      await syncTree(folder.output);
       await Deno.mkdir(this.#jobs, { recursive: true, mode: 0o700 });
       if (isReplacing) await renamePath(target, join(staging, "replaced"));
       await renamePath(folder.path, target);
@@ -127,15 +127,17 @@ function inspect(
   folder: JobFolder,
   end: Run["end"],
 ): "absent" | "unreadable" | "unusable" | "whole" {
-  const isMissing = (path: string) => statSync(path, { throwIfNoEntry: false }) === undefined;
+  const sizeOf = (path: string) => statSync(path, { throwIfNoEntry: false })?.size ?? -1;
   try {
     const verdict = folder.events.verdictSync();
     // A run has no verdict on disk while it runs, or while the disk is full.
-    if (verdict === undefined) return isMissing(folder.path) ? "absent" : "unreadable";
+    if (verdict === undefined) return sizeOf(folder.path) < 0 ? "absent" : "unreadable";
     const { state, digest } = runEndOf(verdict, 0);
     if (state !== end?.state || digest !== (end.digest ?? digest)) return "unusable";
     const files = verdict.type === "job_done" ? verdict.results.files : [];
-    return files.some(({ path }) => isMissing(join(folder.output, path))) ? "unusable" : "whole";
+    // A power cut just after the verdict can leave a result empty or short.
+    const isCut = files.some(({ path, bytes }) => sizeOf(join(folder.output, path)) < bytes);
+    return isCut ? "unusable" : "whole";
   } catch {
     // An error of the disk may pass, so it proves no loss. A download reports it.
     return "unreadable";

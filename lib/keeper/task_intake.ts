@@ -93,8 +93,11 @@ export class TaskIntake {
       // The file that was damaged may be the very one that its siblings share.
       const mayShare = earlier === undefined || await earlier.isEvicted();
       const [linked, wanted]: [FileEntry[], FileEntry[]] = [[], []];
+      const flushed = new Set<string>();
       for (const file of files) {
-        (mayShare && await this.#linkFromSibling(id, file, folder) ? linked : wanted).push(file);
+        const shared = mayShare ? await this.#takeFromSibling(id, file, folder) : undefined;
+        (shared === undefined ? wanted : linked).push(file);
+        if (shared === "linked") flushed.add(join(folder, file.path));
       }
       try {
         await this.#download(link, offer, { manifest: { files: wanted }, folder, isExempt });
@@ -109,7 +112,7 @@ export class TaskIntake {
         await renamePath(join(folder, CHECKPOINT_FOLDER), copy.placeOf("checkpoints").folder);
         await copy.hold(checkpoints);
       }
-      await this.#add(copy);
+      await this.#add(copy, flushed);
     });
     this.#claims.claim([id], receiving);
     await receiving;
@@ -193,23 +196,22 @@ export class TaskIntake {
     return this.#claims.released();
   }
 
-  async #add(copy: JobCopy): Promise<void> {
-    await syncTree(copy.folder);
+  async #add(copy: JobCopy, flushed?: ReadonlySet<string>): Promise<void> {
+    await syncTree(copy.folder, flushed);
     await this.#parts.store.add(copy);
-    await copy.clearEviction();
+    await copy.markComplete();
     const { job_id } = copy.mandate;
     if (parentJobId(job_id) !== job_id) this.#siblings.set(parentJobId(job_id), copy);
   }
 
-  async #linkFromSibling(id: JobId, file: FileEntry, folder: string): Promise<boolean> {
+  async #takeFromSibling(id: JobId, file: FileEntry, folder: string): Promise<"linked" | "copied" | undefined> {
     const from = this.#siblings.get(parentJobId(id))?.inputPath(file);
-    if (from === undefined || from === join(folder, file.path)) return false;
+    if (from === undefined || from === join(folder, file.path)) return undefined;
     try {
-      await linkOrCopy(from, join(folder, file.path));
-      return true;
+      return await linkOrCopy(from, join(folder, file.path)) ? "linked" : "copied";
     } catch (error) {
       // That task has finished meanwhile.
-      if (error instanceof Deno.errors.NotFound) return false;
+      if (error instanceof Deno.errors.NotFound) return undefined;
       throw error;
     }
   }

@@ -10,6 +10,8 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { withSharedParts } from "../base/shared_parts.ts";
+import { type Instant, msBetween } from "../base/time.ts";
+import { systemClock } from "../os/clock.ts";
 import { readAtSync } from "../os/file_bytes.ts";
 import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
@@ -19,6 +21,7 @@ import { parentJobId, type Run, taskInfoSchema, taskRecordSchema } from "../prot
 import { compiledForMany, decodeJson } from "../protocol/name/decode.ts";
 import { jobIdSchema, roomIdSchema } from "../protocol/name/name.ts";
 import { CopyQuota } from "./copy_quota.ts";
+import { DEFERRED_FLUSH_MS } from "./core/deferred_flush.ts";
 import { EMPTY_RECORD, mergeRecords, type Task } from "./core/task_record.ts";
 import { JobCopy } from "./job_copy.ts";
 
@@ -61,6 +64,10 @@ export class TaskStore {
   readonly #offsets = new Map<JobId, number>();
   /** The next line of each changed task, by job. */
   readonly #unwritten = new Map<JobId, Map<JobId, z.infer<typeof lineSchema>>>();
+  /** The jobs with an unwritten line that must be flushed as it is written. */
+  readonly #urgent = new Set<JobId>();
+  /** The jobs whose journal has lines that were written without a flush, and since when. */
+  readonly #unflushed = new Map<JobId, Instant>();
   readonly #copies = new Map<JobId, Promise<JobCopy | undefined> | WeakRef<JobCopy>>();
   #lastHeader: TaskHeader | undefined;
 
@@ -131,7 +138,7 @@ export class TaskStore {
       const text = decoder.decode(lineBytes);
       const line = decodeJson(text, nextLineSchema());
       if (!line.ok) {
-        // A power cut can truncate the last line. Its change was never sent to anyone.
+        // A power cut can truncate the last line. Its change was never sent, or can be recovered.
         this.#log.write("info", `Skipping a damaged line in ${path}: ${line.reason}`);
         continue;
       }
@@ -145,12 +152,17 @@ export class TaskStore {
     return [...tasks.values()];
   }
 
-  /** Adds a record to those that {@linkcode flush} writes. It must contain the task's earlier ones. */
-  save({ info: { id }, record }: Task): void {
+  /**
+   * Adds a record to those that are written next. It must contain the task's earlier ones.
+   *
+   * @param defersFlush Whether it may share a later record's flush. A task's first record never does.
+   */
+  save({ info: { id }, record }: Task, { defersFlush = false } = {}): void {
     if (this.#borrowed.has(id)) return;
     const header = this.#written.has(id) ? undefined : this.#headers.get(id);
     this.#written.add(id);
     const jobId = parentJobId(id);
+    if (!defersFlush || header !== undefined) this.#urgent.add(jobId);
     const lines = this.#unwritten.get(jobId) ?? new Map<JobId, z.infer<typeof lineSchema>>();
     this.#unwritten.set(
       jobId,
@@ -159,24 +171,36 @@ export class TaskStore {
   }
 
   /**
-   * Writes the saved records through to the disk.
+   * Writes the saved records, and flushes them unless that may be deferred.
    *
+   * @param deferMs How long a written record may stay without a flush.
    * @throws {UnsavedRecord} If the disk fails. The next call tries again.
    */
-  flush(): void {
-    for (const [jobId, lines] of this.#unwritten) {
-      const text = Array.from(lines.values(), (line) => `${JSON.stringify(line)}\n`).join("");
+  write(deferMs = DEFERRED_FLUSH_MS): void {
+    const now = systemClock.now();
+    for (const jobId of new Set([...this.#unwritten.keys(), ...this.#unflushed.keys()])) {
+      const [lines, since = now] = [this.#unwritten.get(jobId), this.#unflushed.get(jobId)];
+      const isFlushed = this.#urgent.has(jobId) || msBetween(since, now) >= deferMs;
+      if (lines === undefined && !isFlushed) continue;
       try {
-        Deno.mkdirSync(this.#journals, { recursive: true, mode: 0o700 });
-        // The first line feed ends a line that a crash or a full disk has cut off.
-        appendFlushedSync(this.#journalOf(jobId), `\n${text}`);
+        this.#append(jobId, lines?.values() ?? [], isFlushed);
       } catch (cause) {
         throw new UnsavedRecord(`Cannot save the state of a task: ${errorMessage(cause)}`, {
           cause,
         });
       }
-      this.#unwritten.delete(jobId);
+      for (const list of [this.#unwritten, this.#urgent, this.#unflushed]) list.delete(jobId);
+      if (!isFlushed) this.#unflushed.set(jobId, since);
     }
+  }
+
+  /**
+   * Writes all saved records through to the disk.
+   *
+   * @throws {UnsavedRecord} If the disk fails. The next call tries again.
+   */
+  flush(): void {
+    this.write(0);
   }
 
   /** Locks a job against other processes. Returns `undefined` if one of them has it. */
@@ -224,7 +248,7 @@ export class TaskStore {
   async release(id: JobId, { keepsCheckpoints = false } = {}): Promise<void> {
     const copy = await this.copy(id);
     if (keepsCheckpoints) await copy?.exposeCheckpoints();
-    await copy?.save({ is_released: true, checkpoints: [] });
+    await copy?.markReleased();
     this.#copies.delete(id);
     await copy?.empty();
   }
@@ -243,9 +267,18 @@ export class TaskStore {
       this.#written.delete(id);
     }
     this.#offsets.delete(jobId);
-    this.#unwritten.delete(jobId);
+    for (const list of [this.#unwritten, this.#urgent, this.#unflushed]) list.delete(jobId);
     await removeTree(this.#journalOf(jobId));
     await removeTree(join(this.#journals, `${jobId}.lock`));
+  }
+
+  #append(jobId: JobId, lines: Iterable<unknown>, isFlushed: boolean): void {
+    const path = this.#journalOf(jobId);
+    // The first line feed ends a line that a crash or a full disk has cut off.
+    const text = `\n${Array.from(lines, (line) => `${JSON.stringify(line)}\n`).join("")}`;
+    Deno.mkdirSync(this.#journals, { recursive: true, mode: 0o700 });
+    if (isFlushed) appendFlushedSync(path, text);
+    else Deno.writeTextFileSync(path, text, { append: true, mode: 0o600 });
   }
 
   /** Only a training's copy knows more than its file. The many of a batch stay in memory while in use. */

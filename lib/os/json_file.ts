@@ -21,7 +21,7 @@ export async function readJsonFile<T>(
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;
   }
-  return decodeFile(text, schema, description);
+  return decodeJsonFile(text, schema, description);
 }
 
 /**
@@ -34,14 +34,15 @@ export function readJsonFileSync<T>(
   description: string,
 ): T | undefined {
   try {
-    return decodeFile(Deno.readTextFileSync(path), schema, description);
+    return decodeJsonFile(Deno.readTextFileSync(path), schema, description);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;
   }
 }
 
-function decodeFile<T>(text: string, schema: z.ZodType<T>, description: string): T {
+/** Decodes the text of a file, with the same error. */
+export function decodeJsonFile<T>(text: string, schema: z.ZodType<T>, description: string): T {
   const decoded = decodeJson(text, schema);
   if (decoded.ok) return decoded.value;
   throw new Error(`Cannot read ${description}: ${decoded.reason}`);

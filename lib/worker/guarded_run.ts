@@ -2,16 +2,17 @@
  * Tracks one run that can fail over to another worker: its saved state, checkpoints and watchers.
  */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
+import { readRecord, writeRecord } from "../files/jobs/record_file.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { readJsonFile } from "../os/json_file.ts";
 import { isMandateProof } from "../protocol/job/mandate.ts";
 import { type RunClaim, type RunState, runStateSchema, tagOf } from "../protocol/job/run_claim.ts";
 import { isOver, type JobEvent } from "../protocol/link/job_message.ts";
@@ -65,12 +66,12 @@ export class GuardedRun {
    * @throws {Error} If its files cannot be read.
    */
   static async load(self: PeerId, folder: JobFolder): Promise<GuardedRun | undefined> {
-    const path = join(folder.path, STATE_NAME);
-    const saved = await readJsonFile(path, savedSchema, `the worker file ${path}`);
+    const stored = readRecord(join(folder.path, STATE_NAME), savedSchema, "worker");
+    const saved = stored ?? await rebuiltState(folder);
     const spec = saved && await folder.spec();
     if (saved === undefined || spec?.run === undefined) return undefined;
     const run = new GuardedRun(self, folder, { ...spec, run: spec.run }, saved);
-    run.#savedText = run.#text;
+    if (stored !== undefined) run.#savedText = run.#text;
     const verdict = await folder.events.verdict();
     if (verdict !== undefined) run.onEvent(verdict);
     return run;
@@ -142,7 +143,7 @@ export class GuardedRun {
     const [text, state] = [this.#text, this.#state];
     this.#isBackedUp = isBackedUp;
     try {
-      if (text !== this.#savedText) await writeWhole(join(this.folder.path, STATE_NAME), text);
+      if (text !== this.#savedText) await this.#save(text);
     } finally {
       // A full disk must not stop checkpoints from being offered or cleared.
       if (state !== "running" && state !== "lost") await this.shelf.clear();
@@ -151,6 +152,13 @@ export class GuardedRun {
       this.#sendProgress();
     }
     this.#savedText = text;
+  }
+
+  /** Only the count of epochs cannot be rebuilt, and so needs a flush. */
+  async #save(text: string): Promise<void> {
+    const path = join(this.folder.path, STATE_NAME);
+    if (this.#epochs > 0) await writeWhole(path, text);
+    else writeRecord(path, text);
   }
 
   get #text(): string {
@@ -173,4 +181,19 @@ export class GuardedRun {
       else if (sent !== text && sendToPeer(link, progress)) this.#watchers.set(link, text);
     }
   }
+}
+
+/**
+ * Returns the state of an ended run whose file a power cut has lost, before its verdict is applied. A run
+ * without a verdict begins again when it is adopted, and a copy of another worker's has no `run` folder.
+ */
+async function rebuiltState(folder: JobFolder): Promise<Saved | undefined> {
+  const verdict = existsSync(folder.run.path) ? await folder.events.verdict() : undefined;
+  if (verdict === undefined) return undefined;
+  const isDelivered = verdict.type === "job_done" && await folder.fetchedMs() !== undefined;
+  return {
+    started_at_ms: (await folder.lastEventMs() ?? 0) - verdict.duration_ms,
+    epochs: 0,
+    memory: { state: isDelivered ? "closed" : "running" },
+  };
 }

@@ -2,6 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { join } from "node:path";
+import { describeFolder } from "../../lib/files/transfer/file_digest.ts";
 import { RunResults } from "../../lib/keeper/run_results.ts";
 import { runEndOf } from "../../lib/keeper/task_order.ts";
 import { JobFolder } from "../../lib/files/jobs/job_folder.ts";
@@ -36,4 +37,17 @@ Deno.test("the recorded result replaces that of a run that a wiped worker has re
     equal(results.copyState(INFO.id, recorded), "lost");
     equal(await canAdd(recorded), true);
     equal(await canAdd(own), false, "the record lists this worker's result");
+  }));
+
+Deno.test("a result that a power cut has emptied counts as lost", () =>
+  withFolder(async (folder) => {
+    const job = new JobFolder(join(folder, "jobs"), INFO.id);
+    await job.create(SPEC, { ...INFO.owner, room_id: ROOM }, INPUTS);
+    await Deno.writeTextFile(join(job.output, "predictions.slp"), "poses");
+    const verdict = { ...REPEATED, results: await describeFolder(job.output) };
+    job.events.append(verdict);
+    const state = () => new RunResults(folder, ROOM).copyState(INFO.id, runEndOf(verdict, 0));
+    equal(state(), "stored");
+    await Deno.truncate(join(job.output, "predictions.slp"));
+    equal(state(), "lost");
   }));

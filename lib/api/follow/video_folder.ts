@@ -9,6 +9,7 @@ import { ResultFolder, type SavedResults } from "../../client/job/result_folder.
 import { hasFilesAt, moveIfAbsent } from "../../client/job/safe_move.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { requireMounted } from "../../os/mount_point.ts";
+import { flushNames } from "../../os/platform/flushing.ts";
 import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
@@ -71,11 +72,12 @@ export class VideoFolder extends ResultFolder {
       for (const path of [wanted, wanted.replace(/(\.\w+)?$/, `.${this.#runId}$1`)]) {
         if (placed.has(file)) break;
         const isThere = await hasFilesAt(path, [{ ...file, path: "" }]) ||
-          (from !== undefined && await moveIfAbsent(join(from, file.path), path));
+          (from !== undefined && await moveIfAbsent(join(from, file.path), path, { flushesName: false }));
         if (isThere) placed.set(file, basename(path));
       }
       if (!placed.has(file)) return undefined;
     }
+    if (from !== undefined) await flushNames(dirname(this.path));
     const named = files.map((file) => ({ ...file, path: placed.get(file) ?? file.path }));
     return { folder: dirname(this.path), files: named };
   }

@@ -15,12 +15,16 @@ import { withStagingFile } from "./staging_file.ts";
 /** How long another process may take to fill a name that it has claimed. */
 const CLAIM_MS = 1_000;
 
-/** Moves a folder or file to `to` durably. Returns false if that path is taken. */
-export async function moveIfAbsent(from: string, to: string): Promise<boolean> {
+/**
+ * Moves a folder or file to `to` durably. Returns false if that path is taken.
+ *
+ * @param flushesName If false, the caller flushes the target folder, once for several moves.
+ */
+export async function moveIfAbsent(from: string, to: string, { flushesName = true } = {}): Promise<boolean> {
   await flushTree(from);
   const { isDirectory } = await Deno.stat(from);
   const isMoved = isDirectory ? await moveFolder(from, to) : await moveFile(from, to);
-  if (isMoved) await flushNames(dirname(to));
+  if (isMoved && flushesName) await flushNames(dirname(to));
   return isMoved;
 }
 

@@ -1,12 +1,17 @@
 /**
  * Stores a job's events on its worker: one per line, in order and without gaps. The final event,
  * its verdict, also has a file of its own.
+ *
+ * The log is flushed with the verdict, whose line carries copies of the job's other records. One
+ * flush therefore makes all of them survive a power cut.
  */
 
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { writeWholeSync } from "../../os/disk/whole_file.ts";
-import { readJsonFileSync } from "../../os/json_file.ts";
+import { readAtSync } from "../../os/file_bytes.ts";
+import { decodeJsonFile } from "../../os/json_file.ts";
+import { flushFileSync, flushPathSync } from "../../os/platform/flushing.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import {
@@ -15,6 +20,7 @@ import {
   type ReportedOutput,
   type VerdictEvent,
 } from "../core/job_record.ts";
+import { readRecord, recordText, writeRecord } from "./record_file.ts";
 
 /** The event log's name in a job's folder. */
 export const EVENTS_NAME = "events.jsonl";
@@ -22,6 +28,8 @@ const VERDICT_NAME = "verdict.json";
 const LINE_FEED = 10;
 /** The tail of a log that is searched for its last event. Any event fits into one link message. */
 const TAIL_BYTES = 2 * 1024 * 1024;
+/** The tail that holds the last event of most logs. */
+const SHORT_TAIL_BYTES = 16 * 1024;
 
 /** Beside an event, `told` records how much of the trainer's output had been reported. */
 const positionSchema = z.object({
@@ -29,24 +37,34 @@ const positionSchema = z.object({
   told: z.object({ output_bytes: z.int().min(0), rows: z.int().min(0) }).optional(),
 });
 
+/** Larger records are flushed instead of copied, so that the verdict's line fits into the tail. */
+const COPY_LENGTH_MAX = 32 * 1024;
+
+const copiesSchema = z.object({ copies: z.record(z.string(), z.string()) });
+
 const EMPTY_LOG: LogPosition = { sequence: 0, told: { outputBytes: 0, rows: 0 } };
 
 interface PendingEvent {
   readonly event: JobEvent;
-  /** The serialized event. */
-  readonly line: string;
+  /** The event with its position in the trainer's output. */
+  readonly entry: object;
 }
 
 /** The event log of one job. */
 export class EventLog {
   readonly #folder: string;
+  readonly #records: readonly string[];
   /** Events that could not be written yet, in order. The supervisor limits how many arrive. */
   #unwritten: PendingEvent[] = [];
-  /** The verdict, until it is written to its own file. */
+  /** The verdict, until it is flushed. */
   #verdict: VerdictEvent | undefined;
 
-  /** @param folder The job's folder, which need not exist yet. */
-  constructor(folder: string) {
+  /**
+   * @param folder The job's folder, which need not exist yet.
+   * @param records The names of the files in it that must last as long as the verdict.
+   */
+  constructor(folder: string, records: readonly string[] = []) {
+    this.#records = records;
     this.#folder = folder;
   }
 
@@ -65,7 +83,7 @@ export class EventLog {
     const entry = told === undefined
       ? event
       : { ...event, told: { output_bytes: told.outputBytes, rows: told.rows } };
-    this.#unwritten.push({ event, line: `${JSON.stringify(entry)}\n` });
+    this.#unwritten.push({ event, entry });
     if (isVerdict(event)) this.#verdict = event;
     this.flush();
   }
@@ -76,16 +94,46 @@ export class EventLog {
    * @throws {Error} If the write fails.
    */
   flush(): void {
+    const verdict = this.#verdict;
     // Write the verdict first, so that a log that the trainer has damaged cannot hide the results.
-    if (this.#verdict !== undefined) this.#writeVerdict(this.#verdict);
-    this.#verdict = undefined;
+    if (verdict !== undefined) this.#writeVerdict(verdict);
     if (this.#unwritten.length === 0) return;
-    this.#appendText(this.#unwritten.map(({ line }) => line).join(""));
-    this.#unwritten = [];
+    try {
+      this.#appendEvents(this.#unwritten);
+    } catch (error) {
+      // A full disk may have room for the verdict, but not for the rest of the log.
+      for (const name of verdict ? [VERDICT_NAME, ...this.#records] : []) this.#flushRecord(name);
+      throw error;
+    }
+    [this.#unwritten, this.#verdict] = [[], undefined];
   }
 
   /**
-   * Reads the verdict file, if there is one.
+   * Reads one of the job's records, or its copy in the log if a power cut has damaged the file.
+   *
+   * @throws {Error} If it is damaged and has no copy.
+   */
+  readRecord<T>(name: string, schema: z.ZodType<T>): T | undefined {
+    const path = join(this.#folder, name);
+    const copy = () => {
+      const line = this.#lastLine();
+      const decoded = decodeJson(line, copiesSchema);
+      if (!decoded.ok) return undefined;
+      const text = name === VERDICT_NAME ? line : decoded.value.copies[name];
+      return text === undefined ? text : decodeJsonFile(text, schema, `the copy of ${path}`);
+    };
+    let found: T | undefined;
+    try {
+      found = readRecord(path, schema, "worker");
+    } catch (error) {
+      found = copy();
+      if (found === undefined) throw error;
+    }
+    return found ?? copy();
+  }
+
+  /**
+   * Reads the verdict, if there is one.
    *
    * @throws {Error} If it is damaged.
    */
@@ -95,8 +143,7 @@ export class EventLog {
 
   /** Like {@linkcode verdict}, for callers that cannot wait. */
   verdictSync(): VerdictEvent | undefined {
-    const path = join(this.#folder, VERDICT_NAME);
-    const event = readJsonFileSync(path, jobEventSchema, `the worker file ${path}`);
+    const event = this.readRecord(VERDICT_NAME, jobEventSchema);
     return event !== undefined && isVerdict(event) ? event : undefined;
   }
 
@@ -119,7 +166,7 @@ export class EventLog {
     if (standalone === undefined) return { ...last, verdict: undefined };
     const verdict = { ...standalone, sequence: last.sequence + 1 };
     if (verdict.sequence !== standalone.sequence) this.#writeVerdict(verdict);
-    this.#appendText(`${JSON.stringify(verdict)}\n`);
+    this.#appendEvents([{ event: verdict, entry: verdict }]);
     return { ...last, sequence: verdict.sequence, verdict };
   }
 
@@ -143,21 +190,56 @@ export class EventLog {
     }
   }
 
-  /** Appends all of `text`, or nothing if a write fails. */
-  #appendText(text: string): void {
+  /** Appends all of the events, or none if a write fails. */
+  #appendEvents(events: readonly PendingEvent[]): void {
+    const text = events
+      .map(({ event, entry }) => isVerdict(event) ? { ...entry, copies: this.#copies() } : entry)
+      .map((entry) => `${JSON.stringify(entry)}\n`).join("");
     using log = Deno.openSync(join(this.#folder, EVENTS_NAME), { append: true, create: true });
     const { size } = log.statSync();
     try {
       let rest = new TextEncoder().encode(text);
       while (rest.length > 0) rest = rest.subarray(log.writeSync(rest));
+      if (events.some(({ event }) => isVerdict(event))) flushFileSync(log);
     } catch (error) {
       log.truncateSync(size);
       throw error;
     }
   }
 
+  /** Returns the texts of the small records, and flushes the others. */
+  #copies(): Record<string, string> {
+    const copies: Record<string, string> = {};
+    for (const name of this.#records) {
+      const text = recordText(join(this.#folder, name));
+      if (text !== undefined && text.length <= COPY_LENGTH_MAX) copies[name] = text;
+      else this.#flushRecord(name);
+    }
+    return copies;
+  }
+
+  #flushRecord(name: string): void {
+    const path = join(this.#folder, name);
+    if (existsSync(path)) flushPathSync(path);
+  }
+
+  /** Returns the log's last line, or nothing if the log is missing or ends within a line. */
+  #lastLine(): string {
+    const path = join(this.#folder, EVENTS_NAME);
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return "";
+    using log = Deno.openSync(path);
+    const { size } = log.statSync();
+    for (const length of [SHORT_TAIL_BYTES, TAIL_BYTES]) {
+      const tail = readAtSync(log, Math.max(0, size - length), Math.min(size, length));
+      const begin = tail.subarray(0, -1).lastIndexOf(LINE_FEED) + 1;
+      const isWhole = tail.at(-1) === LINE_FEED && (begin > 0 || size <= length);
+      if (isWhole) return new TextDecoder().decode(tail.subarray(begin));
+    }
+    return "";
+  }
+
   #writeVerdict(verdict: VerdictEvent): void {
-    writeWholeSync(join(this.#folder, VERDICT_NAME), `${JSON.stringify(verdict)}\n`);
+    writeRecord(join(this.#folder, VERDICT_NAME), `${JSON.stringify(verdict)}\n`);
   }
 
   /** Finds the last valid event in the log, and truncates whatever follows it. */

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { modifiedMs, removeTree } from "../../os/folder_content.ts";
-import { readJsonFileSync } from "../../os/json_file.ts";
 import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
 import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
@@ -20,6 +19,7 @@ import type { RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import type { JobOwner } from "../core/job_record.ts";
 import { EventLog, EVENTS_NAME } from "./event_log.ts";
 import type { ModelStopFiles } from "./model_stop_files.ts";
+import { recordText, writeRecord } from "./record_file.ts";
 import { type JobFiles, RunFolder } from "./run_folder.ts";
 
 /** The stages of a job that has several, or may repeat one. */
@@ -31,6 +31,8 @@ const OWNER_NAME = "job.json";
 const SPEC_NAME = "spec.json";
 /** The manifest of the inputs, which identifies the uploaded files of a job that never ran. */
 const MANIFEST_NAME = "inputs.json";
+/** The records without which a job cannot be served. */
+const RECORD_NAMES = [OWNER_NAME, SPEC_NAME, MANIFEST_NAME];
 /** An empty file, written each time the owner has downloaded the results. */
 const FETCHED_NAME = "fetched";
 const ownerSchema = z.object({ client_id: peerIdSchema, pass: shownPassSchema.optional() });
@@ -51,7 +53,7 @@ export class JobFolder {
     this.#root = root;
     this.jobId = jobId;
     this.path = join(root, jobId);
-    this.events = new EventLog(this.path);
+    this.events = new EventLog(this.path, RECORD_NAMES);
   }
 
   /** The inputs, each at its path in the manifest. */
@@ -111,9 +113,9 @@ export class JobFolder {
     for (const folder of [this.inputs, this.output, this.checkpoints, this.live, this.#texts]) {
       Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
     }
-    Deno.writeTextFileSync(join(this.path, MANIFEST_NAME), `${JSON.stringify(inputs)}\n`);
-    Deno.writeTextFileSync(join(this.path, SPEC_NAME), `${JSON.stringify(spec, null, 2)}\n`);
-    Deno.writeTextFileSync(join(this.path, OWNER_NAME), `${JSON.stringify(owner)}\n`);
+    writeRecord(join(this.path, MANIFEST_NAME), `${JSON.stringify(inputs)}\n`);
+    writeRecord(join(this.path, SPEC_NAME), `${JSON.stringify(spec, null, 2)}\n`);
+    writeRecord(join(this.path, OWNER_NAME), `${JSON.stringify(owner)}\n`);
     for (const { name, text } of runnerJobOf(spec).texts) {
       Deno.writeTextFileSync(join(this.#texts, name), text);
     }
@@ -142,10 +144,9 @@ export class JobFolder {
     };
   }
 
-  /** What a finished job needs in order to be served, besides its verdict, which is always flushed. */
-  get servedPaths(): string[] {
-    const names = [OWNER_NAME, SPEC_NAME, MANIFEST_NAME, EVENTS_NAME];
-    return [...names.map((name) => join(this.path, name)), this.output];
+  /** Whether one of the records from `create` is missing or empty. */
+  get lacksRecord(): boolean {
+    return RECORD_NAMES.some((name) => recordText(join(this.path, name)) === undefined);
   }
 
   /** Lists the possible log paths of each stage that writes a log. */
@@ -227,8 +228,7 @@ export class JobFolder {
   }
 
   #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
-    const path = join(this.path, name);
-    return Promise.try(() => readJsonFileSync(path, schema, `the worker file ${path}`));
+    return Promise.try(() => this.events.readRecord(name, schema));
   }
 
   async #isUnused(client: PeerId): Promise<boolean> {

@@ -34,7 +34,7 @@ export type Subfolder = keyof typeof NAMES;
 const JOB_RECORDS = ["inputs.json", "job.json", "events.jsonl"];
 
 /** The entries of a task's copy. An unfinished upload has only some of them. */
-const COPY_PARTS = named("copy\\.json|inputs|checkpoints|held|parts|last|evicted");
+const COPY_PARTS = named("copy\\.json|inputs|checkpoints|held|parts|last|evicted|released");
 
 /** Also matches the temporary files of interrupted atomic writes and disk probes. */
 function named(pattern: string): RegExp {

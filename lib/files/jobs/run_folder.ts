@@ -3,14 +3,14 @@
  * It holds the plan, process IDs, output, stop request and exit status, and outlives both.
  */
 
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
-import { readJsonFileSync } from "../../os/json_file.ts";
 import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
 import { type ProcessIdentity, processIdentitySchema } from "../../os/process_identity.ts";
+import { readRecord, writeRecord } from "./record_file.ts";
 
 /** The command to run. The worker writes it once. */
 export const runPlanSchema = z.object({
@@ -46,9 +46,6 @@ export type StopRequest = z.infer<typeof stopRequestSchema>;
 /** A separate folder, so that a sandboxed trainer can see it and nothing else in `run`. */
 const REQUESTS_NAME = "asked";
 const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
-
-/** These describe processes, which a power cut ends anyway. One that it has emptied counts as missing. */
-const UNFLUSHED_NAMES = ["plan.json", "supervisor.json", "trainer.json"];
 
 /** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
 export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | `device_${string}`;
@@ -140,7 +137,8 @@ export class RunFolder {
   }
 
   async writeStopRequest(request: StopRequest): Promise<void> {
-    await this.#write(STOP_REQUEST_NAME, request);
+    // Without the flush, a power cut would make a cancelled run look lost, and so start it again.
+    await Promise.try(writeWholeSync, this.stopRequestFile, `${JSON.stringify(request)}\n`);
   }
 
   /** Reads how the trainer ended. `undefined` until then. */
@@ -221,24 +219,14 @@ export class RunFolder {
     return await lockFile(join(this.path, "lock"));
   }
 
+  /** These files describe processes, which a power cut ends anyway, so they are not flushed. */
   #write(name: string, value: unknown): Promise<void> {
-    const options = { isFlushed: !UNFLUSHED_NAMES.includes(name) };
-    return Promise.try(
-      writeWholeSync,
-      join(this.path, name),
-      `${JSON.stringify(value)}\n`,
-      options,
-    );
+    return Promise.try(writeRecord, join(this.path, name), `${JSON.stringify(value)}\n`);
   }
 
   /** @throws {Error} If the file is invalid. */
   #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
-    const path = join(this.path, name);
-    return Promise.try(() => {
-      const isLost = UNFLUSHED_NAMES.includes(name) &&
-        !statSync(path, { throwIfNoEntry: false })?.size;
-      return isLost ? undefined : readJsonFileSync(path, schema, `the run file ${path}`);
-    });
+    return Promise.try(() => readRecord(join(this.path, name), schema, "run"));
   }
 }
 

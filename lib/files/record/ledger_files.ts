@@ -22,6 +22,8 @@ import { namesMatching, unlessMissing } from "./record_folder.ts";
 
 /** The least time between two writes. Higher: a crash loses more of the last records. */
 const REST_MS = 500;
+/** The same for the runs of a batch. Lower: each short video costs a rewrite of the whole day. */
+const BATCH_REST_MS = 5_000;
 /** The days with records that must confirm the date before older files go. One clock may be wrong. */
 const CONFIRMING_DAYS = 7;
 
@@ -40,6 +42,8 @@ export class LedgerFiles implements AsyncDisposable {
   readonly #unsaved = new Set<number>();
   readonly #touched = new Set<number>();
   readonly #closed = new AbortController();
+  /** Aborted while a record that may not wait for a batch is unsaved. */
+  #hurried = new AbortController();
   #saving: Promise<void> = Promise.resolve();
   #writtenAt = FAR_PAST;
 
@@ -65,7 +69,8 @@ export class LedgerFiles implements AsyncDisposable {
   }
 
   /** Saves the records of `day`, in days since 1970, in the background. */
-  save(day: number): void {
+  save(day: number, { mayWait = false }: { readonly mayWait?: boolean } = {}): void {
+    if (!mayWait) this.#hurried.abort();
     if (this.#unsaved.has(day)) return;
     this.#unsaved.add(day);
     this.#touched.add(day);
@@ -93,15 +98,21 @@ export class LedgerFiles implements AsyncDisposable {
   }
 
   async #write(day: number): Promise<void> {
-    const restMs = msBetween(systemClock.now(), addMs(this.#writtenAt, REST_MS));
-    if (restMs > 0) await pause(restMs, this.#closed.signal);
+    await this.#rest(BATCH_REST_MS, this.#hurried.signal);
+    await this.#rest(REST_MS, this.#closed.signal);
     this.#writtenAt = systemClock.now();
     this.#unsaved.delete(day);
+    if (this.#unsaved.size === 0) this.#hurried = new AbortController();
     const stored = await this.#read(day);
     const records = this.#ledger.signedOn(day);
     if (records.length === 0 || digestOfRecords(records) === digestOfRecords(stored)) return;
     await Deno.mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
     await writeWhole(this.#pathOf(day), JSON.stringify(records));
+  }
+
+  async #rest(sinceWriteMs: number, signal: AbortSignal): Promise<void> {
+    const leftMs = msBetween(systemClock.now(), addMs(this.#writtenAt, sinceWriteMs));
+    if (leftMs > 0) await pause(leftMs, signal);
   }
 
   #pathOf(day: number): string {

@@ -31,7 +31,7 @@ import type {
   StartedRun,
 } from "./accounting_step.ts";
 import { sharesOf } from "./allowance.ts";
-import { tallyRun } from "./batch_tally.ts";
+import { isOfLongBatch, tallyRun } from "./batch_tally.ts";
 import { type AskedHold, currentHold, endOfHold, holdRefusal } from "./hold_rule.ts";
 import type { FiledRecord, Ledger } from "./ledger.ts";
 import { LedgerPulls } from "./ledger_pulls.ts";
@@ -202,8 +202,9 @@ export class Accounting {
   }
 
   #save(changed: readonly FiledRecord[], { now }: ClockPair): void {
+    const mayWait = changed.every(({ record }) => isOfLongBatch(record));
     for (const day of new Set(changed.map(({ day }) => day))) {
-      this.#effects.push({ type: "save", day });
+      this.#effects.push({ type: "save", day, ...(mayWait && { mayWait }) });
     }
     if (changed.length > 0) this.#nextAt = earliest(this.#nextAt, addMs(now, SETTLE_MS));
   }

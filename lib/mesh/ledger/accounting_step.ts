@@ -35,8 +35,8 @@ export type AccountingInput =
 
 export type AccountingEffect =
   | { readonly type: "send"; readonly linkId: LinkId; readonly message: RecordMessage }
-  /** Write the ledger's records of this day to disk. */
-  | { readonly type: "save"; readonly day: number }
+  /** Write the ledger's records of this day to disk. The many changes of a batch may wait a little. */
+  | { readonly type: "save"; readonly day: number; readonly mayWait?: true }
   /** Use these shares to order the queue. */
   | { readonly type: "shares"; readonly shares: Shares }
   /** Publish the hold on this worker, or its end. */

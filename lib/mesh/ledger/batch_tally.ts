@@ -5,7 +5,7 @@
 
 import { HOUR_MS } from "../../base/time.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
-import { compareTaskIds, parentJobId, taskIdIn } from "../../protocol/job/task.ts";
+import { compareTaskIds, parentJobId, taskIdIn, taskNumber } from "../../protocol/job/task.ts";
 import type { LedgerRecord, RunRecord } from "../../protocol/record/ledger_record.ts";
 
 /** The first tasks of a job, which have records of their own. Higher: batches fill the ledger sooner. */
@@ -14,6 +14,13 @@ export const LISTED_TASKS_MAX = 100;
 const GAPS_MS_MAX = HOUR_MS;
 /** Earlier releases date a person's last start by the record's, and after a day call that overdue. */
 const AGE_MS_MAX = 12 * HOUR_MS;
+/** The most tasks of a job that is not a long batch, such as a pair and its prediction. */
+const FEW_TASKS = 4;
+
+/** Returns whether a record is of a task that many others are likely to follow. */
+export function isOfLongBatch(record: LedgerRecord): boolean {
+  return record.kind === "run" && taskNumber(jobOfRunId(record.job_id)) > FEW_TASKS;
+}
 
 /**
  * Returns the record that counts a run that has just started: `run` itself, or a new version of an

@@ -9,7 +9,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { lockFile } from "../platform/file_lock.ts";
-import { flushFile, flushFileSync } from "../platform/flushing.ts";
+import { flushFile, flushPathSync } from "../platform/flushing.ts";
 import { type LinkCalls, tryHardLink } from "../platform/links.ts";
 import { removePath } from "../platform/removing.ts";
 import { renamePath, renamePathSync } from "../platform/renaming.ts";
@@ -56,10 +56,7 @@ export function writeWholeSync(path: string, text: string, { isFlushed = true } 
   const temporary = temporaryPath(path);
   try {
     Deno.writeTextFileSync(temporary, text, { mode: OWNER_ONLY });
-    if (isFlushed) {
-      using file = Deno.openSync(temporary, { write: true });
-      flushFileSync(file);
-    }
+    if (isFlushed) flushPathSync(temporary);
     renamePathSync(temporary, path);
   } catch (error) {
     try {

@@ -44,6 +44,12 @@ export function flushFileSync(file: Pick<Deno.FsFile, "syncDataSync">, platform 
   }
 }
 
+/** Flushes the file at `path`, which must be writable. */
+export function flushPathSync(path: string): void {
+  using file = Deno.openSync(path, { write: true });
+  flushFileSync(file);
+}
+
 /** Writes all of `bytes` and flushes them. Some file systems report a full disk only then. */
 export function writeFlushedSync(file: Deno.FsFile, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));

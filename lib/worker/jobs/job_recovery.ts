@@ -5,6 +5,8 @@ import { addMs, type Clock } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
 import type { JobArchive } from "../../files/jobs/job_archive.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { bytesIn } from "../../os/folder_content.ts";
+import { isPidReused } from "../../os/process_identity.ts";
 import { type JobGpu, slotsIn } from "./job_gpu.ts";
 
 /** A job whose folder cannot be read. Its trainer may still be running. */
@@ -55,6 +57,7 @@ async function leftJobIn(
   if (verdict !== undefined) return { ...known, startedAt: undefined };
   const plan = await folder.run.plan();
   if (last.sequence === 0 && plan === undefined) return { ...known, startedAt: undefined };
+  if (await wasCutOffEarly(folder)) return { ...known, sequence: 0, startedAt: undefined };
   const owner = await folder.owner();
   const spec = await folder.spec();
   if (owner === undefined || spec === undefined) {
@@ -72,4 +75,16 @@ async function leftJobIn(
     ...(plan.warm_pid !== undefined && { warmPid: plan.warm_pid }),
     order,
   };
+}
+
+/**
+ * A power cut in a run's first seconds can lose its records. Such a run counts as never started, so its
+ * folder is removed, and its keeper starts another.
+ */
+async function wasCutOffEarly(folder: JobFolder): Promise<boolean> {
+  if (!folder.lacksRecord || await folder.run.isSupervised()) return false;
+  const trainer = await folder.run.trainer();
+  if (trainer !== undefined && !await isPidReused(trainer)) return false;
+  const sizes = await Promise.all([folder.output, folder.checkpoints, folder.shelf].map(bytesIn));
+  return sizes.every((bytes) => bytes === 0);
 }

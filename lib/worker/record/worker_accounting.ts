@@ -212,7 +212,7 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
       case "send":
         return this.#send(effect.linkId, effect.message);
       case "save":
-        return this.#ledgerFiles.save(effect.day);
+        return this.#ledgerFiles.save(effect.day, effect);
       case "shares":
         return this.#room?.peer.share(effect.shares);
       case "hold":

@@ -2,8 +2,10 @@
 
 import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { join } from "node:path";
+import { z } from "zod";
 import { EventLog } from "../../../lib/files/jobs/event_log.ts";
 import type { JobEvent } from "../../../lib/protocol/link/job_message.ts";
+import { EventLines } from "../../../lib/worker/jobs/event_replays.ts";
 import { needsRoot } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { mount, unmount } from "../../support/small_disk.ts";
@@ -81,11 +83,37 @@ Deno.test("event log: a log that a crash tore or corrupted is repaired", () =>
     equal((await new EventLog(folder).recover()).sequence, 3);
     deepEqual(linesOf(folder), [1, 2, 3]);
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
-    // An earlier version wrote the verdict in place, so a full disk left it empty.
-    Deno.writeTextFileSync(join(folder, "verdict.json"), "");
+    // An earlier version wrote the verdict in place, so a full disk cut it off.
+    Deno.writeTextFileSync(path, [word(1), word(2), verdict(3)].map(line).join(""));
+    Deno.writeTextFileSync(join(folder, "verdict.json"), "{");
     await rejects(new EventLog(folder).verdict(), /Cannot read the worker file/);
     deepEqual((await new EventLog(folder).recover()).verdict, verdict(3));
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
     Deno.writeTextFileSync(path, "weights\n");
     await rejects(new EventLog(folder).recover(), /The event log in .* is damaged/);
+  }));
+
+Deno.test("event log: its last line restores the verdict and the records that a power cut has lost", () =>
+  withFolder(async (folder) => {
+    const records = { "small.json": "é", "long.json": "x".repeat(20_000) };
+    const open = () => new EventLog(folder, Object.keys(records));
+    for (const [name, value] of Object.entries(records)) {
+      Deno.writeTextFileSync(join(folder, name), JSON.stringify(value));
+    }
+    open().append(word(1));
+    equal(await open().verdict(), undefined);
+    open().append(verdict(2));
+    for (const rest of ["", "\0\0", '{"ty', undefined]) {
+      for (const name of [...Object.keys(records), "verdict.json"]) {
+        if (rest === undefined) Deno.removeSync(join(folder, name));
+        else Deno.writeTextFileSync(join(folder, name), rest);
+      }
+      deepEqual(await open().verdict(), verdict(2));
+      for (const [name, value] of Object.entries(records)) {
+        equal(open().readRecord(name, z.string()), value);
+      }
+    }
+    // The records include the job's mandate, which not every follower may see.
+    const replayed = new EventLines().push(Deno.readFileSync(join(folder, "events.jsonl")));
+    deepEqual(replayed, [word(1), verdict(2)]);
   }));

@@ -1,0 +1,66 @@
+/** Tests a worker that starts after a power cut has taken every file that it does not flush. */
+
+import { deepEqual, doesNotMatch, ok } from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
+import { join, relative } from "node:path";
+import { waitFor } from "./harness/condition.ts";
+import { killMachine } from "./harness/failover_scene.ts";
+import { onStage } from "./harness/stage.ts";
+import { computersOfOnePerson, Workload } from "./harness/workload.ts";
+
+/** How the files are lost, and which of them happen to have reached the disk. */
+const LOSSES = [
+  { state: "empty", lose: (path: string) => Deno.truncateSync(path), survivors: /events\.jsonl$/ },
+  { state: "missing", lose: (path: string) => Deno.removeSync(path), survivors: /^$/ },
+  {
+    state: "full of zeros",
+    lose: (path: string) => Deno.writeFileSync(path, new Uint8Array(Deno.statSync(path).size)),
+    survivors: /\/(events\.jsonl|(job|spec|inputs)\.json)$/,
+  },
+];
+
+/** The files that docs/design/runs.md does not list as flushed. */
+function unflushedFiles(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => {
+      const [kind, id = "", name = ""] = relative(folder, path).split("/");
+      if (kind === "copies") return name === "released";
+      // A run that its owner has started shares its inputs with the task's copy.
+      if (kind !== "jobs" || Deno.statSync(path).nlink !== 1) return false;
+      const hasEnded = existsSync(join(folder, kind, id, "verdict.json"));
+      return !hasEnded || !["events.jsonl", "output"].includes(name);
+    });
+}
+
+for (const { state, lose, survivors } of LOSSES) {
+  Deno.test(`e2e: a batch ends whole if a power cut leaves unflushed files ${state}`, () =>
+    onStage("auto", async (stage) => {
+      const workload = await Workload.create(stage, { trainings: 0, videos: 5 });
+      const start = () =>
+        stage.workers([{ name: "a", trainer: [...workload.trainer, "--untried"] }]);
+      const [worker] = await start();
+      ok(worker !== undefined);
+      const [laptop, desktop] = await computersOfOnePerson(stage);
+      const jobs = await workload.submitAndVanish(laptop, 1);
+      const folder = join(stage.folder, "home", "workers", worker.peerId);
+      const journal = join(folder, "tasks", `${jobs.batch}.jsonl`);
+      const lines = () => Deno.readTextFileSync(journal).split("\n");
+      const isEnd = (line: string) => line.includes('"succeeded"');
+      await workload.advanceTo(0.5);
+      await workload.awaitStarts(4);
+      await waitFor("three recorded results", () => lines().filter(isEnd).length >= 3);
+
+      killMachine(stage, worker);
+      await worker.program.status;
+      for (const path of unflushedFiles(folder)) if (!survivors.test(path)) lose(path);
+      await Deno.writeTextFile(journal, lines().filter((line) => !isEnd(line)).join("\n"));
+      const [restarted] = await start();
+
+      await workload.advanceTo(1);
+      await workload.assertFetchedOnce(desktop, jobs);
+      deepEqual(workload.runs("finished").toSorted(), workload.videos);
+      doesNotMatch(restarted?.program.text.stderr ?? "", /Cannot read|cannot be read/);
+    }));
+}
