@@ -74,7 +74,7 @@ export class FileDestination {
     this.#options = options;
   }
 
-  async prepare(): Promise<void> {
+  prepare(): void {
     const { folder, partsFolder } = this.#options;
     for (const path of [partsFolder, folder]) Deno.mkdirSync(path, { recursive: true });
     this.#made.add(join(folder));

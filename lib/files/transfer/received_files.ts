@@ -50,7 +50,7 @@ export class ReceivedFiles {
    * @throws {Failure} If there is no room for the rest.
    */
   async prepare(isOver: () => boolean): Promise<void> {
-    await this.#destination.prepare();
+    this.#destination.prepare();
     await this.#findMissing(isOver, (_index, entry) => this.#destination.find(entry, this.#beat));
     await this.#findMissing(isOver, (index, entry) => this.#resume(index, entry));
     if (isOver()) return;

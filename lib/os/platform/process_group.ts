@@ -8,7 +8,6 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import process from "node:process";
 import type { Writable } from "node:stream";
-import { mapInGroups } from "../in_groups.ts";
 import { JobObject } from "./job_object.ts";
 import { PLATFORM } from "./platform.ts";
 import { readProcFile } from "./proc_file.ts";
@@ -216,16 +215,17 @@ async function processesInProc(
   among?: readonly number[],
 ): Promise<{ pid: number; parent: number; group: number }[]> {
   const pids = among ?? (await readdir("/proc")).filter((name) => /^\d+$/.test(name)).map(Number);
-  const living = await mapInGroups(pids, async (pid) => {
+  const living = [];
+  for (const pid of pids) {
     const stat = await readProcFile(`/proc/${pid}/stat`);
     // Fields 3, 4, 5 and 20 of proc_pid_stat(5). A name may hold spaces and parentheses.
     const fields = stat?.slice(stat.lastIndexOf(")") + 2).split(" ") ?? [];
     const [state, parent, group, threads] = [fields[0], fields[1], fields[2], fields[17]];
     // A zombie may still have live threads, such as one blocked in the GPU driver.
     const hasEnded = state === "Z" && Number(threads) <= 1;
-    return hasEnded ? [] : [{ pid, parent: Number(parent), group: Number(group) }];
-  });
-  return living.flat();
+    if (!hasEnded) living.push({ pid, parent: Number(parent), group: Number(group) });
+  }
+  return living;
 }
 
 function groupExists(pid: number): boolean {

@@ -91,7 +91,7 @@ for (const [behavior, links] of Object.entries(NO_LINKS)) {
       locate: () => Promise.resolve(mounted),
       links,
     });
-    await destination.prepare();
+    destination.prepare();
     // A copy needs disk space, which is checked between these two calls.
     equal(await destination.find(entry, () => {}), false);
     equal(await destination.copyLocal(entry, () => {}), true);

@@ -102,7 +102,7 @@ Deno.test("quota: a run shares a stored input only if no copy can fit, and only 
           return Promise.resolve(isRelieved);
         },
       });
-      await destination.prepare();
+      destination.prepare();
       return await destination.copyLocal(entry, () => {
         if (isCopying) throw QUOTA;
       });
