@@ -62,7 +62,8 @@ class Room:
         """Trains a model on labels (``.slp``, ``.pkg.slp``, ``.zip``), and brings it home.
 
         Args:
-            config: One configuration of sleap-nn, or several to train one model after the other.
+            config: One configuration of sleap-nn, or several, whose models train at the same time
+                on free GPUs.
             on_event: Called with each event of ``train --json``, from another thread.
         """
         arguments = ["train", *_texts(labels), *options_of({"config": config, **options})]
