@@ -1,5 +1,6 @@
 /** Measures discovery latency over each path: relay, link, replica and HTTP. */
 
+import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { fetchWorkers } from "../../lib/client/room/room_api.ts";
@@ -14,6 +15,8 @@ import { Stage } from "../../tests/system/harness/stage.ts";
 import type { Bench, Measurement } from "./bench.ts";
 
 const MESH_MS_MAX = 60_000;
+/** Without this pause, the time on a link would be that of the rate limit in `link_pacing.ts`. */
+const LINK_PAUSE_MS = 250;
 const viaSchema = z.enum(["relay", "link", "replica", "http"]);
 type Via = z.infer<typeof viaSchema>;
 
@@ -94,6 +97,7 @@ async function* measure(
       const times: number[] = [];
       const warmUp = Math.ceil(rounds / 10);
       for (let round = -warmUp; round < rounds; round++) {
+        if (via === "link") await delay(LINK_PAUSE_MS);
         const startedAt = performance.now();
         await ask[via]();
         if (round >= 0) times.push(performance.now() - startedAt);
