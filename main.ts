@@ -2,10 +2,8 @@
 
 import process from "node:process";
 import { enter, standInName } from "./lib/cli/dispatch.ts";
+import { EXIT } from "./lib/cli/terminal/exit_code.ts";
 import { systemIo } from "./lib/cli/terminal/io.ts";
-
-/** The shell's exit status for SIGPIPE, used when the reader of our output has closed it. */
-const EXIT_BROKEN_PIPE = 141;
 
 if (import.meta.main) {
   // Deno reads this before its first TLS connection, and otherwise trusts only its built-in list.
@@ -13,7 +11,7 @@ if (import.meta.main) {
   try {
     Deno.exit(await enter([...standInName(process.argv0), ...Deno.args], systemIo()));
   } catch (error) {
-    if (error instanceof Deno.errors.BrokenPipe) Deno.exit(EXIT_BROKEN_PIPE);
+    if (error instanceof Deno.errors.BrokenPipe) Deno.exit(EXIT.brokenPipe);
     throw error;
   }
 }

@@ -15,20 +15,22 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
 /** The program names that sleap-rtc can stand in for. */
-const STAND_IN = /^sleap(-nn)?$/;
+export const STAND_IN_NAMES: readonly string[] = ["sleap-nn", "sleap"];
 
 /**
  * Returns the argument implied by a symlink's name: `sleap-nn ARGS` is `sleap-rtc sleap-nn ARGS`.
  */
 export function standInName(calledAs: string): string[] {
   const name = calledAs.toLowerCase().replace(/^.*[/\\]|\.exe$/g, "");
-  return STAND_IN.test(name) ? [name] : [];
+  return STAND_IN_NAMES.includes(name) ? [name] : [];
 }
 
 /** Runs the command that `args` name and returns its exit code. */
 export async function enter(args: readonly string[], io: Io): Promise<number> {
   const [first = "", ...others] = args;
-  if (STAND_IN.test(first)) return await (await import("./drop_in.ts")).dropIn(first, others, io);
+  if (STAND_IN_NAMES.includes(first)) {
+    return await (await import("./drop_in.ts")).dropIn(first, others, io);
+  }
   const { entry, unknownWord, rest } = chooseCommand(args);
   if (entry !== undefined) return await start(entry, rest, io);
   // Only if the line has no command, so that `--name queue jobs` still means `jobs`.

@@ -6,7 +6,8 @@ import { getDocPage } from "@optique/core/parser";
 import { formatUsage, formatUsageTerm, type UsageTerm } from "@optique/core/usage";
 import type { Command, CommandEntry } from "../../lib/cli/command/command.ts";
 import { listChoices } from "../../lib/cli/command/help_page.ts";
-import { COMMANDS } from "../../lib/cli/command_list.ts";
+import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
+import { STAND_IN_NAMES } from "../../lib/cli/dispatch.ts";
 import { EXIT, EXIT_MEANINGS } from "../../lib/cli/terminal/exit_code.ts";
 
 /** An option or argument. Arguments have no `flag`. */
@@ -15,7 +16,20 @@ interface Item {
   readonly line: string;
 }
 
-/** Renders every public command, the shared options and the exit codes. */
+/** Options that commands take together, and that the reference therefore lists once. */
+const OPTION_SETS: Readonly<Record<string, readonly string[]>> = {
+  job: [
+    ...["--run-name", "--worker", "--priority", "--min-gpu-memory", "--time", "--output"],
+    ...["--mount", "--map", "--dry-run", "--no-cache", "--wait", "--no-wait", "--reattach"],
+    ...["--failover-after", "--no-failover", "--detach", "--notify"],
+  ],
+  room: [
+    ...["--server", "--ca", "--invite-file", "--room-id", "--token-file", "--secret-file"],
+    ...["--rtc", "--verbose", "--log-level"],
+  ],
+};
+
+/** Renders every public command, the aliases, the shared options and the exit codes. */
 export async function commandReference(): Promise<string> {
   const commands = await Promise.all(
     COMMANDS.filter(({ isHidden }) => !isHidden).map(async (entry) => ({
@@ -28,22 +42,49 @@ export async function commandReference(): Promise<string> {
   return [
     commands.map(({ name }) => `[${name}](#${name})`).join(", "),
     ...commands.flatMap((command) => renderCommand(command, shared)),
+    "## Aliases",
+    renderAliases(),
     "## Shared options",
+    ...Object.entries(OPTION_SETS).map(([name, flags]) =>
+      `The _${name} options_ are ${renderFlags(flags)}.`
+    ),
     shared.join("\n"),
     "## Exit codes",
     Object.entries(EXIT).map(([name, code]) => `- \`${code}\`: ${meanings.get(name)}`).join("\n"),
   ].join("\n\n");
 }
 
+function renderAliases(): string {
+  return [
+    ...[...COMMAND_ALIASES].map(([alias, words]) => `- \`${alias}\`: \`${words.join(" ")}\``),
+    ...STAND_IN_NAMES.map((name) =>
+      `- \`${name}\`: Runs [that program's commands](sleap.md#scripts) on a worker`
+    ),
+  ].join("\n");
+}
+
+function renderFlags(flags: readonly string[]): string {
+  return flags.map((flag) => `\`${flag}\``).join(", ");
+}
+
+/** Lists shared flags, with a set's name in place of its flags if all of them are present. */
+function renderShared(flags: readonly string[]): string {
+  const sets = Object.entries(OPTION_SETS).filter(([, set]) =>
+    set.every((flag) => flags.includes(flag))
+  );
+  const rest = flags.filter((flag) => !sets.some(([, set]) => set.includes(flag)));
+  return [...sets.map(([name]) => `${name} options`), renderFlags(rest)].filter(Boolean).join(", ");
+}
+
 function renderCommand(command: CommandEntry & Command, shared: readonly string[]): string[] {
   const items = listItems(command);
-  const flags = items.filter(({ line }) => shared.includes(line)).map(({ flag }) => `\`${flag}\``);
+  const flags = items.filter(({ line }) => shared.includes(line)).flatMap(({ flag }) => flag ?? []);
   const usage = command.parser.usage.filter((term) => !isOptionalFlag(term));
   return [
     `## ${command.name}`,
     `\`${formatUsage(command.name, usage).trim()}\`: ${command.purpose}.`,
     items.map(({ line }) => line).filter((line) => !shared.includes(line)).join("\n"),
-    flags.length === 0 ? "" : `[Shared](#shared-options): ${flags.join(" ")}`,
+    flags.length === 0 ? "" : `[Shared](#shared-options): ${renderShared(flags)}`,
   ];
 }
 

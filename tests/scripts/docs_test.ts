@@ -1,9 +1,51 @@
 /** Checks that the reference pages match the parsers. */
 
-import { equal, ok } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { globSync } from "node:fs";
+import { join } from "node:path";
 import { valueSet } from "@optique/core/message";
 import { listChoices } from "../../lib/cli/command/help_page.ts";
+import { COMMAND_ALIASES } from "../../lib/cli/command_list.ts";
+import { STAND_IN_NAMES } from "../../lib/cli/dispatch.ts";
 import { referencePages } from "../../scripts/docs.ts";
+import { ROOT } from "../docs/pages.ts";
+
+/** Variables that the program sets for its own child processes, and that users do not set. */
+const CHILD_VARIABLES = [
+  ...["ALONE", "CHECKPOINTS", "DIGESTS", "FRAME_CACHE", "GPUS", "GUI", "JOB", "LEGACY_PACKAGE"],
+  ...["LIVE", "MEMORY_GRANTS", "MEMORY_LIMIT", "MESSAGE", "NOHUP", "NOTIFY_TARGETS"],
+  ...[
+    "PYTHON_PACKAGE",
+    "RANK",
+    "RESULTS",
+    "RESUME",
+    "SELF_TEST",
+    "STATUS",
+    "STOP_REQUEST",
+    "TRIED",
+  ],
+].map((name) => `SLEAP_RTC_${name}`);
+
+function read(path: string): string {
+  return Deno.readTextFileSync(join(ROOT, path));
+}
+
+function variablesIn(text: string): Set<string> {
+  return new Set(text.match(/\b(SLEAP_RTC|COGNITO|ENABLE)(_[A-Z\d]+)+\b/g));
+}
+
+Deno.test("docs: the settings page has exactly the variables that users can set", () => {
+  const sources = globSync(["*.ts", "{lib,signaling}/**/*.ts", "lib/sleap/**/*.py"], { cwd: ROOT });
+  const used = variablesIn(sources.map(read).join("\n")).difference(new Set(CHILD_VARIABLES));
+  const wrong = [...used.symmetricDifference(variablesIn(read("docs/settings.md")))];
+  deepEqual(wrong, [], `Update scripts/docs/variable_reference.ts or CHILD_VARIABLES: ${wrong}`);
+});
+
+Deno.test("docs: the command reference has every alias", () => {
+  const page = read("docs/commands.md");
+  const names = [...COMMAND_ALIASES.keys(), ...STAND_IN_NAMES];
+  deepEqual(names.filter((name) => !page.includes(`\n- \`${name}\`: `)), []);
+});
 
 Deno.test("docs: the generated reference is current", async () => {
   for (const { file, text } of await referencePages()) {

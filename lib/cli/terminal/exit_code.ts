@@ -17,6 +17,7 @@ export const EXIT = {
   roomFull: 9,
   fault: 70,
   interrupted: 130,
+  brokenPipe: 141,
   terminated: 143,
 } as const;
 
@@ -46,6 +47,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitName, string>> = {
   roomFull: "the room is full",
   fault: "a bug in sleap-rtc",
   interrupted: "interrupted with Ctrl-C",
+  brokenPipe: "the reader of the output closed the pipe",
   terminated: "stopped by SIGTERM",
 };
 
