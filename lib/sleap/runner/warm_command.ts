@@ -46,6 +46,8 @@ export function cachesCommand(python: string, folder: string): RunnerCommand {
 export const LISTENING = "listening";
 /** The line that it prints once a client no longer has to wait. */
 export const IMPORTED = "imported";
+/** Its answer to each request to end the reused forks, once the idle ones have exited. */
+export const UNLOADED = "unloaded";
 
 /** Returns the server that a prediction with these programs and GPUs would start, if any. */
 export function standbyCommand(

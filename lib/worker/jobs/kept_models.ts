@@ -5,6 +5,7 @@
  * 1. A task that leaves a model behind is not checked for its release of the GPU.
  * 2. That check is made when the model's process ends, or when anything else is to run on the GPU.
  *    The model is then unloaded first.
+ * 3. Without a driver to query, the GPU is free once the model's fork has exited.
  */
 
 import type { JobId } from "../../base/id.ts";
@@ -117,8 +118,8 @@ export class KeptModels {
     const reason = await this.unload(slot);
     if (reason !== undefined) return { type: "held", reason };
     const usedMb = await (reading ?? gpu?.memoryUsedMb());
-    await holder?.reuseForks(true);
-    if (holder !== undefined && gpu !== undefined) {
+    if (holder !== undefined) {
+      await holder.reuseForks();
       const model = { holder, usedBeforeMb: usedMb, jobId, isInUse: true, hasEnded: false };
       this.#models.set(slot, model);
       holder.ended.then(() => {
@@ -131,7 +132,12 @@ export class KeptModels {
 
   async #unload(slot: number, model: KeptModel): Promise<string | undefined> {
     const { holder, jobId, usedBeforeMb } = model;
-    await holder.reuseForks(false);
+    if (!await holder.unload() && this.#gpus[slot] === undefined) {
+      // It stays on record, so that the next run waits for it again.
+      delete model.unloaded;
+      return `The process with the model of ${jobId} has not exited, and may still be using the ` +
+        `GPU; check ps -s ${holder.pid} on the worker`;
+    }
     const ended = { trainerPid: holder.pid, usedBeforeMb };
     const reason = await this.#leftovers.clearModel(jobId, slot, ended);
     this.#models.delete(slot);

@@ -12,19 +12,24 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { SECOND_MS } from "../../base/time.ts";
 import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
+import { withinOr } from "../../os/deadline.ts";
 import { infoIfPresent, removeTree } from "../../os/folder_content.ts";
 import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess, isSafeToSignal } from "../../os/process_identity.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
-import { IMPORTED, LISTENING } from "../../sleap/runner/warm_command.ts";
+import { IMPORTED, LISTENING, UNLOADED } from "../../sleap/runner/warm_command.ts";
 import { SIGNAL_EXIT_BASE } from "./planned_process.ts";
 import { TrainerOutput } from "./trainer_output.ts";
 
 /** A sandbox dies with its parent, so a shell stands between it and the worker. */
 const PARENT = ["-c", '"$@"; exit $?', "sh"];
+
+/** Timeout for the forks to exit. A driver takes seconds to tear down a large context. */
+const UNLOAD_MS = 30 * SECOND_MS;
 
 /** The files of a warm process. */
 export class WarmFolder {
@@ -124,6 +129,10 @@ export class WarmProcess {
   #hasImported = false;
   #hasExited = false;
   #reusesForks = false;
+  /** Resolves when the last request to unload is answered. */
+  #unloaded = Promise.resolve();
+  /** One callback for each such request without an answer, oldest first. */
+  readonly #unanswered: (() => void)[] = [];
 
   private constructor(
     { sandbox = [], executable, args, environment, folder }: RunPlan,
@@ -147,6 +156,7 @@ export class WarmProcess {
     this.#outputs = [
       new TrainerOutput(this.#child.stdout, ({ text }) => {
         if (text === LISTENING) listening.resolve();
+        if (text === UNLOADED) this.#unanswered.shift()?.();
         if (text !== IMPORTED || this.#hasImported) return;
         this.#hasImported = true;
         imported();
@@ -181,19 +191,27 @@ export class WarmProcess {
     return this.#hasImported;
   }
 
-  /**
-   * Sets whether its forks stay for the next task, one of them with the model on the GPU. If not, an
-   * idle fork ends now, and a busy one with its program.
-   */
-  async reuseForks(isWanted: boolean): Promise<void> {
-    if (isWanted === this.#reusesForks) return;
-    this.#reusesForks = isWanted;
-    // The write fails only if the process has ended, which `ended` reports.
-    await Promise.allSettled([this.#input.write(new TextEncoder().encode(isWanted ? "1" : "0"))]);
+  /** Lets its forks stay for the next task, one of them with the model on the GPU. */
+  async reuseForks(): Promise<void> {
+    if (!this.#reusesForks) await this.#setReuse(true);
+  }
+
+  /** Ends its idle forks, and returns whether they have exited in time. A busy one ends with its program. */
+  async unload(): Promise<boolean> {
+    if (this.#reusesForks) {
+      this.#unloaded = new Promise((resolve) => this.#unanswered.push(resolve));
+      await this.#setReuse(false);
+    }
+    // During its imports it has no forks, and does not answer.
+    if (!this.#hasImported) return true;
+    const exited = Promise.race([this.#unloaded, this.ended]).then(() => true);
+    return await withinOr(exited, UNLOAD_MS, false);
   }
 
   /** Kills it, with any fork. */
   async end(): Promise<void> {
+    // Only its parent can wait for the fork that has the GPU.
+    await this.unload();
     if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
     await this.ended;
   }
@@ -202,6 +220,12 @@ export class WarmProcess {
   leave(): void {
     this.#child.unref();
     this.#disconnect();
+  }
+
+  async #setReuse(isWanted: boolean): Promise<void> {
+    this.#reusesForks = isWanted;
+    // The write fails only if the process has ended, which `ended` reports.
+    await Promise.allSettled([this.#input.write(new TextEncoder().encode(isWanted ? "1" : "0"))]);
   }
 
   async #watch(complaint: FailureLine): Promise<string | undefined> {

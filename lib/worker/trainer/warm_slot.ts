@@ -62,7 +62,7 @@ export interface WarmJob {
 }
 
 /** A process that keeps a batch's model between its tasks. */
-export type ModelHolder = Pick<WarmProcess, "pid" | "ended" | "reuseForks">;
+export type ModelHolder = Pick<WarmProcess, "pid" | "ended" | "reuseForks" | "unload">;
 
 /** A task whose Python programs run in forks of the warm process. */
 export interface WarmTask {
@@ -211,9 +211,9 @@ export class WarmSlot {
     const running = this.#running;
     if (running?.isStandby && !this.#isStopped) return Promise.resolve();
     if (running !== undefined) running.isRetired ||= !hasSucceeded;
-    if (running?.isRetired) running.process.reuseForks(false);
+    const unloaded = running?.isRetired && running.process.unload();
     const hide = () => this.#tidy(() => this.#folder.hide(runId));
-    if (this.isBusy) return hide();
+    if (this.isBusy) return Promise.resolve(unloaded).then(hide);
     const endIdle = () => this.#endIf(() => !this.isBusy && this.#running === running);
     if (this.#isStopped || running === undefined || running.isRetired) return endIdle();
     // Even without a next task, the results do not wait for the process to end.

@@ -1,6 +1,7 @@
 /** Tests when a batch keeps its model, with stand-ins for sleap-nn and the GPU's driver. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
@@ -263,6 +264,29 @@ for (const isOnCpu of [false, true]) {
     },
     { cpuSlotCount: Number(isOnCpu) },
   );
+}
+
+const WITHOUT_DRIVER = {
+  cpuSlotCount: 1,
+  files: {
+    ...FILES,
+    "sleap_nn/cli.py": FILES["sleap_nn/cli.py"].replace(/ and os.environ.*/, ""),
+  },
+};
+
+for (const user of ["another job", "the self-test"]) {
+  test(`without a driver, the model's fork has exited before ${user} starts`, async (scene) => {
+    const client = await scene.lab.client();
+    await scene.start(client, task(9), SUCCEEDS);
+    await until("the slot", () => scene.lab.statuses.at(-1) === "available");
+    const [fork] = await processesOnGpu();
+    ok(fork !== undefined);
+    if (user === "the self-test") equal(await scene.lab.service.keptModels.unload(0), undefined);
+    else await calls(scene, await scene.lab.client(OTHER), SINGLE);
+    equal(existsSync(`/proc/${fork}`), false);
+    await Deno.writeTextFile(join(scene.packages, "measured"), "");
+    await scene.result(client, task(9));
+  }, WITHOUT_DRIVER);
 }
 
 gpuTest("a model whose memory stays in use blocks the GPU", async (scene, client, driver) => {

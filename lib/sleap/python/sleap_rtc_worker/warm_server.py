@@ -4,7 +4,8 @@
 always replace a fork.
 
 The worker writes `1` to the standard input to let forks be reused, and `0` to end the reused ones,
-which frees the GPU. Closing it also counts as `0`, and the server exits once it has no client.
+which frees the GPU. The server answers each `0` with `unloaded`, once the idle forks have exited.
+Closing the input also counts as `0`, and the server exits once it has no client.
 """
 
 import contextlib
@@ -110,17 +111,24 @@ def serve_clients(
 ) -> "Fork | None":
     """Returns in each new fork, and with None in the server once it has no client."""
     sources: list[Any] = [server, WORKER]
+    unanswered = 0
     while True:
         readable = select.select([*sources, *pool.links], [], [], POLL_S)[0]
         if WORKER in readable:
             order = os.read(WORKER, 1)
             pool.allow_reuse(order == b"1")
+            unanswered += order == b"0"
             if not order:
                 sources.remove(WORKER)
             # The worker's orders apply to the requests that it has caused since.
             continue
         if fork := pool.step(readable):
             return fork
+        # That step has also ended the forks of clients that were killed.
+        if unanswered > 0:
+            with contextlib.suppress(BrokenPipeError):
+                os.write(sys.stdout.fileno(), b"unloaded\n" * unanswered)
+            unanswered = 0
         if server in readable:
             link = server.accept()[0]
             if installed_packages() == packages:
