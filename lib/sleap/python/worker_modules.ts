@@ -25,6 +25,7 @@ import MERGE_SHARDS from "./sleap_rtc_worker/merge_shards.py" with { type: "text
 import NWB_NAMES from "./sleap_rtc_worker/nwb_names.py" with { type: "text" };
 import NWB_SERIES from "./sleap_rtc_worker/nwb_series.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/ordered_videos.py" with { type: "text" };
+import OUTPUT_TRANSIT from "./sleap_rtc_worker/output_transit.py" with { type: "text" };
 import POSE_TABLES from "./sleap_rtc_worker/pose_tables.py" with { type: "text" };
 import POSSIBLE_SWAPS from "./sleap_rtc_worker/possible_swaps.py" with { type: "text" };
 import PREDICT_SHARD from "./sleap_rtc_worker/predict_shard.py" with { type: "text" };
@@ -81,6 +82,7 @@ export const WORKER_MODULES = {
   nwb_names: NWB_NAMES,
   nwb_series: NWB_SERIES,
   ordered_videos: ORDERED_VIDEOS,
+  output_transit: OUTPUT_TRANSIT,
   pose_tables: POSE_TABLES,
   possible_swaps: POSSIBLE_SWAPS,
   predict_shard: PREDICT_SHARD,

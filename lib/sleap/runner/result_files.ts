@@ -41,6 +41,8 @@ export function isQualityFile(path: string): boolean {
 
 /** What `tracker_input.py` leaves in the output for the measurements. It is not one of the results. */
 export const TRACKER_INPUT_NAME = ".tracker-input";
+/** What `output_transit.py` leaves in the output if it is killed. */
+export const PARTIAL_COPY_NAME = ".partial-copy";
 
 /** Returns the results that programs are told about. Records of a job are not among them. */
 export function listedFiles<File extends { readonly path: string }>(

@@ -22,7 +22,7 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
-import { TRACKER_INPUT_NAME } from "./result_files.ts";
+import { PARTIAL_COPY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
 import { shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
@@ -284,7 +284,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     },
     deviceIn,
     needsCleanExit: true,
-    workFiles: [TRACKER_INPUT_NAME],
+    workFiles: [TRACKER_INPUT_NAME, PARTIAL_COPY_NAME],
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }
@@ -303,6 +303,7 @@ function exportJob(spec: Tracking): RunnerJob {
       ...qualityStages(spec, paths, executables.programs[PROGRAM.name]),
     ],
     needsCleanExit: true,
+    workFiles: [PARTIAL_COPY_NAME],
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

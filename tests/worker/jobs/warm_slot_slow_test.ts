@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
+import { WARNINGS_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { RERUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
 import { WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
@@ -279,3 +280,46 @@ Deno.test("warm process: it ends when it is idle", {
     await slot.stop();
     deepEqual(problems, []);
   }));
+
+/** The h5 export fails in the given way, between two that succeed. */
+const exportsWith = (fault: string) => ({
+  "numpy.py": `
+import os, sys
+from pathlib import Path
+predictions = Path("output/predictions.slp")
+assert "is_fork" in predictions.read_text()
+for name in ("csv", "h5", "nwb"):
+    if name in sys.argv:
+        if name == "h5":
+            ${fault}
+        else:
+            predictions.with_suffix("." + name).write_text(name)
+raise SystemExit
+`,
+});
+const EXPORT_FAULTS = {
+  "cannot be copied": "os.mkfifo('output/a.h5')",
+  "damages earlier results":
+    "predictions.write_text(''); os.remove('output/predictions.csv'); sys.exit(1)",
+};
+/** A job without a model runs under `job-stages`, with one client for each stage. */
+const STAGE_RUNNERS = {
+  "one client": {},
+  "job-stages": { models: [], options: { tracking: true } },
+};
+
+for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
+  for (const [runner, more] of Object.entries(STAGE_RUNNERS)) {
+    test(`an export that ${what} loses only itself, under ${runner}`, async (scene) => {
+      const client = await scene.lab.client();
+      await scene.start(client, task(1), SUCCEEDS, { export: ["csv", "h5", "nwb"], ...more });
+      equal((await scene.result(client, task(1))).is_fork, true);
+      const output = join(scene.lab.jobFolder(task(1)), "output");
+      deepEqual(
+        [...Deno.readDirSync(output)].map(({ name }) => name).sort(),
+        ["predictions.csv", "predictions.nwb", "predictions.slp", WARNINGS_NAME],
+      );
+      match(Deno.readTextFileSync(join(output, WARNINGS_NAME)), /^The h5 export is missing.*\n$/);
+    }, { files: { ...exportsWith(fault), "h5py.py": "def File(*_): raise OSError" } });
+  }
+}

@@ -12,6 +12,7 @@ each file that cannot be written, the reason is printed and appended to the file
 `failedExports` recognizes those lines.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -310,6 +311,9 @@ def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | N
         save(unfinished)
         os.replace(unfinished, path)
     except Exception as error:  # noqa: BLE001 - the other files are still written
+        # If it has filled the disk, not even the job's log could be written.
+        with contextlib.suppress(OSError):
+            os.truncate(unfinished, 0)
         traceback.print_exc()
         retire_process("an export has failed")
         return " ".join(f"writing it failed with {type(error).__name__}: {error}".split())[:300]

@@ -16,9 +16,8 @@ import os
 import sys
 
 from .gpu_unneeded import give_up_gpu
+from .output_transit import collect_results, discard_changes, remove, show_results
 from .warm_link import SIGNALS, connect, run_in_fork
-
-COPIED_BYTES = 2**20
 
 
 class Stage:
@@ -37,33 +36,6 @@ def run_in_new_python(args: list[str]) -> int:
     return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
-def remove(path: str) -> None:
-    if os.path.isdir(path) and not os.path.islink(path):
-        for name in os.listdir(path):
-            remove(f"{path}/{name}")
-        os.rmdir(path)
-    elif os.path.lexists(path):
-        os.unlink(path)
-
-
-def mirror(source: str, target: str) -> None:
-    os.makedirs(target, exist_ok=True)
-    for name in os.listdir(target):
-        remove(f"{target}/{name}")
-    for entry in os.scandir(source):
-        copy = f"{target}/{entry.name}"
-        if entry.is_symlink():
-            os.symlink(os.readlink(entry), copy)
-        elif entry.is_dir():
-            mirror(entry.path, copy)
-        elif entry.is_file():
-            with open(entry, "rb") as original, open(copy, "wb") as file:
-                while block := original.read(COPIED_BYTES):
-                    file.write(block)
-        else:
-            raise OSError(f"The result {entry.name} is not a regular file")
-
-
 def is_asked_to_stop() -> bool:
     return os.path.exists(os.environ.get("SLEAP_RTC_STOP_REQUEST", ""))
 
@@ -80,10 +52,18 @@ class Task:
 
     def run(self, stage: Stage, gives_up_gpu: bool = False) -> int:
         """Returns the exit code, which is negative after a signal."""
+        try:
+            return self._run(stage, gives_up_gpu)
+        except OSError as error:
+            self._is_transit_current = False
+            print(f"OSError: {error}", file=sys.stderr, flush=True)
+            return 1
+
+    def _run(self, stage: Stage, gives_up_gpu: bool) -> int:
         link = connect(self._folder)
         is_mirrored = link is not None and self._output != ""
         if is_mirrored and not self._is_transit_current:
-            mirror(self._output, self._transit)
+            show_results(self._transit, self._output)
         # From here on, no signal ends this process, so that the results are copied in full.
         _signal.pthread_sigmask(_signal.SIG_BLOCK, SIGNALS)
         for number in SIGNALS:
@@ -98,10 +78,21 @@ class Task:
         if code == 0 and gives_up_gpu and not self.last_signal:
             give_up_gpu()
         if is_mirrored:
-            mirror(self._transit, self._output)
+            self._collect(stage, code)
         # A failure is followed by changes to the output.
         self._is_transit_current = is_mirrored and code == 0
         return code
+
+    def _collect(self, stage: Stage, code: int) -> None:
+        is_lost = code != 0 and stage.scratch != ""
+        try:
+            if is_lost:
+                remove(self._transit + stage.scratch.removeprefix(self._output))
+            collect_results(self._transit, self._output, may_replace=not is_lost)
+        except OSError:
+            # The warning and the later stages need the space.
+            discard_changes(self._transit, self._output)
+            raise
 
     def _forward(self, number: int, _frame: object) -> None:
         self.last_signal = number

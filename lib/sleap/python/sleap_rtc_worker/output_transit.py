@@ -1,0 +1,109 @@
+"""Copies results between a task's output folder and the folder in which a sandboxed server writes.
+
+1. Nothing is removed from the output, and a file there is replaced only by a complete one.
+2. A file is copied only if it has changed. A file in transit that equals the output's gets a date in
+   the past, which is derived from the output's file. A write to either file ends that match, even on
+   a file system with coarse dates.
+
+Like `warm_client.py`, this module avoids slow imports.
+"""
+
+import errno
+import os
+
+BLOCK_BYTES = 2**20
+# The copy in progress. `result_files.ts` has the same name.
+PARTIAL_NAME = ".partial-copy"
+# In the year 2001.
+MATCHING_DATE_MAX_S = 10**9
+
+
+def is_folder(path: str) -> bool:
+    return os.path.isdir(path) and not os.path.islink(path)
+
+
+def remove(path: str) -> None:
+    if is_folder(path):
+        for name in os.listdir(path):
+            remove(f"{path}/{name}")
+        os.rmdir(path)
+    elif os.path.lexists(path):
+        os.unlink(path)
+
+
+def matching_date(result: str) -> int:
+    status = os.lstat(result)
+    return hash((status.st_ino, status.st_size, status.st_mtime_ns)) % MATCHING_DATE_MAX_S
+
+
+def is_current(in_transit: str, result: str) -> bool:
+    try:
+        return os.lstat(in_transit).st_mtime == matching_date(result)
+    except FileNotFoundError:
+        return False
+
+
+def mark_current(in_transit: str, result: str) -> None:
+    date = matching_date(result)
+    os.utime(in_transit, (date, date), follow_symlinks=False)
+
+
+def require_space(folder: str, size: int) -> None:
+    """A disk that is full even briefly can end the job, because its log cannot be written."""
+    if size > BLOCK_BYTES:
+        disk = os.statvfs(folder)
+        if disk.f_blocks > 0 and disk.f_bavail * disk.f_frsize < size + BLOCK_BYTES:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+
+def copy_whole(source: "os.DirEntry[str]", folder: str) -> None:
+    partial = f"{folder}/{PARTIAL_NAME}"
+    try:
+        if source.is_symlink():
+            os.symlink(os.readlink(source), partial)
+        elif source.is_file():
+            require_space(folder, source.stat().st_size)
+            with open(source, "rb") as original, open(partial, "wb") as file:
+                while block := original.read(BLOCK_BYTES):
+                    file.write(block)
+        else:
+            raise OSError(f"The result {source.name} is not a regular file")
+        os.replace(partial, f"{folder}/{source.name}")
+    except OSError:
+        remove(partial)
+        raise
+
+
+def discard_changes(transit: str, output: str) -> None:
+    """Removes the files in transit that differ from the output."""
+    for name in os.listdir(transit):
+        in_transit, result = f"{transit}/{name}", f"{output}/{name}"
+        if is_folder(in_transit) and is_folder(result):
+            discard_changes(in_transit, result)
+        elif not is_current(in_transit, result):
+            remove(in_transit)
+
+
+def show_results(transit: str, output: str) -> None:
+    """Makes the folder in transit equal the output."""
+    os.makedirs(transit, exist_ok=True)
+    discard_changes(transit, output)
+    for result in list(os.scandir(output)):
+        in_transit = f"{transit}/{result.name}"
+        if result.is_dir(follow_symlinks=False):
+            show_results(in_transit, result.path)
+        elif not os.path.lexists(in_transit):
+            copy_whole(result, transit)
+            mark_current(in_transit, result.path)
+
+
+def collect_results(transit: str, output: str, may_replace: bool) -> None:
+    """Copies the new files to the output, and with `may_replace` the changed ones too."""
+    for entry in list(os.scandir(transit)):
+        result = f"{output}/{entry.name}"
+        if entry.is_dir(follow_symlinks=False):
+            os.makedirs(result, exist_ok=True)
+            collect_results(entry.path, result, may_replace)
+        elif not (is_current(entry.path, result) if may_replace else os.path.lexists(result)):
+            copy_whole(entry, output)
+            mark_current(entry.path, result)
