@@ -11,8 +11,9 @@ import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { SHARD_RECORD, shardFolders } from "../sleap/runner/shard_command.ts";
+import { predictionOptionArgs } from "../sleap/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
-import { TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
+import { obstacleTo, TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import type { JobPart } from "./job_part.ts";
 
@@ -68,8 +69,8 @@ export async function shardObstacle(job: ShardedJob): Promise<string | undefined
   if (spec.frames !== undefined && frameRanges(spec.frames).length > 1) {
     return "a single range in --frames";
   }
-  const other = Object.keys(spec.options ?? {}).find((name) => !(name in TRACKING_OPTIONS));
-  if (other !== undefined) return `a job without the option ${other}`;
+  const other = obstacleTo("shards", predictionOptionArgs(spec));
+  if (other !== undefined) return `a job without the option ${other.slice(2)}`;
   const types: (string | undefined)[] = [...job.published?.types ?? []];
   for (const model of job.published ? [] : spec.models) {
     const config = job.others?.find(({ path }) => path === `${model}/${TRAINING_CONFIG}`);
@@ -89,9 +90,10 @@ export async function requireShardable(job: ShardedJob): Promise<void> {
 /** Returns the shards, and then their merge. */
 export function shardParts(spec: JobSpec, count: number): JobPart[] {
   const { export: _exports, ...predicting } = spec;
-  // A shard predicts without tracking, where sleap-nn refuses `tracker` and `link_tracklets`.
-  const { tracking: _tracking, tracker: _tracker, link_tracklets: _linking, ...options } =
-    trackingSchema.parse(spec).options ?? {};
+  const options = Object.fromEntries(
+    Object.entries(trackingSchema.parse(spec).options ?? {})
+      .filter(([name]) => !TRACKING_OPTIONS[name]?.needsTracker),
+  );
   const folders = shardFolders(count);
   const files = [PREDICTIONS_NAME, SHARD_RECORD, WARNINGS_NAME];
   return [

@@ -231,7 +231,7 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
         model = train(folder, halves[0]) if source == "flies" else test_model
     options = ["--model_paths", str(model), *(["--tracking"] if animals > 1 else [])]
     (folder / "names.json").write_text("[]")
-    order = json.dumps({"range": [0, None], "keeps_empty_frames": True})
+    order = {"range": [0, None], "keeps_empty_frames": True}
     videos = []
     seeds = range(int(first), int(first) + int(count))
     for seed, number in itertools.product(seeds, range(CLEAN + SPOILED)):
@@ -264,7 +264,8 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
             with contextlib.suppress(Exception, SystemExit):
                 predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
         if predictions.exists():
-            measure_quality.main(order, "", str(predictions), str(folder / "names.json"), str(record))
+            files = {"predictions": predictions, "names": folder / "names.json", "record": record}
+            measure_quality.main(json.dumps({**order, "source": "", **files}, default=str))
         planted = {"fault": fault, "is_harmless": is_harmless}
         videos.append({"seed": seed, "scene": scene, **planted, "record": record.name})
     (folder / "studies.json").write_text(json.dumps(videos))

@@ -53,6 +53,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     core: [],
   },
   "lib/protocol": {
+    compat: ["job"],
     link: ["record", "signal", "member", "job", "worker", "name"],
     record: ["member", "job", "name"],
     signal: ["member", "worker", "name"],
@@ -60,7 +61,6 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     worker: ["member", "name"],
     member: ["name"],
     name: [],
-    compat: [],
   },
   "lib/demo": {
     lab: [],

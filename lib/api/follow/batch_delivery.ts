@@ -230,7 +230,8 @@ export class BatchDelivery implements Delivery {
     const warned = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
       const results = placed[index]?.results;
       const warnings = results ? await readWarnings(results) : [];
-      return warnings.length === 0 ? video : { ...video, warnings };
+      const outcomes = results?.record?.stage_outcomes;
+      return warnings.length === 0 ? video : { ...video, warnings, ...outcomes && { outcomes } };
     });
     const { options: { log }, store } = this.#context;
     const isKnown = this.#description !== undefined && !this.#joinsStudy;

@@ -31,7 +31,7 @@ import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
 import { type JobModel, jobModels, type MissingModels, missingText } from "../view/job_models.ts";
 import { ModelTracker } from "../view/model_tracker.ts";
-import { PartEvents } from "../view/part_events.ts";
+import { PartEvents, type PartTitle } from "../view/part_events.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { Delivery } from "./delivery.ts";
 import type { JobFollower } from "./job_follower.ts";
@@ -251,10 +251,15 @@ export class JoinedDelivery implements Delivery {
     this.#info = details;
     this.#models = jobModels(this.#id, this.#tasks, details);
     for (const id of this.#isSplit ? taskIds(parts) : ids) this.#outcomes.set(id, undefined);
-    const titleOf = ({ id, kind, name }: TaskInfo) => {
+    const titleOf = ({ id, kind, name }: TaskInfo): PartTitle | undefined => {
       const index = this.#models.findIndex(({ taskId }) => taskId === id);
-      if (kind === "train") return trainingTitle(index, this.#models.length, name);
-      return this.#models.length > 0 ? PREDICTION_TITLE : undefined;
+      if (kind === "train") {
+        const text = trainingTitle(index, this.#models.length, name);
+        return { text, stage: { code: "training", model: index } };
+      }
+      return this.#models.length > 0
+        ? { text: PREDICTION_TITLE, stage: { code: "prediction" } }
+        : undefined;
     };
     const titled = parts.map(({ info }) => ({ id: info.id, title: titleOf(info) }));
     this.#parts = new PartEvents(this.#id, titled, this.#emit, () => this.#isStored);

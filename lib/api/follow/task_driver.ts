@@ -350,7 +350,7 @@ export class TaskDriver {
     const { state, shown = 0 } = this.#followed ?? {};
     let isReplayed = (state?.heard.sequence ?? Infinity) <= shown;
     if (event.type === "started") this.#repeated = isFromStart ? 0 : event.resumed?.epochs ?? 0;
-    else if (event.type === "output") this.#hasModel ||= showsTrainedModel(event.text);
+    else if (event.type === "output") this.#hasModel ||= showsTrainedModel(event);
     else if (event.type === "epoch" && this.#repeated > 0) {
       isReplayed = true;
       if (isOver(event.epoch)) this.#repeated--;

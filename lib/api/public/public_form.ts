@@ -6,6 +6,7 @@ import { Failure } from "../../base/failure.ts";
 import type { Log } from "../../base/log.ts";
 import { count } from "../../base/text/amount.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
+import { recordedOutcomes } from "../../client/job/provenance.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
@@ -145,7 +146,7 @@ export async function publicResults(
   const files = listedFiles(result.files).map(({ path }) => join(result.folder, path));
   emit?.({ type: "saved", input: undefined, files });
   const warnings = await readWarnings(result);
-  requireExports(result.folder, warnings);
+  requireExports(result.folder, warnings, await recordedOutcomes(result));
   const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => log.write("warning", reason));
   const missingModels = end.type === "results" && end.missing?.names || [];

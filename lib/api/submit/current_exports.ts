@@ -4,11 +4,11 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
-import { failedExports } from "../../protocol/compat/sentences.ts";
 import type { TrackingOptions } from "../../requests/tracking_request.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
+import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
 import type { StudyState } from "../study/study_state.ts";
 
@@ -44,7 +44,7 @@ export async function hasCurrentExports(
     exportPathsIn(results).every((path) => sound.includes(path)) &&
     // The user may have moved an edited export away, to make room for the current one.
     files.every(({ path }) => existsSync(place.usualPathOf(join(folder, path)))) &&
-    failedExports(await readWarnings(results)).length === 0;
+    failedExports(await readWarnings(results), record.stage_outcomes).length === 0;
 }
 
 /**

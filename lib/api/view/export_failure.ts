@@ -2,23 +2,27 @@
 
 import { Failure } from "../../base/failure.ts";
 import { count } from "../../base/text/amount.ts";
-import { failedExports } from "../../protocol/compat/sentences.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { failedExports, type ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 import type { BatchVideoView } from "./job_event.ts";
 
 /** Maximum number of failures that an error quotes. */
 const QUOTED_MAX = 5;
 
 /** @throws {Failure} If the warnings of the results in `folder` report a failed export. */
-export function requireExports(folder: string, warnings: readonly string[]): void {
-  refuse(`The predictions are in ${folder}`, failedExports(warnings));
+export function requireExports(
+  folder: string,
+  warnings: readonly string[],
+  outcomes?: ReportedOutcomes,
+): void {
+  refuse(`The predictions are in ${folder}`, failedExports(warnings, outcomes));
 }
 
 /** @throws {Failure} If the warnings of a video report a failed export. */
 export function requireBatchExports(videos: readonly BatchVideoView[]): void {
   const failures = videos.filter(({ isOfOtherJob }) => !isOfOtherJob).flatMap((
-    { name, warnings = [] },
-  ) => failedExports(warnings).map((warning) => `${cleanText(name)}: ${warning}`));
+    { name, warnings = [], outcomes },
+  ) => failedExports(warnings, outcomes).map((warning) => `${cleanText(name)}: ${warning}`));
   refuse(
     videos[0]?.exports ? "The input files are unchanged" : "All predictions are saved",
     failures,

@@ -5,6 +5,7 @@ import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts
 import type { FinishedRun } from "../../client/job/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
+import type { ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 
 /** One input of a batch. */
 export interface BatchVideoView {
@@ -27,6 +28,8 @@ export interface BatchVideoView {
   readonly warnings?: readonly string[];
   /** The one of them that says which of its files and exports no longer count. */
   readonly studyWarning?: string;
+  /** The codes of its warnings, once the batch has ended. */
+  readonly outcomes?: ReportedOutcomes;
   /** Why it has no predictions. */
   readonly error?: unknown;
   /** Set if it has failed only because its results cannot be downloaded. */

@@ -3,9 +3,9 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { ModelProgress, SubmissionEvent } from "../../client/job/event.ts";
 import { isFinished } from "../../keeper/core/task_record.ts";
+import type { StageLine } from "../../protocol/job/stage_outcome.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { type Epoch, isOver } from "../../protocol/link/job_message.ts";
-import { isRetryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { stageOf, titledModel } from "../../sleap/runner/stage_title.ts";
 import type { JobModel } from "./job_models.ts";
 
@@ -35,7 +35,7 @@ export class ModelTracker {
         epochsMax: event.epochsMax ?? model?.epochsMax,
       });
     } else if (event.type === "output" && models.length > 1) {
-      this.#title(taskId, event.text, worker);
+      this.#title(taskId, event, worker);
     } else if (event.type === "epoch" && isOver(event.epoch)) this.#epoch(taskId, event.epoch);
     else if (event.type === "trained") this.finish(taskId, "succeeded");
     else if (event.type === "moving") {
@@ -51,11 +51,12 @@ export class ModelTracker {
     for (const model of later) this.#update(model, { state: "cancelled" });
   }
 
-  #title(taskId: JobId, text: string, worker: PeerId | undefined): void {
+  #title(taskId: JobId, line: StageLine, worker: PeerId | undefined): void {
     const [models, cursor] = [this.#of(taskId), this.#cursors.get(taskId)];
-    const index = stageOf(text) === "prediction" ? models.length : titledModel(text);
+    const code = stageOf(line)?.code;
+    const index = code === "prediction" ? models.length : titledModel(line);
     // The model's next epoch has a lower number, but does not belong to the next model.
-    if (cursor && isRetryNotice(text)) this.#update(models[cursor.titled], { epochs: 0 });
+    if (cursor && code === "retry") this.#update(models[cursor.titled], { epochs: 0 });
     if (index === undefined || cursor === undefined) return;
     cursor.titled = index;
     for (const model of models.slice(0, index)) this.#update(model, { state: "succeeded" });

@@ -6,12 +6,19 @@
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
+import type { StageCode } from "../../protocol/job/stage_outcome.ts";
+
+/** The line that a worker would log at the start of a part, if the job were one task. */
+export interface PartTitle {
+  readonly text: string;
+  readonly stage: StageCode;
+}
 
 /** A part whose events are reported. */
 export interface ReportedPart {
   readonly id: JobId;
   /** The line that a worker prints before that stage of a job that is not split. */
-  readonly title: string | undefined;
+  readonly title: PartTitle | undefined;
 }
 
 /** The events that are buffered, because they are still valid when their part's turn comes. */
@@ -79,7 +86,7 @@ export class PartEvents {
   }
 
   /** Reports an event without waiting for the earlier parts. */
-  report(event: SubmissionEvent, title?: string): void {
+  report(event: SubmissionEvent, title?: PartTitle): void {
     if (event.type === "handed_over") {
       this.#handOver = { ...event, jobId: this.#jobId };
       return this.reportHandOver();
@@ -93,7 +100,7 @@ export class PartEvents {
     if (event.type !== "started") return;
     this.#hasStarted = true;
     if (title !== undefined && !event.resumed) {
-      this.#emit({ type: "output", stream: "stdout", text: title });
+      this.#emit({ type: "output", stream: "stdout", ...title });
     }
   }
 

@@ -65,7 +65,7 @@ export class BatchScreen {
     const lines = plainBatchLines(event, task.name, this.#view);
     if (event.type === "output") {
       const { text, isOfWorker } = event;
-      if (isOfWorker || isNotice(text)) return this.#note(task.name, text);
+      if (isOfWorker || isNotice(event)) return this.#note(task.name, text);
       if (verbose && text.trim() !== "") lines.push(`${cleanText(task.name)}: ${cleanText(text)}`);
     }
     if (this.#area === undefined) return lines.forEach((line) => this.#io.out(line));

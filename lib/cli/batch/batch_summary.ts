@@ -8,7 +8,6 @@ import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { missingExports } from "../../protocol/compat/sentences.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import {
   foundJson,
@@ -18,6 +17,7 @@ import {
 } from "../../sleap/labels/prediction_summary.ts";
 import { isAnyMeasured, qualityJson } from "../../sleap/quality/quality_table.ts";
 import { flagKinds } from "../../sleap/quality/video_quality.ts";
+import { missingExports } from "../../sleap/runner/warning_outcome.ts";
 import type { Io } from "../terminal/io.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
@@ -148,7 +148,9 @@ export function batchReport(
     ),
   );
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
-  const lacking = videos.filter(({ warnings = [] }) => missingExports(warnings).length > 0);
+  const lacking = videos.filter(({ warnings = [], outcomes }) =>
+    missingExports(warnings, outcomes).length > 0
+  );
   const lacks = lacking.length === 0 ? "" : `. Some files are missing for ${namesOf(lacking)}.`;
   if (isExport(videos)) return `Done: ${count(videos.length, "file")}, exports in ${place}${lacks}`;
   return `Done: ${count(videos.length, "video")}, ${

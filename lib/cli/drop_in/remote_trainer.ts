@@ -17,6 +17,7 @@ import {
   provenancePathOf,
   readProvenance,
 } from "../../client/job/provenance.ts";
+import { recordedOutcomes } from "../../client/job/provenance.ts";
 import { placeOfResult } from "../../client/job/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";
@@ -122,8 +123,9 @@ export class RemoteTrainer {
     try {
       const result = resultOf(await room.newJob(plan).follow({ watch: onlyProgress(watch) }));
       const warnings = await readWarnings(result);
+      const outcomes = await recordedOutcomes(result);
       await overwrite(result, call);
-      requireExports(result.folder, warnings);
+      requireExports(result.folder, warnings, outcomes);
       return EXIT.ok;
     } catch (error) {
       printMissingVideos(error, false, this.io);

@@ -6,9 +6,9 @@ import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
 import type { JobId } from "../../base/id.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
+import { recordedOutcomes } from "../../client/job/provenance.ts";
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
-import { failedExports } from "../../protocol/compat/sentences.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { type Study, studyOf, trackAdvice } from "../../requests/study.ts";
 import { SWEEP_TABLE } from "../../requests/sweep_table.ts";
@@ -21,6 +21,7 @@ import {
 import { isAnyMeasured } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { marksModelFolder } from "../../sleap/runner/result_files.ts";
+import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { printBatchQuality } from "../batch/batch_summary.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { jobReport, type Measured, trainingLine } from "../view/job_report.ts";
@@ -72,13 +73,14 @@ export async function printResults<Result extends LocalResults>(
   const pair = isJson ? [] : await pairTrainings(result, io);
   const study = studyOf(result.description);
   const quality = found === undefined ? [] : await resultQuality(result, study);
-  const failed = failedExports(warnings);
+  const outcomes = await recordedOutcomes(result);
+  const failed = failedExports(warnings, outcomes);
   if (failed.length === 0) {
     const info = { ...measured, ...isAnyMeasured(quality) && { quality } };
     io.out(report({ ...result, ...info, isPair: pair.length > 0 }, found));
   } else printBatchQuality({ rows: quality, file: undefined, jobId: result.jobId }, isJson, io);
   for (const warning of warnings) if (!failed.includes(warning)) io.err(warning);
-  requireExports(result.folder, warnings);
+  requireExports(result.folder, warnings, outcomes);
   if (isJson) return;
   const advice = found && trackAdvice(study, [found]);
   for (

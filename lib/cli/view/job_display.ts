@@ -254,10 +254,12 @@ export function permanentLines(
 }
 
 function outputLines(
-  { text, isOfWorker }: Extract<SubmissionEvent, { type: "output" }>,
+  line: Extract<SubmissionEvent, { type: "output" }>,
   isVerbose: boolean,
 ): string[] {
-  if (isOfWorker === true || stageOf(text) !== undefined || isNotice(text)) {
+  const { text, isOfWorker } = line;
+  const code = stageOf(line)?.code;
+  if (isOfWorker === true || code === "training" || code === "prediction" || isNotice(line)) {
     return [cleanText(text)];
   }
   return isVerbose && text.trim() !== "" ? [`  ${cleanText(text)}`] : [];

@@ -8,9 +8,10 @@ import type { Instant } from "../../base/time.ts";
 import type { LinkedEvent, SubmissionEvent } from "../../client/job/event.ts";
 import type { QueueStatus } from "../../client/job/queue_status.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
+import type { StageLine } from "../../protocol/job/stage_outcome.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import { isResultTitle, stageOf } from "../../sleap/runner/stage_title.ts";
+import { stageOf } from "../../sleap/runner/stage_title.ts";
 import { trackingProgressOf } from "../../sleap/runner/tracking_progress.ts";
 import { advanceModel, type ModelCurve } from "./model_curve.ts";
 
@@ -145,7 +146,7 @@ export function advance(view: JobProgress, event: SubmissionEvent, now: Instant)
     case "epoch":
       return withEpoch(view, event.epoch, now);
     case "output":
-      return event.text.trim() === "" ? view : withOutput(view, event.text, now);
+      return event.text.trim() === "" ? view : withOutput(view, event, now);
     case "trained":
       return { ...view, trainedMs: event.durationMs };
     case "downloaded":
@@ -208,11 +209,12 @@ function updateProgress(
   return { done, max, from: before?.from ?? done, since: before?.since ?? now, now };
 }
 
-function withOutput(given: JobProgress, text: string, now: Instant): JobProgress {
-  if (isResultTitle(text)) {
+function withOutput(given: JobProgress, line: StageLine, now: Instant): JobProgress {
+  const { text } = line;
+  const stage = stageOf(line)?.code;
+  if (stage === "results") {
     return { ...given, output: text, resultStage: { name: text.toLowerCase(), since: now } };
   }
-  const stage = stageOf(text);
   const view = stage === "training" ? resetForNextModel(given, now) : given;
   const isPredicting = stage === "prediction" || view.isPredicting === true;
   const frames = trackingProgressOf(text);

@@ -5,6 +5,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { Resumption } from "../../protocol/job/run.ts";
+import type { StageCode } from "../../protocol/job/stage_outcome.ts";
 import type { Epoch, JobFromClient } from "../../protocol/link/job_message.ts";
 import type { JobRefusedAnswer, JobSuitableAnswer } from "./job_requests.ts";
 
@@ -27,6 +28,7 @@ export type JobProgressEvent =
     readonly type: "output";
     readonly stream: "stdout" | "stderr";
     readonly text: string;
+    readonly stage?: StageCode;
     readonly isOfWorker?: true;
   }
   /** The link is lost, and the client retries for `leftMs`. The job keeps running. */

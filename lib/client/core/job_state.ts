@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
+import type { StageOutcome } from "../../protocol/job/stage_outcome.ts";
 import { isOver, type JobEvent } from "../../protocol/link/job_message.ts";
 
 /** A job's progress. It is stored, so that a later command can resume following. */
@@ -73,6 +74,7 @@ export class JobState {
   #trainerVersion: string | undefined;
   #device: string | undefined;
   #exportRevision: number | undefined;
+  #stageOutcomes: StageOutcome[] | undefined;
 
   constructor(heard: SavedProgress = NO_PROGRESS) {
     this.#heard = heard;
@@ -115,6 +117,11 @@ export class JobState {
     return this.#exportRevision;
   }
 
+  /** The codes of the warnings, if `job_done` has any. */
+  get stageOutcomes(): StageOutcome[] | undefined {
+    return this.#stageOutcomes;
+  }
+
   get outcome(): RunSummary {
     return outcomeOf(this.#heard);
   }
@@ -137,6 +144,7 @@ export class JobState {
       this.#trainerVersion = event.trainer_version;
       this.#device = event.device;
       this.#exportRevision = event.export_revision;
+      this.#stageOutcomes = event.stage_outcomes;
       this.#heard = { ...this.#heard, done: event.stopped_early ? "stopped_early" : "whole" };
     }
     if (event.type !== "job_metric") return;

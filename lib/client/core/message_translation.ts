@@ -21,8 +21,14 @@ export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
     case "job_metric":
       return { type: "epoch", epoch: event.epoch };
     case "job_log": {
-      const { stream, text, by_worker } = event;
-      return { type: "output", stream, text, ...(by_worker === true && { isOfWorker: true }) };
+      const { stream, text, by_worker, stage } = event;
+      return {
+        type: "output",
+        stream,
+        text,
+        ...(stage && { stage }),
+        ...(by_worker === true && { isOfWorker: true }),
+      };
     }
     case "job_done":
       return { type: "trained", durationMs: event.duration_ms };

@@ -72,9 +72,17 @@ export async function followToEnd(
         recordWriter.onDownloaded(results);
         const isShared = job.folder?.isShared ?? false;
         const save = job.folder?.saveRecord;
-        const { trainerVersion, device, exportRevision } = state;
+        const { trainerVersion, device, exportRevision, stageOutcomes } = state;
         const outcome = recordedOutcome(state) ?? job.knownOutcome;
-        const run = { jobId, worker: ranOn, trainerVersion, device, exportRevision, outcome };
+        const run = {
+          jobId,
+          worker: ranOn,
+          trainerVersion,
+          device,
+          exportRevision,
+          stageOutcomes,
+          outcome,
+        };
         await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log, save });
         await job.received?.({ home, results });
       },

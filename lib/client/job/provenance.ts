@@ -7,13 +7,20 @@ import type { Log } from "../../base/log.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import { type StageOutcome, stageOutcomesSchema } from "../../protocol/job/stage_outcome.ts";
 import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
+import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { reductionsIn } from "../../sleap/runner/out_of_memory.ts";
-import { isExportedFile, marksModelFolder } from "../../sleap/runner/result_files.ts";
+import {
+  isExportedFile,
+  isPredictionsFile,
+  isWarningsFile,
+  marksModelFolder,
+} from "../../sleap/runner/result_files.ts";
+import { reductionsIn, type ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 import { type TrainingOutcome, trainingOutcomeSchema } from "../core/job_state.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
 import { replaceText } from "./staging_file.ts";
@@ -97,6 +104,8 @@ const provenanceSchema = z.object({
     .exactOptional(),
   /** The `EXPORT_REVISION` that the run has reported. Absent without exports, and from earlier releases. */
   export_revision: z.int().exactOptional(),
+  /** The codes of the run's warnings. Absent if there are none, and from earlier releases. */
+  stage_outcomes: stageOutcomesSchema.optional(),
   /** Paths are relative to the record. */
   results: z.array(resultSchema),
   /** The files that earlier exports of the same input have left, with its digest at that time. */
@@ -125,17 +134,19 @@ export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {
 
 /** Writes the records for downloaded results. A failure is logged, because the results are safe. */
 export async function saveProvenance(
-  { jobId, worker, trainerVersion, device, exportRevision, outcome, folder, files }: {
-    readonly folder: string;
-    readonly files: readonly FileEntry[];
-    readonly jobId: JobId;
-    readonly worker: PeerId;
-    readonly trainerVersion?: string | undefined;
-    readonly device?: string | undefined;
-    readonly exportRevision?: number | undefined;
-    /** How the run ended. The models' logs show whether it diverged. */
-    readonly outcome?: TrainingOutcome | undefined;
-  },
+  { jobId, worker, trainerVersion, device, exportRevision, stageOutcomes, outcome, folder, files }:
+    {
+      readonly folder: string;
+      readonly files: readonly FileEntry[];
+      readonly jobId: JobId;
+      readonly worker: PeerId;
+      readonly trainerVersion?: string | undefined;
+      readonly device?: string | undefined;
+      readonly exportRevision?: number | undefined;
+      readonly stageOutcomes?: StageOutcome[] | undefined;
+      /** How the run ended. The models' logs show whether it diverged. */
+      readonly outcome?: TrainingOutcome | undefined;
+    },
   known: { readonly request_facts?: RequestInfo; readonly worker_facts?: WorkerInfo },
   { isShared, log, save }: {
     readonly isShared: boolean;
@@ -157,6 +168,7 @@ export async function saveProvenance(
       ...(device && { device }),
     },
     ...(exportRevision && { export_revision: exportRevision }),
+    ...(stageOutcomes && { stage_outcomes: stageOutcomes }),
   } as const;
   if (save !== undefined) return await save({ ...info, results: [...files] });
   const isTraining = request.options["kind"] === "train";
@@ -170,7 +182,7 @@ export async function saveProvenance(
     try {
       // A result with the record's name keeps it, whatever it contains.
       const isResult = files.some(({ path }) => path === name);
-      const reductions = reductionsIn(await readWarnings({ folder, files: group }));
+      const reductions = reductionsIn(await readWarnings({ folder, files: group }), stageOutcomes);
       const ending = isTraining && outcome && await withDivergence(outcome, folder, group);
       // An earlier release's good training downloads as it did then, byte for byte.
       const isRecorded = ending && (ending !== "completed" || recordsCompletion);
@@ -283,4 +295,13 @@ async function write(path: string, record: Provenance): Promise<void> {
 export async function trackingRecord(predictions: string): Promise<Provenance | undefined> {
   return await readProvenance(provenancePathOf(predictions)) ??
     await readProvenance(join(dirname(predictions), PROVENANCE_NAME));
+}
+
+/** Returns the codes of the warnings among a prediction's saved results. */
+export async function recordedOutcomes({ folder, files }: ResultFiles): Promise<ReportedOutcomes> {
+  const predictions = files.find(({ path }) => isPredictionsFile(path));
+  if (predictions === undefined || !files.some(({ path }) => isWarningsFile(path))) {
+    return undefined;
+  }
+  return (await trackingRecord(join(folder, predictions.path)))?.stage_outcomes;
 }

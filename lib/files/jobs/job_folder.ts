@@ -16,6 +16,7 @@ import { RESOLVED_NAME } from "../../sleap/labels/resolved_labels.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { Stage } from "../../sleap/runner/runner.ts";
 import type { RunnerPaths } from "../../sleap/runner/runner_command.ts";
+import { stageOrder } from "../../sleap/runner/stage_order.ts";
 import type { JobOwner } from "../core/job_record.ts";
 import { EventLog, EVENTS_NAME } from "./event_log.ts";
 import type { ModelStopFiles } from "./model_stop_files.ts";
@@ -167,15 +168,9 @@ export class JobFolder {
   /** Writes the job's stages for the process that runs them, and returns the file's path. */
   writePlan(stages: readonly Stage[]): string {
     const path = join(this.path, PLAN_NAME);
-    const plan = stages.map(({ title, isCleanup, isCpuOnly, optional, retry, model, command }) => ({
-      title,
-      executable: command.executable,
-      args: command.args,
-      is_cleanup: isCleanup,
-      is_cpu_only: isCpuOnly,
-      optional,
-      retry,
-      stop_files: model === undefined ? undefined : this.modelStopFiles(model),
+    const plan = stages.map((stage) => ({
+      ...stageOrder(stage),
+      stop_files: stage.model === undefined ? undefined : this.modelStopFiles(stage.model),
     }));
     Deno.writeTextFileSync(path, `${JSON.stringify({ stages: plan }, null, 2)}\n`);
     return path;

@@ -4,6 +4,8 @@
  * too, drop any code that is added to a stored record, and merge records by them.
  */
 
+import type { StageCode, StageOutcome } from "../job/stage_outcome.ts";
+
 /** The reason of a run's end that a keeper has presumed. The worker's own report replaces it. */
 export const OFFLINE = "its worker is offline";
 /** The start of a task's trouble that ends when a worker keeps the task. */
@@ -29,6 +31,9 @@ const MISSING_EXPORT = /^(No \w+ file was written|The \w+ export is missing)\b/;
 /** With these reasons there was nothing to export, or the owner did not wait for it. */
 const EXCUSED_EXPORT =
   /, because (no animal was found|the predictions have no frames to export|the job was stopped)\.$/;
+const REDUCTION =
+  /^(.+) ran out of GPU memory at batch size (\d+), and was repeated with batch size (\d+)\.$/;
+const RESULT_TITLE = /^(Restoring the video paths|Measuring the quality|Writing (csv|h5|nwb|mp4))$/;
 
 /** Returns whether a run's end was only presumed by a keeper. */
 export function isPresumedEnd(end: { readonly reason?: string } | undefined): boolean {
@@ -79,12 +84,21 @@ export function doubtsMembership(closeReason: string): boolean {
   return [INVITE_REVOKED, NOT_ADMITTED].some((text) => closeReason.includes(text));
 }
 
-/** Returns the warnings of a job that report a missing export. */
-export function missingExports(warnings: readonly string[]): string[] {
-  return warnings.filter((warning) => MISSING_EXPORT.test(warning));
+/** Returns the outcome of a warning that has come without one. */
+export function outcomeInSentence(warning: string): StageOutcome | undefined {
+  if (MISSING_EXPORT.test(warning)) {
+    return { code: EXCUSED_EXPORT.test(warning) ? "export_skipped" : "export_failed", warning };
+  }
+  const [, step, from, to] = REDUCTION.exec(warning) ?? [];
+  if (step === undefined) return undefined;
+  return { code: "batch_reduced", warning, step, from: Number(from), to: Number(to) };
 }
 
-/** Returns the warnings of a job that report a failed export. */
-export function failedExports(warnings: readonly string[]): string[] {
-  return missingExports(warnings).filter((warning) => !EXCUSED_EXPORT.test(warning));
+/** Returns the stage that a line without a code announces. A trainer could print the same line. */
+export function stageInSentence(line: string): StageCode | undefined {
+  if (line === "Predicting on the labels") return { code: "prediction" };
+  if (RESULT_TITLE.test(line)) return { code: "results" };
+  if (line.startsWith("Out of GPU memory at batch size")) return { code: "retry" };
+  const number = /^Training model (\d+)\/\d+: /.exec(line)?.[1];
+  return number === undefined ? undefined : { code: "training", model: Number(number) - 1 };
 }

@@ -9,6 +9,7 @@ import { LIVE_MODELS_MAX, liveModelSchema, previewIdSchema } from "../job/live_f
 import { FILES_MAX, manifestSchema, relativePathSchema } from "../job/manifest.ts";
 import { missingFileSchema } from "../job/mount.ts";
 import { resumptionSchema, trainerVersionSchema } from "../job/run.ts";
+import { stageCodeSchema, stageOutcomesSchema } from "../job/stage_outcome.ts";
 import { jobIdSchema, requestIdSchema } from "../name/name.ts";
 import { suspectSchema } from "../worker/queue_message.ts";
 
@@ -88,6 +89,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     text: z.string().max(8_192),
     /** Set for the worker's own notices, which clients show at any verbosity. */
     by_worker: z.literal(true).optional(),
+    /** Set if the line announces a stage. Earlier releases omit it. */
+    stage: stageCodeSchema.optional(),
   }),
   /** The job succeeded. */
   z.object({
@@ -103,6 +106,8 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     device: z.string().max(64).exactOptional(),
     /** The revision of the writers of its exports, if it has any. Earlier releases omit it. */
     export_revision: z.int().min(1).exactOptional(),
+    /** The codes of the warnings among its results, if any have one. Earlier releases omit it. */
+    stage_outcomes: stageOutcomesSchema.optional(),
   }),
   /** The job failed. */
   z.object({

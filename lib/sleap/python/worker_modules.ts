@@ -45,6 +45,8 @@ import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "
 import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "text" };
 import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text" };
 import SPOOLED_PREDICTION from "./sleap_rtc_worker/spooled_prediction.py" with { type: "text" };
+import STAGE_ORDER from "./sleap_rtc_worker/stage_order.py" with { type: "text" };
+import STAGE_OUTCOME from "./sleap_rtc_worker/stage_outcome.py" with { type: "text" };
 import STREAMED_EXPORT from "./sleap_rtc_worker/streamed_export.py" with { type: "text" };
 import SWAP_ODDS from "./sleap_rtc_worker/swap_odds.py" with { type: "text" };
 import TRACK_CONFLICTS from "./sleap_rtc_worker/track_conflicts.py" with { type: "text" };
@@ -102,6 +104,8 @@ export const WORKER_MODULES = {
   spool_tracker: SPOOL_TRACKER,
   spool_writer: SPOOL_WRITER,
   spooled_prediction: SPOOLED_PREDICTION,
+  stage_order: STAGE_ORDER,
+  stage_outcome: STAGE_OUTCOME,
   streamed_export: STREAMED_EXPORT,
   swap_odds: SWAP_ODDS,
   track_conflicts: TRACK_CONFLICTS,

@@ -76,7 +76,8 @@ function trainingJob(spec: Training): RunnerJob {
       };
       if (spec.predict !== true) return [training];
       const folder = paths.output;
-      return [training, trackingStage(PREDICTION_TITLE, { spec, folder, paths, executables })];
+      const prediction = trackingStage(PREDICTION_TITLE, { spec, folder, paths, executables });
+      return [training, { ...prediction, code: { code: "prediction" } }];
     },
     lacking: anyFile,
   };

@@ -1,6 +1,8 @@
 /** Picks the line of a trainer's output that best explains its failure. */
 
-import { isOutOfGpuMemory, isRetryNotice } from "./out_of_memory.ts";
+import { decodeLine } from "../../protocol/job/stage_outcome.ts";
+import { isOutOfGpuMemory } from "./out_of_memory.ts";
+import { stageOf } from "./stage_title.ts";
 
 /** Maximum length of the result. */
 const LENGTH_MAX = 500;
@@ -28,7 +30,7 @@ export class FailureLine {
     if (line.trim() === "") return;
     // The other processes fail only because one has run out of memory.
     if (line !== printed && isOutOfGpuMemory(this.#error ?? "")) return;
-    if (isRetryNotice(line)) {
+    if (stageOf(decodeLine(line))?.code === "retry") {
       [this.#last, this.#error] = ["", undefined];
       return;
     }

@@ -16,10 +16,6 @@ const OUT_OF_MEMORY = new RegExp(
 const MAYBE_OUT_OF_MEMORY =
   /(GET|FIND) was unable to find an engine|Unable to find a valid cuDNN algorithm|CUDNN_STATUS_EXECUTION_FAILED/;
 
-const RETRY_START = "Out of GPU memory at batch size";
-const REDUCTION =
-  /^(.+) ran out of GPU memory at batch size (\d+), and was repeated with batch size (\d+)\.$/;
-
 /** Stands for the batch size in {@linkcode BatchRetry.args}. */
 export const BATCH_SIZE_SLOT = "{batch_size}";
 
@@ -33,6 +29,8 @@ export interface BatchRetry {
   readonly args: readonly string[];
   /** The file among the results that records the change. */
   readonly warnings: string;
+  /** The file that gets the code of that warning. Absent in the orders of earlier releases. */
+  readonly outcomes?: string | undefined;
   /** The folder of the model that the stage trains. It is emptied before a retry. */
   readonly folder?: string | undefined;
 }
@@ -56,23 +54,10 @@ export function namesGpuMemory(error: string): boolean {
 
 /** Returns the line of a job's output that announces a retry. */
 export function retryNotice(from: number, to: number): string {
-  return `${RETRY_START} ${from}. Starting again with batch size ${to}.`;
+  return `Out of GPU memory at batch size ${from}. Starting again with batch size ${to}.`;
 }
 
-/** Returns whether `line` is a {@linkcode retryNotice}. */
-export function isRetryNotice(line: string): boolean {
-  return line.startsWith(RETRY_START);
-}
-
-/** Returns the warning among the results. Clients of any later release parse it. */
+/** Returns the warning among the results. Clients of earlier releases parse it. */
 export function reductionWarning({ step, from, to }: BatchReduction): string {
   return `${step} ran out of GPU memory at batch size ${from}, and was repeated with batch size ${to}.`;
-}
-
-/** Returns the reductions that a job's warnings report. */
-export function reductionsIn(warnings: readonly string[]): BatchReduction[] {
-  return warnings.flatMap((warning) => {
-    const [, step, from, to] = REDUCTION.exec(warning) ?? [];
-    return step === undefined ? [] : { step, from: Number(from), to: Number(to) };
-  });
 }

@@ -41,7 +41,7 @@ export class ProgressTally {
     if (event.type === "job_metric" && isOver(event.epoch)) return this.#changeByEpoch(event.epoch);
     if (event.type !== "job_log") return undefined;
     const frames = trackingProgressOf(event.text);
-    return frames ? { frames } : this.#changeByTitle(titledModel(event.text));
+    return frames ? { frames } : this.#changeByTitle(titledModel(event));
   }
 
   #changeByTitle(index: number | undefined): Partial<ProgressSummary> | undefined {

@@ -1,12 +1,12 @@
 /** The last stage of a prediction, which measures its quality. */
 
 import { frameRanges } from "../../base/frames.ts";
-import { programArgs } from "./python_entry.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
 import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
+import { orderArgs } from "./stage_order.ts";
 import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 
@@ -26,25 +26,29 @@ export function qualityStages(
   if (python === undefined || !isMeasured(spec)) return [];
   const [range, ...more] = spec.frames === undefined ? [] : frameRanges(spec.frames);
   const isListed = spec.export_only || spec.package.endsWith(".slp") || more.length > 0;
-  const order = {
+  const record = `${output}/${QUALITY_NAME}`;
+  const countOf = (name: string) => {
+    const value = spec.options?.[name];
+    return typeof value === "number" ? value : null;
+  };
+  const args = orderArgs("measure_quality", {
     range: isListed ? null : [range?.from ?? 0, range?.to ?? null],
+    source: inputOf(spec.package),
+    predictions: spec.export_only ? inputOf(spec.package) : `${output}/${PREDICTIONS_NAME}`,
+    names,
+    record,
     keeps_empty_frames: canShard(version) && !omitsEmptyFrames(version) &&
       spec.options?.["no_empty_frames"] !== true,
-    target_animals: spec.options?.["tracking_target_instance_count"],
+    target_animals: countOf("tracking_target_instance_count"),
     tracks_labels: spec.models.length === 0,
     may_omit_frames: spec.models.length === 0 && (spec.frames ?? spec.frame_filter) === undefined,
-    max_tracks: spec.options?.["max_tracks"],
-  };
-  const record = `${output}/${QUALITY_NAME}`;
-  const measured = spec.export_only ? inputOf(spec.package) : `${output}/${PREDICTIONS_NAME}`;
-  const args = [inputOf(spec.package), measured, names, record];
+    max_tracks: countOf("max_tracks"),
+  });
   return [{
     title: QUALITY_TITLE,
-    command: pythonCommand(python, [
-      ...programArgs("measure_quality"),
-      JSON.stringify(order),
-      ...args,
-    ]),
+    code: { code: "results" },
+    command: pythonCommand(python, args),
+    reuse: { role: "results" },
     isCpuOnly: true,
     // The quality table itself says that a video was not measured.
     optional: { loss: "The quality was not measured", scratch: `${record}.unfinished` },

@@ -41,6 +41,8 @@ export function isQualityFile(path: string): boolean {
 
 /** What `tracker_input.py` leaves in the output for the measurements. It is not one of the results. */
 export const TRACKER_INPUT_NAME = ".tracker-input";
+/** The codes of the warnings, which the worker takes out of the output and reports. */
+export const OUTCOMES_NAME = ".stage-outcomes";
 /** What `output_transit.py` leaves in the output if it is killed. */
 export const PARTIAL_COPY_NAME = ".partial-copy";
 

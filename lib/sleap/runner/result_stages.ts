@@ -4,10 +4,10 @@
  */
 
 import { type ExportFormat, exportLoss } from "./prediction_export.ts";
-import { programArgs } from "./python_entry.ts";
-import { WARNINGS_NAME } from "./result_files.ts";
+import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
+import { orderArgs } from "./stage_order.ts";
 import { exportTitle, RESTORING_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
@@ -33,41 +33,34 @@ export function resultStages(
 ): Stage[] {
   if (python === undefined) return [];
   const [predictions, warnings] = [`${output}/${PREDICTIONS_NAME}`, `${output}/${WARNINGS_NAME}`];
-  const unfinished = `${output}/.unfinished`;
-  const stage = (title: string, loss: string, scratch: string, args: readonly string[]): Stage => ({
-    title,
-    command: pythonCommand(python, args),
-    isCpuOnly: true,
-    optional: { loss, warnings, scratch },
-  });
-  const restoring = stage(
-    RESTORING_TITLE,
-    "The predictions refer to the extracted frames instead of the videos",
-    predictions.replace(/slp$/, "restored.slp"),
-    [...programArgs("restore_videos"), output],
-  );
+  const [scratch, outcomes] = [`${output}/.unfinished`, `${output}/${OUTCOMES_NAME}`];
+  const common = { code: { code: "results" }, isCpuOnly: true } as const;
+  const restoring: Stage = {
+    ...common,
+    title: RESTORING_TITLE,
+    command: pythonCommand(python, orderArgs("restore_videos", { folder: output })),
+    optional: {
+      loss: "The predictions refer to the extracted frames instead of the videos",
+      warnings,
+      scratch: predictions.replace(/slp$/, "restored.slp"),
+    },
+  };
   // Pictures and times are those of the frames that the prediction has read; see `follows_labels`.
   const isCounted = !spec.package?.endsWith(".slp") ||
     (spec.video_index !== undefined && spec.frame_filter === undefined);
   const reading = isCounted ? "count" : "seek";
-  const exporter = programArgs("export_predictions");
+  const files = { source: source ?? predictions, predictions, names, scratch, warnings, outcomes };
   // Each format is a stage of its own, so that one that runs out of memory does not cost the others.
-  const exporting = (format: ExportFormat) =>
-    stage(
-      exportTitle(format),
-      exportLoss(format),
-      unfinished,
-      [
-        ...exporter,
-        predictions,
-        names,
-        format,
-        unfinished,
-        warnings,
-        reading,
-        ...source ? [source] : [],
-      ],
-    );
+  const exporting = (format: ExportFormat): Stage => ({
+    ...common,
+    title: exportTitle(format),
+    command: pythonCommand(
+      python,
+      orderArgs("export_predictions", { file_format: format, ...files, reading }),
+    ),
+    reuse: { role: "results" },
+    optional: { loss: exportLoss(format), warnings, outcomes, scratch },
+  });
   return [
     // Rendering reads the extracted frames, which the restored predictions no longer name.
     ...formats.includes("mp4") ? [exporting("mp4")] : [],

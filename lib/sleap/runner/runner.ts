@@ -5,6 +5,7 @@
 
 import type { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
+import type { StageCode } from "../../protocol/job/stage_outcome.ts";
 import { decode } from "../../protocol/name/decode.ts";
 import type { BatchRetry } from "./out_of_memory.ts";
 import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.ts";
@@ -21,6 +22,8 @@ export interface OptionalStage {
   readonly loss: string;
   /** The file among the results to which that is appended. Without it, it is only logged. */
   readonly warnings?: string | undefined;
+  /** Set for an export: the file to which the code of its loss is appended. */
+  readonly outcomes?: string | undefined;
   /** The file or folder that holds its unfinished work. It is removed. */
   readonly scratch: string;
 }
@@ -29,7 +32,11 @@ export interface OptionalStage {
 export interface Stage {
   /** Describes the stage to the user. */
   readonly title: string;
+  /** Accompanies the title in the job's log, if clients act on it. */
+  readonly code?: StageCode;
   readonly command: RunnerCommand;
+  /** The fork that it may share with a batch's other tasks, unless the flag `obstacle` prevents it. */
+  readonly reuse?: { readonly role: "model" | "results"; readonly obstacle?: string | undefined };
   /** Set on a first stage if this command can run it and all the others. */
   readonly wholeJob?: RunnerCommand;
   /** Whether it also runs after a failed or stopped stage. Its own failure is only a warning. */

@@ -2,14 +2,14 @@
 
 import { frameRanges } from "../../base/frames.ts";
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
-import { programArgs, type WorkerModule } from "./python_entry.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sleap_nn_command.ts";
 import type { Tracking } from "./sleap_nn_job.ts";
+import { orderArgs } from "./stage_order.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
-import { trackingOptionArgs } from "./tracking_option.ts";
+import { obstacleTo, trackingOptionArgs } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** The file in which a shard records the frames that it has read. */
@@ -37,44 +37,48 @@ export function shardStage(
   const { shards: count, shard: index, options = {} } = spec;
   const { tracking, no_empty_frames, ...untracked } = options;
   const models = spec.models.flatMap((model) => ["--model_paths", inputOf(model)]);
-  const command = (program: WorkerModule, order: object, rest: readonly string[]) =>
+  const files = {
+    video: inputOf(spec.package),
+    predictions: `${output}/${PREDICTIONS_NAME}`,
+    record: SHARD_RECORD,
+  };
+  const command = (order: readonly string[], args: readonly string[]) =>
     pythonCommand(python, [
-      ...programArgs(program),
-      JSON.stringify({ ...order, record: SHARD_RECORD }),
-      inputOf(spec.package),
-      `${output}/${PREDICTIONS_NAME}`,
-      ...rest,
-      ...(spec.isOnCpu ? CPU_PREDICTION_ARGS : []),
+      ...order,
+      ...models,
+      ...args,
+      ...spec.isOnCpu ? CPU_PREDICTION_ARGS : [],
     ]);
   if (index === undefined) {
-    const order = {
+    const args = predictionOptionArgs(spec);
+    const order = orderArgs("merge_shards", {
       count,
+      ...files,
+      shards: inputOf(SHARDS_FOLDER),
       notice: ONE_RUN_NOTICE,
       warnings: WARNINGS_NAME,
       keeps_empty_frames: no_empty_frames !== true,
       can_spool: spec.isSpooled,
+      allows_blocks: obstacleTo("blocks", args) === undefined,
       tracking: tracking === true ? trackingOptionArgs(options) : null,
-    };
-    const rest = [inputOf(SHARDS_FOLDER), ...models, ...predictionOptionArgs(spec)];
+    });
     const retry = predictionRetry(spec, output);
     return {
       title: "Merging the shards",
-      command: command("merge_shards", order, rest),
+      command: command(order, args),
       retry,
     };
   }
   const [range] = spec.frames === undefined ? [] : frameRanges(spec.frames);
-  const order = {
+  const order = orderArgs("predict_shard", {
     index,
     count,
+    ...files,
     batch_size: spec.batch_size ?? DEFAULT_BATCH_SIZE,
     frames: range === undefined ? null : [range.from, range.to],
-  };
-  const rest = [
-    ...models,
-    ...predictionOptionArgs({ ...spec, frames: undefined, options: untracked }),
-  ];
+  });
+  const args = predictionOptionArgs({ ...spec, frames: undefined, options: untracked });
   // A retry keeps the batch size in `order`, which decides where the shards join.
   const retry = predictionRetry(spec, output, "A shard");
-  return { title: "Predicting", command: command("predict_shard", order, rest), retry };
+  return { title: "Predicting", command: command(order, args), retry };
 }

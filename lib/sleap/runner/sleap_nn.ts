@@ -11,7 +11,7 @@ import { withFrameCache } from "./frame_cache.ts";
 import { FRAMES_FILE, framesFault, framesFileText, needsSeek } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
 import { needsOwnFilters } from "./prediction_filter.ts";
-import { programArgs, type WorkerModule } from "./python_entry.ts";
+import { programArgs } from "./python_entry.ts";
 import { qualityStages } from "./quality_stage.ts";
 import { resultRefusal, resultStages } from "./result_stages.ts";
 import { defineRunner, type RunnerJob, type Stage } from "./runner.ts";
@@ -43,7 +43,9 @@ import {
   predictionProgramOf,
   versionFault,
 } from "./sleap_nn_version.ts";
+import { orderArgs } from "./stage_order.ts";
 import { FRAME_NOTE, PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
+import { obstacleTo } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 const PROGRAM = {
@@ -195,22 +197,24 @@ function trainingJob(spec: Training): RunnerJob {
         pipelineRefusal(predictingModels, executables) ??
         (spec.predict === true ? resultRefusal(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
-      const entry = hasRanks ? "sleap_rtc_rank" : "sleap_nn_entry";
+      const entry = programArgs(hasRanks ? "sleap_rtc_rank" : "sleap_nn_entry");
       const cacheBytes = pythonOf(executables) === undefined
         ? undefined
         : executables.frameCacheBytes;
       const trainings = models.flatMap((
         model,
       ): Stage[] => [...conversionStages(model, paths, executables), {
-        ...(models.length === 1
-          ? { title: `Training ${model.name}` }
-          : { title: trainingTitle(model.index, models.length, label(model)), model: model.index }),
+        ...(models.length === 1 ? { title: `Training ${model.name}` } : {
+          title: trainingTitle(model.index, models.length, label(model)),
+          code: { code: "training", model: model.index },
+          model: model.index,
+        }),
         command: withFrameCache(
           commandOf(executables, trainingArgs(spec, paths, model), entry),
           cacheBytes,
         ),
         ...(isAuto &&
-          { retry: trainingRetry(batchSizeOf(model), `${paths.output}/${model.name}`) }),
+          { retry: trainingRetry(batchSizeOf(model), paths.output, model.name) }),
       }]);
       const after = resultStages(spec, paths, pythonOf(executables)).map((stage) => ({
         ...stage,
@@ -245,7 +249,7 @@ function conversionStages(
   const python = pythonOf(executables);
   if ("message" in config || !config.isLegacy || python === undefined) return [];
   const path = `${texts}/${name}`;
-  const command = pythonCommand(python, [...programArgs("convert_legacy_config"), path, path]);
+  const command = pythonCommand(python, orderArgs("convert_legacy_config", { config: path }));
   return [{ title: "Converting the configuration of SLEAP 1.4", command }];
 }
 
@@ -391,7 +395,8 @@ function predictionStages(
     };
     return {
       title: spec.kind === "train" ? PREDICTION_TITLE : "Predicting",
-      command: predictionCommand(job, paths, executables),
+      ...spec.kind === "train" && { code: { code: "prediction" } },
+      ...predictionProgram(job, paths, executables),
       // Tracking existing predictions uses no batches and no GPU.
       ...(models.length > 0
         ? { retry: predictionRetry(prediction, paths.output) }
@@ -409,14 +414,14 @@ function seeksInVideo(job: PredictionSettings & Pick<Tracking, "package" | "mode
   return job.models.length > 0 && readsVideo && needsSeek(job.frames);
 }
 
-function predictionCommand(
+function predictionProgram(
   job: PredictionSettings & Pick<Tracking, "package" | "models"> & {
     readonly index: number;
     readonly isLast: boolean;
   },
   paths: RunnerPaths,
   executables: Executables,
-): RunnerCommand {
+): Pick<Stage, "command" | "reuse"> {
   const hasFile = pythonOf(executables) !== undefined && frameTexts(job, job.index).length > 0;
   const args = predictionArgs(paths.inputOf(job.package), job.models, {
     output: paths.output,
@@ -429,8 +434,14 @@ function predictionCommand(
   const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
     canSpool(executables.programs[PROGRAM.name]);
   const isFiltered = needsOwnFilters(job, versionOf(executables));
-  const unspooled = isFiltered ? "prediction_filters" : "prediction_entry";
-  return commandOf(executables, [...args, ...frames], isSpooled ? "tracking_entry" : unspooled);
+  const entry = isSpooled
+    ? orderArgs("tracking_entry", { allows_blocks: obstacleTo("blocks", args) === undefined })
+    : programArgs(isFiltered ? "prediction_filters" : "prediction_entry");
+  const reuse = { role: "model", obstacle: obstacleTo("kept_model", args) } as const;
+  return {
+    command: commandOf(executables, [...args, ...frames], entry),
+    ...job.models.length > 0 && { reuse },
+  };
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {
@@ -528,7 +539,7 @@ function versionOf({ programs }: Omit<Executables, "self">): string | undefined 
 function commandOf(
   { programs, hidesGpus }: Executables,
   given: readonly string[],
-  entry: WorkerModule,
+  entry: readonly string[],
 ): RunnerCommand {
   const program = programs[PROGRAM.name];
   if (program === undefined) {
@@ -537,5 +548,5 @@ function commandOf(
   const { path, python } = program;
   const args = hidesGpus ? withCpuDevice(given) : given;
   if (python === undefined) return pythonCommand(path, args);
-  return pythonCommand(python, [...programArgs(entry), ...args]);
+  return pythonCommand(python, [...entry, ...args]);
 }

@@ -3,7 +3,7 @@
 import type { SentKey, UploadedKey } from "../config/config_files.ts";
 import { hydraText } from "../config/hydra_text.ts";
 import { BATCH_SIZE_SLOT, type BatchRetry } from "./out_of_memory.ts";
-import { WARNINGS_NAME } from "./result_files.ts";
+import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { RunnerPaths } from "./runner_command.ts";
 import type { Tracking, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
@@ -57,9 +57,17 @@ export function trainingArgs(spec: Training, paths: RunnerPaths, model: ModelRun
 }
 
 /** Returns how a training that starts at batch size `size` is repeated, as `--batch-size` would. */
-export function trainingRetry(size: number, folder: string): BatchRetry {
+export function trainingRetry(size: number, output: string, model: string): BatchRetry {
+  const [folder, outcomes] = [`${output}/${model}`, `${output}/${OUTCOMES_NAME}`];
   const args = BATCH_SIZE_KEYS.map((key) => `++${key}=${BATCH_SIZE_SLOT}`);
-  return { step: "The training", size, args, warnings: `${folder}/${WARNINGS_NAME}`, folder };
+  return {
+    step: "The training",
+    size,
+    args,
+    warnings: `${folder}/${WARNINGS_NAME}`,
+    outcomes,
+    folder,
+  };
 }
 
 /** Returns how a prediction is repeated. */
@@ -69,7 +77,13 @@ export function predictionRetry(
   step = "The prediction",
 ): BatchRetry {
   const args = ["--batch_size", BATCH_SIZE_SLOT];
-  return { step, size, args, warnings: `${output}/${WARNINGS_NAME}` };
+  return {
+    step,
+    size,
+    args,
+    warnings: `${output}/${WARNINGS_NAME}`,
+    outcomes: `${output}/${OUTCOMES_NAME}`,
+  };
 }
 
 /** Returns the keys whose values in the configuration have no effect. */

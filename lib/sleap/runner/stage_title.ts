@@ -1,7 +1,8 @@
 /** The titles and notices that a job's stages print among the trainer's output. */
 
-import { isRetryNotice } from "./out_of_memory.ts";
-import { EXPORT_FORMATS, type ExportFormat } from "./prediction_export.ts";
+import { stageInSentence } from "../../protocol/compat/sentences.ts";
+import type { StageCode, StageLine } from "../../protocol/job/stage_outcome.ts";
+import type { ExportFormat } from "./prediction_export.ts";
 
 /** The titles of the stages that follow once the predictions or models are saved. */
 export const RESTORING_TITLE = "Restoring the video paths";
@@ -10,13 +11,6 @@ export const QUALITY_TITLE = "Measuring the quality";
 /** Returns the title of an export. */
 export function exportTitle(format: ExportFormat): string {
   return `Writing ${format}`;
-}
-
-const RESULT_TITLES = [RESTORING_TITLE, QUALITY_TITLE, ...EXPORT_FORMATS.map(exportTitle)];
-
-/** Returns whether `line` announces a stage that works on saved results. */
-export function isResultTitle(line: string): boolean {
-  return RESULT_TITLES.includes(line);
 }
 
 /** The title of the prediction on the training labels. */
@@ -28,15 +22,14 @@ export function trainingTitle(index: number, count: number, name: string): strin
 }
 
 /** Returns the index of the model whose training `line` announces, if it is such a title. */
-export function titledModel(line: string): number | undefined {
-  const number = /^Training model (\d+)\/\d+: /.exec(line)?.[1];
-  return number === undefined ? undefined : Number(number) - 1;
+export function titledModel(line: StageLine): number | undefined {
+  const stage = stageOf(line);
+  return stage?.code === "training" ? stage.model : undefined;
 }
 
-/** Returns the kind of stage that `line` announces, if any. A trainer could print the same line. */
-export function stageOf(line: string): "training" | "prediction" | undefined {
-  if (line === PREDICTION_TITLE) return "prediction";
-  return titledModel(line) === undefined ? undefined : "training";
+/** Returns the stage that a line announces, if any. */
+export function stageOf({ text, stage }: StageLine): StageCode | undefined {
+  return stage ?? stageInSentence(text);
 }
 
 /** Ends the warning about a failed cleanup stage. */
@@ -50,15 +43,16 @@ export const ONE_RUN_NOTICE = "Predicting the video again in one run, because";
 export const FRAME_NOTE = "Note on frames:";
 
 /** Whether a line of a job's output shows that at least one model is completely trained. */
-export function showsTrainedModel(line: string): boolean {
+export function showsTrainedModel(line: StageLine): boolean {
   // sleap-nn logs the last of these before it evaluates the model.
-  return line === PREDICTION_TITLE || /^Training model [2-9]\/|\bFinished training at: /.test(line);
+  return stageOf(line)?.code === "prediction" || (titledModel(line) ?? 0) > 0 ||
+    /\bFinished training at: /.test(line.text);
 }
 
 /** Returns whether a line of a job's output is for the user, and is printed without `--verbose`. */
-export function isNotice(line: string): boolean {
-  return line.endsWith(CLEANUP_FAILED) || isRetryNotice(line) ||
-    [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.startsWith(start));
+export function isNotice(line: StageLine): boolean {
+  return line.text.endsWith(CLEANUP_FAILED) || stageOf(line)?.code === "retry" ||
+    [ONE_RUN_NOTICE, FRAME_NOTE].some((start) => line.text.startsWith(start));
 }
 
 /** The line about a stage without a GPU that was killed for the first time. */

@@ -5,6 +5,7 @@ import { programArgs } from "./python_entry.ts";
 import type { Stage } from "./runner.ts";
 import { type Executables, pythonCommand, type RunnerCommand } from "./runner_command.ts";
 import { withWorkerVariables } from "./stage_command.ts";
+import { orderArgs, stageOrder } from "./stage_order.ts";
 import { lossNotice, RERUN_NOTICE, stoppedNotice } from "./stage_title.ts";
 import { trainersOf } from "./trainer_choice.ts";
 
@@ -86,12 +87,12 @@ function serverArgs(folder: string): string[] {
 export function clientStages(
   stages: readonly Stage[],
   server: RunnerCommand,
-  { folder, output = "" }: { readonly folder: string; readonly output?: string | undefined },
+  { folder, output }: { readonly folder: string; readonly output?: string | undefined },
 ): Stage[] {
   const isForked = ({ command }: Stage) => isProgramFor(server.executable, command);
   const client = (first: Stage, others: readonly Stage[] = []) => ({
     ...first.command,
-    args: [...programArgs("warm_client"), folder, output, ...clientArgs(first, others)],
+    args: clientArgs([first, ...others], folder, output),
   });
   const others = stages.slice(1);
   const areOptional = others.length > 0 &&
@@ -120,23 +121,22 @@ export function digestVariables(
   return { SLEAP_RTC_DIGESTS: JSON.stringify(Object.fromEntries(digests)) };
 }
 
-/** The first stage ends the command and has no count, because a retry appends its smaller batch size. */
-function clientArgs(first: Stage, others: readonly Stage[]): string[] {
-  const counted = others.map(stageArgs).flatMap((args) => [String(args.length), ...args]);
-  return [...counted, "--", ...stageArgs(first)];
-}
-
-/** Describes a stage to `warm_client.py`. */
-function stageArgs({ title, command, optional }: Stage): string[] {
-  const { loss = "", scratch = "", warnings = "" } = optional ?? {};
-  const notices = [
-    RERUN_NOTICE,
-    lossNotice(loss, "SIGKILL"),
-    lossNotice(loss, "{end}"),
-    stoppedNotice(loss),
-  ]
-    .map((notice) => optional === undefined ? "" : notice);
-  return [title, scratch, warnings, ...notices, ...command.args.slice(1)];
+function clientArgs(
+  stages: readonly Stage[],
+  server: string,
+  output: string | undefined,
+): string[] {
+  return orderArgs("warm_client", {
+    server,
+    output: output ?? null,
+    stages: stages.map(stageOrder),
+    notices: {
+      rerun: RERUN_NOTICE,
+      killed: lossNotice("", "SIGKILL"),
+      failed: lossNotice("", "{end}"),
+      stopped: stoppedNotice(""),
+    },
+  });
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

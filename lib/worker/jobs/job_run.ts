@@ -35,6 +35,7 @@ import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts"
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import { locksOfPrograms } from "../trainer/managed_trainers.ts";
+import { takeOutcomes } from "../trainer/outcome_file.ts";
 import type { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
@@ -325,6 +326,7 @@ export class JobRun {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
     await this.#removeWorkFiles(spec);
+    const outcomes = await takeOutcomes(this.#folder.output);
     // A cancelled job has no results.
     const crash = request === "cancel" ? undefined : await this.#rewritePaths();
     const hasNotStarted = end.type === "lost" && request === undefined &&
@@ -382,6 +384,7 @@ export class JobRun {
         ...verdict,
         ...(device && { device }),
         ...(exportRevision && { exportRevision }),
+        ...(outcomes.length > 0 && { outcomes }),
         ...(change && { isTrainerChanged: true }),
       };
     } catch (error) {

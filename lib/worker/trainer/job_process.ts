@@ -16,6 +16,7 @@ import { variableKey, type Variables, withVariables } from "../../os/platform/en
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { bootId, isSafeToSignal, type ProcessIdentity } from "../../os/process_identity.ts";
+import { decodeLine } from "../../protocol/job/stage_outcome.ts";
 import { INHERITED, isInherited } from "../../sleap/runner/inherited_variable.ts";
 import type { EnvironmentPlan, RunnerCommand } from "../../sleap/runner/runner_command.ts";
 import { titledModel } from "../../sleap/runner/stage_title.ts";
@@ -96,7 +97,7 @@ export class JobProcess {
     this.#outputBytes = reported.outputBytes;
     this.#journal = new JournalFollower(folder.output, reported.outputBytes, (line) => {
       // Readers give an epoch to the model of the last title, so the earlier models' epochs go first.
-      const model = titledModel(line.text);
+      const model = titledModel(decodeLine(line.text));
       if (model !== undefined) this.#log.read(model);
       this.#outputBytes = this.#journal.bytes;
       handlers.printed(line, this.reported);

@@ -13,39 +13,28 @@ import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { signalTree } from "../../os/platform/process_group.ts";
 import { AT_SMALLEST_BATCH } from "../../protocol/compat/sentences.ts";
+import { announcement } from "../../protocol/job/stage_outcome.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { ALONE_VARIABLE } from "../../sleap/runner/memory_request.ts";
 import { BATCH_SIZE_SLOT, retryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
+import { stageOrderSchema } from "../../sleap/runner/stage_order.ts";
 import {
   CLEANUP_FAILED,
   lossNotice,
   RERUN_NOTICE,
   stoppedNotice,
 } from "../../sleap/runner/stage_title.ts";
+import { appendOutcome } from "./outcome_file.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 
 /** The plan, as `JobFolder` writes it. */
 const planSchema = z.object({
-  stages: z.array(z.object({
-    title: z.string(),
-    executable: z.string(),
-    args: z.array(z.string()),
-    is_cleanup: z.boolean().optional(),
-    is_cpu_only: z.boolean().optional(),
-    optional: z.object({ loss: z.string(), warnings: z.string().optional(), scratch: z.string() })
-      .optional(),
+  stages: z.array(stageOrderSchema.extend({
     /** Set if the stage trains one of several models. */
     stop_files: modelStopFilesSchema.optional(),
-    retry: z.object({
-      step: z.string(),
-      size: z.int().min(1),
-      args: z.array(z.string()),
-      warnings: z.string(),
-      folder: z.string().optional(),
-    }).optional(),
   })).min(1),
 });
 type PlannedStage = z.infer<typeof planSchema>["stages"][number];
@@ -103,14 +92,14 @@ export async function runStages(
       const { title, is_cleanup: isCleanup, optional, stop_files: stopFiles } = stage;
       if (isOver && !isCleanup) {
         if (optional?.warnings !== undefined && exitCode === 0) {
-          await warn(optional, (isAskedToStop() ? stoppedNotice : lossNotice)(optional.loss), out);
+          await reportLoss(optional, out);
         }
         continue;
       }
       // After a failure, the worker may have to test the GPU.
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
       if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
-      if (index > 0 || !isOneStep) out(title);
+      if (index > 0 || !isOneStep) out(stage.announcement ?? title);
       const options = {
         stopLimitMs,
         isRetry: isRetry && index === 0,
@@ -131,9 +120,7 @@ export async function runStages(
       // A signal to the whole job, as at a time limit, still ends it, so that it can run again.
       const isInterrupted = ["SIGINT", "SIGTERM"].includes(signal ?? "") && !isAskedToStop();
       if (optional !== undefined && exitCode !== 0 && !isInterrupted) {
-        const { loss } = optional;
-        const line = isAskedToStop() ? stoppedNotice(loss) : lossNotice(loss, signal ?? code);
-        await warn(optional, line, out);
+        await reportLoss(optional, out, signal ?? code);
         exitCode = 0;
       }
       const isAnySkippable = stages.slice(index + 1).some((stage) => !stage.is_cleanup);
@@ -164,7 +151,9 @@ async function runStage(
     if (retry !== undefined && isRepeated) {
       const previous = size;
       size = Math.floor(size / 2);
-      output.err(retryNotice(previous, size));
+      const notice = retryNotice(previous, size);
+      // The supervisor of an earlier release's job reads only the sentence.
+      output.err(retry.outcomes === undefined ? notice : announcement(notice, { code: "retry" }));
       await prepareRetry?.(size);
       smaller = retry.args.map((arg) => arg.replace(BATCH_SIZE_SLOT, String(size)));
       // A signal that came meanwhile would not reach the next attempt.
@@ -199,16 +188,25 @@ async function runStage(
 }
 
 /** Reports the loss of an optional stage in the job's log and its warnings file. */
-async function warn(
-  { warnings }: OptionalStage,
-  line: string,
+async function reportLoss(
+  { loss, warnings, outcomes }: OptionalStage,
   out: (line: string) => void,
+  end?: string | number,
 ): Promise<void> {
-  out(line);
+  const isStopped = isAskedToStop();
+  const warning = isStopped ? stoppedNotice(loss) : lossNotice(loss, end);
+  out(warning);
   if (warnings === undefined) return;
-  // A full disk must not cost the results either.
-  await Deno.writeTextFile(warnings, `${line}\n`, { append: true })
-    .catch((error: unknown) => out(`Cannot save this warning: ${errorMessage(error)}`));
+  try {
+    await Deno.writeTextFile(warnings, `${warning}\n`, { append: true });
+    await appendOutcome(outcomes, {
+      code: isStopped ? "export_skipped" : "export_failed",
+      warning,
+    });
+  } catch (error) {
+    // A full disk must not cost the results either.
+    out(`Cannot save this warning: ${errorMessage(error)}`);
+  }
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   reductionWarning,
 } from "../../sleap/runner/out_of_memory.ts";
 import { showsTrainedModel } from "../../sleap/runner/stage_title.ts";
+import { appendOutcome } from "./outcome_file.ts";
 import { TrainerOutput } from "./trainer_output.ts";
 
 /**
@@ -37,7 +38,7 @@ export async function relayOutput(
   let isTrained = false;
   const relay = (stream: ReadableStream<Uint8Array>, print: (line: string) => void) =>
     new TrainerOutput(stream, ({ text }) => {
-      isTrained ||= showsTrainedModel(text);
+      isTrained ||= showsTrainedModel({ text });
       print(text);
     });
   const streams = [
@@ -58,7 +59,7 @@ export async function relayOutput(
 
 /** Returns a function that removes what a failed attempt left, and records the next batch size. */
 export function retryPreparer(
-  { step, size: from, warnings, folder }: BatchRetry,
+  { step, size: from, warnings, outcomes, folder }: BatchRetry,
 ): (size: number) => Promise<void> {
   /** The warnings of earlier stages. */
   let earlier: readonly string[] | undefined;
@@ -68,8 +69,10 @@ export function retryPreparer(
       for (const name of await namesIn(folder)) await removeTree(join(folder, name));
     }
     earlier ??= existsSync(warnings) ? (await Deno.readTextFile(warnings)).match(/.+/g) ?? [] : [];
-    const lines = new Set([...earlier, reductionWarning({ step, from, to })]);
+    const warning = reductionWarning({ step, from, to });
+    const lines = new Set([...earlier, warning]);
     await Deno.mkdir(dirname(warnings), { recursive: true });
     await writeWhole(warnings, `${[...lines].join("\n")}\n`);
+    await appendOutcome(outcomes, { code: "batch_reduced", warning, step, from, to });
   };
 }

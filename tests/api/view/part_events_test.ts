@@ -11,7 +11,11 @@ import { idOf } from "../../pool/core/members.ts";
 Deno.test("parts that run at once are reported one after the other, under the job's ID", () => {
   const [one, two] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
   const told: string[] = [];
-  const parts = [{ id: one, title: "first" }, { id: two, title: "second" }];
+  const stage = { code: "prediction" } as const;
+  const parts = [{ id: one, title: { text: "first", stage } }, {
+    id: two,
+    title: { text: "second", stage },
+  }];
   const events = new PartEvents(INFO.id, parts, (event) => {
     if (event.type === "output") told.push(event.text);
     else if (event.type === "trained") told.push(`trained ${event.durationMs}`);

@@ -9,6 +9,7 @@ from sleap_rtc_worker import export_predictions, measure_quality
 from sleap_rtc_worker.program_state import undo_patches
 
 PREDICTIONS = "cage.predictions.slp"
+FILES = {"source": PREDICTIONS, "predictions": PREDICTIONS, "names": "names.json"}
 
 for folder in sys.argv[1:]:
     os.chdir(folder)
@@ -16,7 +17,9 @@ for folder in sys.argv[1:]:
     for file_format in ("csv", "h5", "nwb"):
         warnings = f"{file_format}.txt"
         Path(warnings).touch()
-        export_predictions.main(PREDICTIONS, "names.json", file_format, "scratch", warnings, "seek")
+        order = {**FILES, "scratch": "scratch", "warnings": warnings, "outcomes": "outcomes"}
+        export_predictions.main(json.dumps({**order, "file_format": file_format, "reading": "seek"}))
         undo_patches()
-    order = json.dumps({"range": None, "tracks_labels": True})
-    measure_quality.main(order, PREDICTIONS, PREDICTIONS, "names.json", "quality.json")
+    measure_quality.main(
+        json.dumps({**FILES, "range": None, "tracks_labels": True, "record": "quality.json"})
+    )

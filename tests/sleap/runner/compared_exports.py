@@ -89,7 +89,9 @@ def described(path):
 def export(file_format):
     path, names = FOLDER / "predictions.slp", FOLDER / "names.json"
     names.write_text(json.dumps([["/w", "/laptop"]]))
-    sys.argv[1:] = map(str, [path, names, file_format, FOLDER / "scratch", FOLDER / "warnings", "count"])
+    files = {name: FOLDER / name for name in ("scratch", "warnings", "outcomes")}
+    order = {**files, "source": path, "predictions": path, "names": names, "reading": "count"}
+    sys.argv[1:] = [json.dumps({**order, "file_format": file_format}, default=str)]
     with contextlib.redirect_stdout(io.StringIO()) as said:
         exec(PROGRAM, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
     written = path.with_suffix(".csv" if file_format == "csv" else ".analysis.h5")

@@ -61,7 +61,7 @@ Deno.test(
           deepEqual(predictions[index]?.shown, shown);
           const printed = predictions[index]?.notes ?? "";
           match(printed, notes);
-          deepEqual(isNotice(printed), printed !== "");
+          deepEqual(isNotice({ text: printed }), printed !== "");
         });
       }
     }),

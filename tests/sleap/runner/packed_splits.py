@@ -1,5 +1,6 @@
 """Saves splits of a package as sleap-nn does, restores them, and prints each frame's video."""
 
+import json
 import os
 import sys
 from contextlib import suppress
@@ -29,7 +30,7 @@ for split in splits:
 sio.load_slp("sent.pkg.slp").extract([0]).save("run/embedded.slp", embed="user")
 
 with suppress(SystemExit):
-    restore_videos.main(str(folder / "run"))
+    restore_videos.main(json.dumps({"folder": str(folder / "run")}))
 for name in [*splits, "embedded"]:
     labels = sio.load_slp(f"run/{name}.slp")
     print(*(f"{Path(frame.video.filename).stem}:{frame.frame_idx}" for frame in labels))

@@ -2,11 +2,13 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { failedExports } from "../../../lib/protocol/compat/sentences.ts";
+import { outcomeInSentence } from "../../../lib/protocol/compat/sentences.ts";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import { LIMIT_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
 import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
+import { failedExports } from "../../../lib/sleap/runner/warning_outcome.ts";
+import { takeOutcomes } from "../../../lib/worker/trainer/outcome_file.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -63,9 +65,13 @@ async function exported(
     const [, program = "", ...args] = command.args;
     await sleapPython(prelude + program, ...args);
   }
+  const outcomes = await takeOutcomes(output);
   const files = await Array.fromAsync(Deno.readDir(output), ({ name }) => ({ path: name }));
+  const warnings = await readWarnings({ folder: output, files });
+  // Earlier releases must find the same in the sentences.
+  deepEqual(outcomes, warnings.flatMap((warning) => outcomeInSentence(warning) ?? []));
   return {
-    warnings: await readWarnings({ folder: output, files }),
+    warnings,
     written: files.map(({ path }) => path.replace("predictions.", ""))
       .filter((name) => !/slp$|txt$/.test(name)).toSorted(),
   };

@@ -163,7 +163,7 @@ Deno.test("a configuration of SLEAP 1.4 is converted by the worker's own sleap-n
   equal(runnerJobOf(spec).refusal(able), undefined);
   const stages = stagesOf(runnerJobOf(spec), PATHS, able);
   deepEqual(stages.map(({ command }) => command.executable), [program.python, program.python]);
-  deepEqual(stages[0]?.command.args.slice(-2), ["/jobs/1/config.yaml", "/jobs/1/config.yaml"]);
+  deepEqual(stages[0]?.command.args.slice(2), ['{"config":"/jobs/1/config.yaml"}']);
 });
 
 Deno.test("a training predicts with the requested options", () => {
@@ -216,7 +216,10 @@ Deno.test("exports use sleap-nn's Python, and are refused without it", () => {
   const executables = { ...EXECUTABLES, programs: { "sleap-nn": sleapNn } };
   const exports = stagesOf(runnerJobOf(spec), PATHS, executables).slice(1, -1);
   deepEqual(
-    exports.map(({ command }) => [command.executable, ...command.args.slice(-6, -3)]),
+    exports.map(({ command }) => {
+      const { predictions, names, file_format } = JSON.parse(command.args[2] ?? "");
+      return [command.executable, predictions, names, file_format];
+    }),
     ["csv", "nwb"].map((
       format,
     ) => [sleapNn.python, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", format]),

@@ -4,9 +4,9 @@ import { deepEqual, equal, fail, match, notEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import { GRANTS_VARIABLE, memoryRequestIn } from "../../../lib/sleap/runner/memory_request.ts";
-import { programArgs } from "../../../lib/sleap/runner/python_entry.ts";
 import { TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
+import { orderArgs } from "../../../lib/sleap/runner/stage_order.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, withFolder } from "../../support/condition.ts";
 import { HANG_MS } from "../../system/harness/condition.ts";
@@ -45,7 +45,7 @@ Deno.test("tracking forks", {
       const child = new Deno.Command("/bin/sh", {
         args: [
           ...["-c", `${limit}; exec "$@" 2>&1`, "sh", join(program, "..", "python")],
-          ...programArgs("tracking_entry"),
+          ...orderArgs("tracking_entry", { allows_blocks: true }),
           ...[...options, "--tracking", "-o", at("job/predictions.slp")],
         ],
         env: { ...PYTHON_SOURCES, [GRANTS_VARIABLE]: folder },

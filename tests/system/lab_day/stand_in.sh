@@ -142,6 +142,20 @@ $program" "$0" "$@" ;;
 fi
 # In earlier releases, these programs are files of the job.
 case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py | */measure_quality.py) shift ;; esac
+# Earlier releases pass the files as arguments, which an order is converted to here.
+order=$1
+field() {
+  value=${order#*\""$1"\":\"}
+  printf %s "${value%%\"*}"
+}
+case $order in
+  '{"allows_blocks"'*) shift ;;
+  '{"index"'*'"video":'*) shift && set -- "$order" "$(field video)" "$(field predictions)" "$@" ;;
+  '{"count"'*'"video":'*) set -- "$order" "$(field video)" "$(field predictions)" "$(field shards)" ;;
+  '{"range"'*'"source":'*) set -- "$order" "$(field source)" "$(field predictions)" ;;
+  '{"file_format"'*) set -- "$(field predictions)" ;;
+  '{"folder"'*) set -- "$(field folder)" ;;
+esac
 case "$1 $2" in
   "train "*) train "$@" ;;
   "predict "*) predict "$@" ;;

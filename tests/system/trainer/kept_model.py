@@ -1,6 +1,8 @@
 """Compares a warm server that keeps its model with sleap-nn in a new process for each video.
 
-Arguments: VIDEO_FOLDER MODEL[,MODEL]...
+Arguments: OPTION[,OPTION]... VIDEO_FOLDER MODEL[,MODEL]...
+
+OPTION is one that is declared to allow a kept model.
 
 It writes variants of the first video to the current folder. The options are tried with the first
 models, which must find two animals.
@@ -23,7 +25,6 @@ import numpy as np
 import sleap_io as sio
 from sleap_nn.cli import cli
 from sleap_rtc_worker import tracking_entry, warm_server
-from sleap_rtc_worker.fork_roles import COMPARED_OPTIONS
 from sleap_rtc_worker.quick_exit import run_and_exit
 from sleap_rtc_worker.tracking_forks import exit_code_of, import_for_forks, start_fork
 from sleap_rtc_worker.warm_link import connect, run_in_fork
@@ -114,7 +115,11 @@ def server() -> Iterator[str]:
 
 def run_warm(folder: str, module: str, args: list[str]) -> tuple[int, str]:
     program = f"import sys\nfrom sleap_rtc_worker.{module} import main\nmain(*sys.argv[1:])"
-    return logged(lambda: sys.exit(run_in_fork(connect(folder), [program, *args])))
+    reuse = {"role": "model" if "--model_paths" in args else "results"}
+    if module == "tracking_entry":
+        # Only the long video is tracked in blocks, and it has no further option.
+        args = [json.dumps({"allows_blocks": True}), *args]
+    return logged(lambda: sys.exit(run_in_fork(connect(folder), [program, *args], reuse)))
 
 
 def command(video: str, models: str, options: str) -> list[str]:
@@ -159,16 +164,18 @@ def compare_stages(folder: str, video: str, predictions: str) -> None:
     """Compares the quality and the exports with those of a new process."""
     output = Path(predictions).parent
     Path("names.json").write_text("[]")
-    order = json.dumps({"range": [0, None], "keeps_empty_frames": True})
-    rest = [f"{output}/scratch", f"{output}/warnings", "count"]
+    files = {"source": predictions, "predictions": predictions, "names": "names.json"}
+    quality = {"range": [0, None], "keeps_empty_frames": True, "record": f"{output}/quality.json"}
+    export = {name: f"{output}/{name}" for name in ("scratch", "warnings", "outcomes")}
     stages = [
-        ("measure_quality", [order, video, predictions, "names.json", f"{output}/quality.json"]),
+        ("measure_quality", {**files, **quality, "source": video}),
         *(
-            ("export_predictions", [predictions, "names.json", kind, *rest])
+            ("export_predictions", {**files, **export, "file_format": kind, "reading": "count"})
             for kind in ("mp4", "csv", "h5", "nwb")
         ),
     ]
-    for module, args in stages:
+    for module, order in stages:
+        args = [json.dumps(order)]
         before = set(output.iterdir())
         program = importlib.import_module(f"sleap_rtc_worker.{module}").main
         succeeded(logged(functools.partial(program, *args)))
@@ -192,9 +199,6 @@ def result_of(path: Path) -> object:
 
 
 def compare_options(folder: str, models: str) -> None:
-    assert set(COMPARED_OPTIONS) <= {
-        *command("", models, " ".join([*OPTIONS, "--video_index"]))
-    }
     cases = [(video, options) for options in OPTIONS for video in ("wide.mp4", "small.mp4")]
     for video, options in [*cases, *(("project.slp", f"--video_index {at}") for at in (1, 0))]:
         assert REUSED in compare(folder, video, models, options)[0], options
@@ -209,7 +213,9 @@ def check_damage(folder: str, models: str) -> None:
         assert REUSED not in compare(folder, "wide.mp4", models, "--tracking")[0], log
 
 
-def main(sources: str, *pipelines: str) -> None:
+def main(declared: str, sources: str, *pipelines: str) -> None:
+    tried = command("", "", " ".join([*OPTIONS, "--video_index"]))
+    assert {f"--{name}" for name in declared.split(",")} <= set(tried)
     tracking_entry.LONG_FRAMES_MIN = LONG_FRAMES
     for module in ("sleap_nn.inference.loaders", "sleap_nn.export.cli", "sleap_io.io.nwb", "wandb"):
         importlib.import_module(module)

@@ -66,7 +66,7 @@ sys.stages = getattr(sys, "stages", 0) + 1
 print("stage", sys.stages)
 while "t9/" in " ".join(sys.argv) and not os.path.exists(os.path.dirname(__file__) + "/measured"):
     time.sleep(0.01)
-raise SystemExit(5 if "nwb" in sys.argv else 0)
+raise SystemExit(5 if '"nwb"' in sys.argv[1] else 0)
 `,
 };
 

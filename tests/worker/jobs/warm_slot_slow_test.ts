@@ -289,7 +289,7 @@ from pathlib import Path
 predictions = Path("output/predictions.slp")
 assert "is_fork" in predictions.read_text()
 for name in ("csv", "h5", "nwb"):
-    if name in sys.argv:
+    if f'"{name}"' in sys.argv[1]:
         if name == "h5":
             ${fault}
         else:
@@ -313,8 +313,10 @@ for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
     test(`an export that ${what} loses only itself, under ${runner}`, async (scene) => {
       const client = await scene.lab.client();
       await scene.start(client, task(1), SUCCEEDS, { export: ["csv", "h5", "nwb"], ...more });
-      equal((await scene.result(client, task(1))).is_fork, true);
+      const { stage_outcomes: outcomes } = await client.next("job_done", task(1));
+      deepEqual(outcomes?.map(({ code }) => code), ["export_failed"]);
       const output = join(scene.lab.jobFolder(task(1)), "output");
+      match(Deno.readTextFileSync(join(output, "predictions.slp")), /"is_fork": true/);
       deepEqual(
         [...Deno.readDirSync(output)].map(({ name }) => name).sort(),
         ["predictions.csv", "predictions.nwb", "predictions.slp", WARNINGS_NAME],

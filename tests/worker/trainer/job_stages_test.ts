@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { namesIn } from "../../../lib/os/folder_content.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
 import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
-import { reductionsIn } from "../../../lib/sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
+import { reductionsIn } from "../../../lib/sleap/runner/warning_outcome.ts";
 import { runStages } from "../../../lib/worker/trainer/job_stages.ts";
 import { until, withFolder } from "../../support/condition.ts";
 

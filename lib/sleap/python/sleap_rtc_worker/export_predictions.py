@@ -1,15 +1,13 @@
-"""Exports predictions. Arguments: PREDICTIONS NAMES FORMAT SCRATCH WARNINGS count|seek [SOURCE]
+"""Exports predictions. Arguments: ORDER
 
-The exports are named after PREDICTIONS. With SOURCE, that file is read in its place.
-
-NAMES is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
+`names` is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
 it. Each table and analysis file covers one video, like those that SLEAP's window exports. So
 does each mp4. Its pictures, and the times in an NWB file, are found as the prediction found its
 frames: by counting from the video's start, or by sleap-io's seeking.
 
-A file is written in the folder SCRATCH and then moved, so that no half of one is delivered. For
-each file that cannot be written, the reason is printed and appended to the file WARNINGS.
-`failedExports` recognizes those lines.
+A file is written in the folder `scratch` and then moved, so that no half of one is delivered. For
+each file that cannot be written, the reason is printed and appended to the file `warnings`, and
+its code to `outcomes`. Earlier releases read those lines, so they must not be reworded.
 """
 
 import contextlib
@@ -20,8 +18,8 @@ import shutil
 import sys
 import traceback
 from collections.abc import Callable, Iterable, Iterator
-from functools import partial
-from typing import Any, NamedTuple
+from functools import cached_property, partial
+from typing import Any
 
 import numpy as np
 import sleap_io as sio
@@ -33,6 +31,8 @@ from .nwb_names import fit_names_to_nwb
 from .nwb_series import placeholder_frame, poses_by_track, replace_placeholders
 from .program_state import patch, retire_process
 from .shown_poses import keep_shown
+from .stage_order import ExportOrder
+from .stage_outcome import record_missing_export
 from .streamed_export import NotStreamable, StreamedPredictions, csv_header
 from .track_conflicts import TrackConflicts
 
@@ -48,15 +48,15 @@ DELAYED_MAX = 16
 DEFAULT_FPS = 30.0
 
 
-class Order(NamedTuple):
-    """The program's arguments. `places` has the pairs in NAMES."""
+class Order(ExportOrder):
+    @cached_property
+    def places(self) -> dict[str, str]:
+        with open(self.names, encoding="utf-8") as file:
+            return {os.path.normpath(here): there for here, there in json.load(file)}
 
-    predictions: str
-    places: dict[str, str]
-    file_format: str
-    scratch: str
-    warnings: str
-    reading: str
+
+class NothingToExport(str):
+    """A reason for a missing file that is no failure."""
 
 
 def owner_path(order: Order, path: Any) -> Any:
@@ -194,7 +194,7 @@ def export_nwb(order: Order, labels: Any, conflicts: TrackConflicts, is_proofrea
     has_several = len(labels.videos) > 1
     videos = [(labels.find(video), name_of(order, video) if has_several else "") for video in labels.videos]
     if not any(frame.instances for frame in labels.labeled_frames):
-        return "no animal was found"
+        return NothingToExport("no animal was found")
     unidentified = TrackConflicts("nwb")
     for frames, name in videos:
         if len({id(pose.skeleton) for frame in frames for pose in frame.instances}) > 1:
@@ -343,7 +343,7 @@ def export(order: Order, labels: Any, conflicts: TrackConflicts) -> "Iterator[tu
                 conflicts.add_frames(labels.find(video), name)
             yield name, failure
         else:
-            yield name, "the predictions have no frames to export"
+            yield name, NothingToExport("the predictions have no frames to export")
 
 
 def export_all(order: Order, source: str, conflicts: TrackConflicts) -> "Iterable[tuple[str, str | None]]":
@@ -368,27 +368,19 @@ def export_all(order: Order, source: str, conflicts: TrackConflicts) -> "Iterabl
     return export(order, sio.load_slp(source), conflicts)
 
 
-def main(
-    predictions: str,
-    names: str,
-    file_format: str,
-    scratch: str,
-    warnings: str,
-    reading: str,
-    source: str = "",
-) -> None:
-    with open(names, encoding="utf-8") as file:
-        places = {os.path.normpath(here): there for here, there in json.load(file)}
-    order = Order(predictions, places, file_format, scratch, warnings, reading)
+def main(text: str) -> None:
+    order = Order(**json.loads(text))
     missing: dict[str, list[str]] = {}
-    os.makedirs(scratch, exist_ok=True)
-    conflicts = TrackConflicts(file_format)
-    for name, reason in export_all(order, source or predictions, conflicts):
+    os.makedirs(order.scratch, exist_ok=True)
+    conflicts = TrackConflicts(order.file_format)
+    for name, reason in export_all(order, order.source, conflicts):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
-    shutil.rmtree(scratch)
+    shutil.rmtree(order.scratch)
     for reason, videos in missing.items():
         subject = f" for {listed(videos)}" if any(videos) else ""
-        warn(order, f"No {file_format} file was written{subject}, because {reason.rstrip('.')}.")
+        line = f"No {order.file_format} file was written{subject}, because {reason.rstrip('.')}."
+        warn(order, line)
+        record_missing_export(order.outcomes, line, not isinstance(reason, NothingToExport))
     for line in conflicts.warnings():
         warn(order, line)

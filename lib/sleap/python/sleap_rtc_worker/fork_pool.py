@@ -11,11 +11,14 @@ import os
 import signal
 import socket
 from collections.abc import Collection
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from .fork_roles import Role, choose_role
 from .warm_fork import NEEDS_OWN_FORK, SUCCEEDED
 from .warm_link import receive_request, send_request
+
+if TYPE_CHECKING:
+    from .warm_link import Request
 
 
 class Fork(NamedTuple):
@@ -40,7 +43,7 @@ class Fork(NamedTuple):
 class Client:
     def __init__(self, link: socket.socket) -> None:
         self.link = link
-        self.request: Any = None
+        self.request: Request | None = None
         self.descriptors: list[int] = []
         self.role = Role.SINGLE
         self.fork: Fork | None = None
@@ -135,8 +138,7 @@ class ForkPool:
         client.request, client.descriptors = received
         preface = client.request["preface"] = list(self._printed.items())
         if self._may_reuse:
-            program, *args = client.request["args"]
-            client.role, untested = choose_role(program, args)
+            client.role, untested = choose_role(client.request["reuse"])
             if untested is not None:
                 notice = f"Loading the model for each video: reuse is untested with {untested}\n"
                 preface.append((1, os.fsencode(notice)))

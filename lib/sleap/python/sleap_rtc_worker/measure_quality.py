@@ -1,11 +1,7 @@
-"""Measures predictions and samples their videos. Arguments: JSON INPUT PREDICTIONS NAMES OUTPUT
+"""Measures predictions and samples their videos. Arguments: ORDER
 
-`quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault. JSON has
-`range`, the requested frames of a video file, or null if only the predictions say which frames were
-read, and `keeps_empty_frames`. It may have the job's `max_tracks` and `target_animals`. A job without
-a model has `tracks_labels`, and `may_omit_frames` if it takes all frames. If it does not track
-either, PREDICTIONS is INPUT. NAMES lists the job's files. No other video is opened, because labels
-can name any file.
+`quality_record.ts` describes the output, and `quality_rules.ts` decides what is a fault.
+Only the videos in the order's `names` are opened, because labels can name any file.
 
 Stretches are found by position among the predicted frames, which need not be consecutive.
 """
@@ -24,6 +20,7 @@ from .flat_tables import read_rows
 from .memory_request import QUALITY_COST, admit_stage
 from .possible_swaps import PLACES_MAX, find_possible_swaps
 from .shown_poses import LABELLED, shown_rows
+from .stage_order import QualityOrder
 from .swap_odds import link_sightings
 from .tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 
@@ -473,7 +470,9 @@ def measure_tracking(animals: Animals, offered: Any, frames: Any, body: "float |
     return {"dropped": dropped, "possible_swaps": swaps}
 
 
-def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any, order: Any) -> dict[str, Any]:
+def measure_animals(
+    animals: Animals, offered: Any, frames: Any, is_usable: Any, order: QualityOrder, track_names: list[str]
+) -> dict[str, Any]:
     """No animal counts as lost in a frame that is not usable."""
     tracks = len(np.unique(animals.track[animals.track >= 0]))
     is_usable = is_usable if is_usable.any() else ~is_usable
@@ -487,7 +486,7 @@ def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any,
     for first, last in low:
         is_lastingly_low[first : last + 1] = True
     body = summary(animals.size, np.median)
-    stated = order.get("target_animals") or order.get("max_tracks") or 0
+    stated = order.target_animals or order.max_tracks or 0
     return {
         "animals_per_frame": usual,
         "animal_counts": count_stretches(counts, frames, is_usable, stated),
@@ -498,7 +497,7 @@ def measure_animals(animals: Animals, offered: Any, frames: Any, is_usable: Any,
         "body_px": body,
         "tracks": tracks,
         **measure_motion(animals, frames, usual, body),
-        **measure_tracking(animals, offered, frames, body, order["track_names"]),
+        **measure_tracking(animals, offered, frames, body, track_names),
     }
 
 
@@ -511,19 +510,21 @@ def with_omitted_frames(listed: Any) -> Any:
     return np.sort(np.concatenate([listed, *(np.arange(listed[at] + 1, listed[at + 1]) for at in short)]))
 
 
-def measure_video(video: Any, listed: Any, animals: Animals, offered: Any, order: Any) -> Any:
+def measure_video(
+    video: Any, listed: Any, animals: Animals, offered: Any, order: QualityOrder, track_names: list[str]
+) -> Any:
     """`video` is None if it must not be opened. `listed` has the frames in the predictions."""
-    start, end = order["range"] or (0, int(listed[-1]))
+    start, end = order.range or (0, int(listed[-1]))
     end = LAST_FRAME if end is None else end
     exact = None if video is None else open_exactly(video.filename)
     if exact is not None:
         exact.limit(end + 1)
     frames, expected = listed, len(listed)
-    if order["range"] is not None:
+    if order.range is not None:
         claimed, readable = (len(video),) * 2 if exact is None else (exact.claimed, exact.stop)
         expected = max(0, min(end + 1, claimed) - start)
         # Only the prediction has decoded every frame, so only it knows about damaged ones.
-        if not order["keeps_empty_frames"] or len(listed) == 0:
+        if not order.keeps_empty_frames or len(listed) == 0:
             frames = np.union1d(listed, np.arange(start, min(end + 1, readable)))
     positions = np.searchsorted(frames, animals.frame)
     is_usable, picture = np.ones(len(frames), bool), None
@@ -557,9 +558,9 @@ def measure_video(video: Any, listed: Any, animals: Animals, offered: Any, order
         "picture": picture,
         "counts_all_animals": True,
         "counts_every_frame": True,
-        "max_tracks": order.get("max_tracks"),
-        "target_animals": order.get("target_animals"),
-        **measure_animals(animals, offered, frames, is_usable, order),
+        "max_tracks": order.max_tracks,
+        "target_animals": order.target_animals,
+        **measure_animals(animals, offered, frames, is_usable, order, track_names),
     }
 
 
@@ -580,24 +581,25 @@ def record_text(videos: list[Any], places_max: int = PLACES_MAX) -> str:
     return text if len(text) <= RECORD_BYTES_MAX or places_max == 0 else record_text(videos, places_max // 2)
 
 
-def main(text: str, source: str, predictions: str, names: str, output: str) -> None:
+def main(text: str) -> None:
     import sleap_io as sio
     from sleap_io.io.slp import read_videos
 
+    order = QualityOrder(**json.loads(text))
+    predictions = order.predictions
     admit_stage(predictions, QUALITY_COST)
-    order = json.loads(text)
-    with open(names, encoding="utf-8") as listing:
+    with open(order.names, encoding="utf-8") as listing:
         given = {os.path.realpath(here) for here, _ in json.load(listing)}
     with h5py.File(predictions, "r") as file:
         frames = read_rows(file["frames"])
-        animals, kind = read_animals(file, frames, order.get("tracks_labels", False))
+        animals, kind = read_animals(file, frames, order.tracks_labels)
         # A track is stored as its first frame and its name, which may be a number.
         tracks = file["tracks_json"][:] if "tracks_json" in file else ()
-        order["track_names"] = [str(json.loads(one)[1])[:TRACK_NAME_MAX] for one in tracks]
+        track_names = [str(json.loads(one)[1])[:TRACK_NAME_MAX] for one in tracks]
     videos = read_videos(predictions, open_backend=False)
-    if order["range"] is not None:
+    if order.range is not None:
         # Predictions without frames may list no video.
-        videos = videos or [sio.Video(source, open_backend=False)]
+        videos = videos or [sio.Video(order.source, open_backend=False)]
     used = set(frames["video"].tolist()) if len(frames) > 0 else set()
     tracker_input = read_tracker_input(predictions, kind, len(videos))
     records = []
@@ -607,21 +609,21 @@ def main(text: str, source: str, predictions: str, names: str, output: str) -> N
         offered = tracker_input[tracker_input[:, 0] == index]
         # The tracker has also seen the empty frames that the file may omit.
         listed = np.union1d(np.union1d(shown.astype(np.int64), offered[:, 1]), own.frame)
-        listed = with_omitted_frames(listed) if order.get("may_omit_frames") else listed
-        if len(listed) == 0 and order["range"] is None:
+        listed = with_omitted_frames(listed) if order.may_omit_frames else listed
+        if len(listed) == 0 and order.range is None:
             continue
         paths = video.filename if isinstance(video.filename, list) else [video.filename]
         places = [os.path.realpath(path) for path in paths]
-        is_given = order["range"] is not None or all(
+        is_given = order.range is not None or all(
             {place, os.path.dirname(place)} & given and os.path.isfile(place) for place in places
         )
         video.open_backend = True
         name = paths[0].replace("\\", "/").split("/")[-1]
-        measures = measure_video(video if is_given else None, listed, own, offered, order)
+        measures = measure_video(video if is_given else None, listed, own, offered, order, track_names)
         records.append({"name": name, "index": index, **measures})
     if not records:
         return print("There are no predicted frames to measure")
-    unfinished = output + ".unfinished"
+    unfinished = order.record + ".unfinished"
     with open(unfinished, "w", encoding="utf-8") as out:
         out.write(record_text(records))
-    os.replace(unfinished, output)
+    os.replace(unfinished, order.record)

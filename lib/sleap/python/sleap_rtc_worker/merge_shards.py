@@ -1,7 +1,6 @@
 """Joins the shards of one video into the file that a single run gives.
 
-Arguments: JSON VIDEO OUTPUT FOLDER OPTION..., with the options of that single run. FOLDER has a
-folder for each shard, numbered from 1.
+Arguments: ORDER OPTION..., with the options of that single run.
 
 The tables are copied in blocks, so memory does not grow with the video. One tracker gets the frames
 of all shards. If the shards cannot be shown to join exactly, the video is predicted in one run.
@@ -33,6 +32,7 @@ from .prediction_spool import Spool
 from .required_gpus import require_gpus
 from .shard_frames import create_without_frames, packed_blocks
 from .spool_writer import SpoolWriter
+from .stage_order import MergeOrder
 from .tracker_input import record_tracker_input
 from .tracking_forks import import_for_forks, track_beside
 
@@ -123,18 +123,18 @@ def open_for_tracker(video: str, stop: int, args: list[str]) -> "ExactVideo | No
     return exact
 
 
-def track_loaded(shards: list[dict[str, Any]], video: str, merged: str, args: list[str]) -> None:
+def track_loaded(shards: list[dict[str, Any]], order: MergeOrder, merged: str, args: list[str]) -> None:
     """Has sleap-nn load all frames, and track them."""
-    merge(shards, video, merged, keeps_empty_frames=True)
+    merge(shards, order.video, merged, keeps_empty_frames=True)
     admit_stage(merged, LABELS_COST)
-    if exact := open_for_tracker(video, shards[-1]["stop"], args):
+    if exact := open_for_tracker(order.video, shards[-1]["stop"], args):
         replace_reader(exact, compares=False)
     score_frames_at_once()
     record_tracker_input("predict", merged)
     run_sleap_nn(args)
 
 
-def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: list[str]) -> None:
+def track_spooled(shards: list[dict[str, Any]], order: MergeOrder, merged: str, args: list[str]) -> None:
     """sleap-nn gets a file without frames. Its tracker gets those of the shards through a spool."""
 
     def fill(spool: Spool) -> None:
@@ -142,7 +142,7 @@ def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: l
 
         writer = SpoolWriter(spool)
         writer.divert_calls()
-        if exact := open_for_tracker(video, shards[-1]["stop"], args):
+        if exact := open_for_tracker(order.video, shards[-1]["stop"], args):
             writer.use_reader(exact)
         diverted = predictor.apply_tracking
 
@@ -156,11 +156,11 @@ def track_spooled(shards: list[dict[str, Any]], video: str, merged: str, args: l
         predictor.apply_tracking = track
         run_sleap_nn(args)
 
-    create_without_frames(shards, video, merged)
+    create_without_frames(shards, order.video, merged)
     import_for_forks()
     score_frames_at_once()
     record_tracker_input("predict", merged)
-    track_beside(fill, args)
+    track_beside(fill, args, order.allows_blocks)
 
 
 def copy_warnings(folders: list[str], output: str, name: str) -> None:
@@ -176,19 +176,20 @@ def copy_warnings(folders: list[str], output: str, name: str) -> None:
         print(*dict.fromkeys(lines), sep="", end="", file=sys.stderr)
 
 
-def main(text: str, video: str, output: str, parent: str, *options: str) -> None:
-    order = json.loads(text)
-    folders = [os.path.join(parent, str(index + 1)) for index in range(order["count"])]
+def main(text: str, *options: str) -> None:
+    order = MergeOrder(**json.loads(text))
+    video, output = order.video, order.predictions
+    folders = [os.path.join(order.shards, str(index + 1)) for index in range(order.count)]
     shards = []
     for folder in folders:
-        with open(os.path.join(folder, order["record"])) as file:
+        with open(os.path.join(folder, order.record)) as file:
             path = os.path.join(folder, os.path.basename(output))
             shards.append({**json.load(file), "path": path})
     doubt = doubt_about(shards)
     if doubt is not None:
-        print(order["notice"], doubt, flush=True)
+        print(order.notice, doubt, flush=True)
         require_gpus()
-        if order["tracking"] is not None:
+        if order.tracking is not None:
             score_frames_at_once()
             record_tracker_input("predict", output)
         predict_exactly(["predict", "--data_path", video, "-o", output, *options])
@@ -200,17 +201,17 @@ def main(text: str, video: str, output: str, parent: str, *options: str) -> None
     provenance = merged_provenance(shards)
     for device in sorted({shard["device"] for shard in provenance["shards"] if "device" in shard}):
         print("Shards were predicted on", device, flush=True)
-    if order["tracking"] is None:
-        merge(shards, video, output, order["keeps_empty_frames"])
+    if order.tracking is None:
+        merge(shards, video, output, order.keeps_empty_frames)
     else:
         merged = os.path.join(os.path.dirname(output), "merged.slp")
-        args = ["predict", "--data_path", merged, "-o", output, *order["tracking"]]
-        track = track_spooled if order["can_spool"] and sys.platform == "linux" else track_loaded
+        args = ["predict", "--data_path", merged, "-o", output, *order.tracking]
+        track = track_spooled if order.can_spool and sys.platform == "linux" else track_loaded
         try:
-            track(shards, video, merged, args)
+            track(shards, order, merged, args)
         finally:
             Path(merged).unlink(missing_ok=True)
         tracked = read_provenance(output)
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
-    copy_warnings(folders, output, order["warnings"])
+    copy_warnings(folders, output, order.warnings)

@@ -1,4 +1,4 @@
-"""Predicts one of several equal ranges of a video. Arguments: JSON VIDEO OUTPUT OPTION...
+"""Predicts one of several equal ranges of a video. Arguments: ORDER OPTION...
 
 The record of the shard identifies its first frame and the one after its last, so that the merge can
 check that the shards join.
@@ -19,18 +19,19 @@ from .exact_frames import (
 )
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
+from .stage_order import ShardOrder
 
 
-def frame_range(order: dict[str, Any], claimed: int) -> tuple[int, int]:
+def frame_range(order: ShardOrder, claimed: int) -> tuple[int, int]:
     """Returns the shard's frames. It gets whole batches, so that they equal those of one run."""
-    first, last = order["frames"] or (0, LAST_FRAME)
-    batches = max(0, -((first - min(last + 1, claimed)) // order["batch_size"]))
+    first, last = order.frames or (0, LAST_FRAME)
+    batches = max(0, -((first - min(last + 1, claimed)) // order.batch_size))
     start, stop = (
-        min(last + 1, first + batches * index // order["count"] * order["batch_size"])
-        for index in (order["index"], order["index"] + 1)
+        min(last + 1, first + batches * index // order.count * order.batch_size)
+        for index in (order.index, order.index + 1)
     )
     # The last shard also takes the frames that the header does not count.
-    return start, last + 1 if order["index"] + 1 == order["count"] else stop
+    return start, last + 1 if order.index + 1 == order.count else stop
 
 
 def marks_of(video: ExactVideo, frame: int) -> list[str]:
@@ -41,7 +42,7 @@ def marks_of(video: ExactVideo, frame: int) -> list[str]:
     return [f"{time:.3f} {hashlib.sha256(image[..., ::-1].tobytes()).hexdigest()}"]
 
 
-def predict(video: ExactVideo, order: dict[str, Any], args: list[str]) -> dict[str, Any]:
+def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, Any]:
     """Returns the shard's record."""
     start, planned = frame_range(order, video.claimed)
     video.limit(planned)
@@ -50,7 +51,7 @@ def predict(video: ExactVideo, order: dict[str, Any], args: list[str]) -> dict[s
     note_length(video, planned)
     if start < stop:
         # A single run would jump only to the first shard.
-        replace_reader(video, compares=start == (order["frames"] or [0])[0])
+        replace_reader(video, compares=start == (order.frames or [0])[0])
         video.read(start)
         try:
             run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
@@ -63,14 +64,15 @@ def predict(video: ExactVideo, order: dict[str, Any], args: list[str]) -> dict[s
     return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes}
 
 
-def predict_shard(text: str, path: str, output: str, *options: str) -> None:
-    order = json.loads(text)
+def predict_shard(text: str, *options: str) -> None:
+    order = ShardOrder(**json.loads(text))
+    path, output = order.video, order.predictions
     require_gpus()
     video = open_exactly(path)
     record = {"length": 0, "start": 0, "stop": 0, "first": [], "next": []}
     if video is not None:
         record = predict(video, order, ["predict", "--data_path", path, "-o", output, *options])
-    with open(os.path.join(os.path.dirname(output), order["record"]), "w") as file:
+    with open(os.path.join(os.path.dirname(output), order.record), "w") as file:
         json.dump(record, file)
 
 

@@ -1,6 +1,6 @@
 """Records what a program changes in its process, so that a reused fork can undo it.
 
-A program that `fork_roles.py` lists must change other modules only with `patch`.
+A program whose stage has `reuse` must change other modules only with `patch`.
 """
 
 from typing import Any

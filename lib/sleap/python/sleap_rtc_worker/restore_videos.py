@@ -1,11 +1,13 @@
 """Makes the results in a folder refer to the original videos instead of a temporary package."""
 
+import json
 import sys
 from pathlib import Path
 
 import sleap_io
 
 from .memory_request import LABELS_COST, admit_stage
+from .stage_order import RestoreOrder
 
 
 def restore(path: Path, temporary: Path) -> None:
@@ -19,9 +21,10 @@ def restore(path: Path, temporary: Path) -> None:
     temporary.replace(path)
 
 
-def main(folder: str) -> None:
+def main(text: str) -> None:
+    order = RestoreOrder(**json.loads(text))
     exit_code = 0
-    for path in sorted(Path(folder).rglob("*.slp")):
+    for path in sorted(Path(order.folder).rglob("*.slp")):
         if not path.is_file() or path.name.endswith(".pkg.slp"):
             continue
         temporary = path.with_suffix(".restored.slp")

@@ -13,14 +13,6 @@ from .pose_tables import TABLES, append_tables, create_tables, open_for_appendin
 from .prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames
 
 SPOOL_POLL_S = 0.02
-# With these, a later frame can change an earlier one. The trackers other than the classic one
-# calibrate themselves on all frames.
-WHOLE_VIDEO_OPTIONS = (
-    "is_mot",
-    "link_tracklets",
-    "post_connect_single_breaks",
-    "tracking_clean_instance_count",
-)
 
 
 def has_only_poses(spool: Spool) -> bool:
@@ -28,13 +20,6 @@ def has_only_poses(spool: Spool) -> bool:
     records = spool.records()
     has_rest = any(record.kind == REST and record.size.frames > 0 for record in records[-2:])
     return records[0].kind == BEGIN and not has_rest
-
-
-def can_track_in_blocks(spool: Spool, args: Sequence[str]) -> bool:
-    if not has_only_poses(spool) or "--embed" in args:
-        return False
-    _, config, _ = next(spool.values(BEGIN))
-    return not any(getattr(config, name, False) for name in WHOLE_VIDEO_OPTIONS)
 
 
 def read_as_predicted(reading: "tuple[str, int] | None") -> None:
@@ -155,7 +140,7 @@ def track_in_blocks(spool: Spool, args: Sequence[str], output: str) -> None:
 
     while not spool.records():
         time.sleep(SPOOL_POLL_S)
-    if not can_track_in_blocks(spool, args):
+    if not has_only_poses(spool):
         return
     begin = spool.records()[0]
     labels, config, reading = spool.load(begin)

@@ -1,7 +1,12 @@
-"""Runs a job's last prediction with `--tracking`, after which the job needs no GPU."""
+"""Runs a job's last prediction with `--tracking`, after which the job needs no GPU.
 
+Arguments: ORDER, then those of sleap-nn.
+"""
+
+import json
 import sys
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 from .exact_frames import open_exactly, parse_frames, predict_exactly, value_of
@@ -12,6 +17,7 @@ from .program_state import PROCESS, NeedsOwnFork, patch
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
 from .spooled_prediction import predict_into
+from .stage_order import TrackingOrder
 from .tracking_forks import import_for_forks, track_beside
 
 # These take a few seconds to track. Lower: short videos pay for two forks, and gain nothing.
@@ -47,13 +53,13 @@ def give_up_gpu_at_tracking() -> None:
     patch(predictor, apply_tracking=track)
 
 
-def predict_and_track(args: Sequence[str]) -> None:
+def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
     if sys.platform == "linux" and is_long(args):
         if PROCESS.is_reused:
             raise NeedsOwnFork
         import_for_forks()
         if not is_cuda_initialized():
-            track_beside(lambda spool: predict_into(spool, args), args)
+            track_beside(lambda spool: predict_into(spool, args), args, order.allows_blocks)
             return
     if value_of(args, "--device") == "cpu":
         give_up_gpu_at_tracking()
@@ -61,7 +67,8 @@ def predict_and_track(args: Sequence[str]) -> None:
     predict_exactly(args)
 
 
-def main(*args: str) -> None:
+def main(text: str, *args: str) -> None:
+    order = TrackingOrder(**json.loads(text))
     if sys.platform == "linux":
         postpone_cuda()
-    run_and_exit(lambda: run_prediction(predict_and_track, list(args)))
+    run_and_exit(lambda: run_prediction(partial(predict_and_track, order), list(args)))

@@ -23,7 +23,7 @@ from .prediction_spool import Spool
 from .program_state import PROCESS
 from .quick_exit import run_and_exit
 from .spool_tracker import (
-    can_track_in_blocks,
+    has_only_poses,
     save_untracked,
     track_in_blocks,
     track_whole,
@@ -87,8 +87,8 @@ def exit_like(code: int) -> None:
 class Tracking:
     """The attempts to track the frames of one spool."""
 
-    def __init__(self, spool: Spool, args: Sequence[str]) -> None:
-        self._spool, self._args = spool, args
+    def __init__(self, spool: Spool, args: Sequence[str], allows_blocks: bool) -> None:
+        self._spool, self._args, self._allows_blocks = spool, args, allows_blocks
         self._output = value_of(args, "-o") or ""
         self._follower = self._start(self._track_in_blocks)
 
@@ -98,7 +98,7 @@ class Tracking:
 
     def finish(self) -> None:
         """Call it once the spool is complete. Exits unless the tracks are saved."""
-        if can_track_in_blocks(self._spool, self._args) and not self._spool.has_restarted:
+        if self._allows_blocks and has_only_poses(self._spool) and not self._spool.has_restarted:
             give_up_gpu()
             code = self._repeat_if_killed(exit_code_of(self._follower), self._track_in_blocks, 0)
             if code > 0:
@@ -126,7 +126,8 @@ class Tracking:
         return start_fork(track)
 
     def _track_in_blocks(self) -> None:
-        track_in_blocks(self._spool, self._args, self._output)
+        if self._allows_blocks:
+            track_in_blocks(self._spool, self._args, self._output)
 
     def _track_whole(self, has_gpu: bool) -> int:
         from sleap_nn.cli import _run_guarded
@@ -166,7 +167,7 @@ class Tracking:
         sys.exit(code)
 
 
-def track_beside(predict: Callable[[Spool], None], args: Sequence[str]) -> None:
+def track_beside(predict: Callable[[Spool], None], args: Sequence[str], allows_blocks: bool) -> None:
     """Runs `predict`, which fills a spool, and tracks its frames. `args` are those of sleap-nn."""
     # A signal to the job ends all three processes at once.
     for number in ENDING_SIGNALS:
@@ -174,9 +175,9 @@ def track_beside(predict: Callable[[Spool], None], args: Sequence[str]) -> None:
     # The temporary folder of a sandbox is in memory.
     with tempfile.TemporaryFile(dir=os.path.dirname(value_of(args, "-o") or "")) as file:
         spool = Spool(file.fileno())
-        tracking = Tracking(spool, args)
+        tracking = Tracking(spool, args, allows_blocks)
         if link := PROCESS.model_server and connect(PROCESS.model_server):
-            code = run_in_fork(link, [PROGRAM, *args], file.fileno())
+            code = run_in_fork(link, [PROGRAM, *args], {"role": "model"}, file.fileno())
         else:
             code = exit_code_of(start_fork(lambda: predict(spool)))
         if code == 0 and spool.is_complete():

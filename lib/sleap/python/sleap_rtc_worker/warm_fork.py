@@ -12,13 +12,16 @@ import socket
 import sys
 import types
 import warnings
-from typing import Any
+from typing import TYPE_CHECKING
 
 from .fork_growth import MB, GrowthWatch
 from .fork_roles import Role
 from .kept_model import KeptModel
 from .program_state import PROCESS, NeedsOwnFork, undo_patches
 from .warm_link import STREAMS, receive_request
+
+if TYPE_CHECKING:
+    from .warm_link import Request
 
 SUCCEEDED, NEEDS_OWN_FORK = b"s", b"f"
 PR_SET_PDEATHSIG = 1
@@ -34,7 +37,7 @@ def close_streams(*streams: int) -> None:
     os.close(nothing)
 
 
-def run_program(request: Any, descriptors: list[int]) -> None:
+def run_program(request: "Request", descriptors: list[int]) -> None:
     for descriptor, stream in zip(descriptors, STREAMS):
         os.dup2(descriptor, stream)
         os.close(descriptor)
@@ -50,7 +53,7 @@ def run_program(request: Any, descriptors: list[int]) -> None:
     exec(program, vars(module))  # noqa: S102 - the worker's own program
 
 
-def run_and_undo(request: Any, descriptors: list[int]) -> bytes:
+def run_and_undo(request: "Request", descriptors: list[int]) -> bytes:
     """Returns the answer for the server. A failure is raised."""
     environment, path, folder = dict(os.environ), list(sys.path), os.getcwd()
     answer = SUCCEEDED

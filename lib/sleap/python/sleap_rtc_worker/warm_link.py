@@ -16,7 +16,19 @@ import sys
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     import socket
-    from typing import Any
+    from typing import TypedDict
+
+    from .stage_order import Reuse
+
+    class Request(TypedDict):
+        # Those after `python -c`.
+        args: list[str]
+        reuse: "Reuse | None"
+        folder: str
+        environment: dict[str, str]
+        # What the fork first writes to each stream. The server fills it.
+        preface: list[tuple[int, bytes]]
+
 
 SIGNALS = (_signal.SIGINT, _signal.SIGTERM)
 STREAMS = (1, 2)
@@ -25,13 +37,13 @@ DESCRIPTORS_MAX = 3
 ANSWER_BYTES_MAX = 8
 
 
-def send_request(link: _socket.socket, request: "Any", descriptors: list[int]) -> None:
+def send_request(link: _socket.socket, request: "Request", descriptors: list[int]) -> None:
     packed = b"".join(one.to_bytes(4, sys.byteorder) for one in descriptors)
     link.sendmsg([b"."], [(_socket.SOL_SOCKET, _socket.SCM_RIGHTS, packed)])
-    link.sendall(marshal.dumps(request))
+    link.sendall(marshal.dumps(dict(request)))
 
 
-def receive_request(link: "socket.socket") -> "tuple[Any, list[int]] | None":
+def receive_request(link: "socket.socket") -> "tuple[Request, list[int]] | None":
     """Returns None if the other side is gone."""
     from socket import recv_fds
 
@@ -61,8 +73,16 @@ def connect(folder: str) -> "_socket.socket | None":
         os.chdir(own)
 
 
-def run_in_fork(link: _socket.socket, args: list[str], *descriptors: int) -> int:
-    request = {"args": args, "folder": os.getcwd(), "environment": dict(os.environ)}
+def run_in_fork(
+    link: _socket.socket, args: list[str], reuse: "Reuse | None", *descriptors: int
+) -> int:
+    request: Request = {
+        "args": args,
+        "reuse": reuse,
+        "folder": os.getcwd(),
+        "environment": dict(os.environ),
+        "preface": [],
+    }
     try:
         send_request(link, request, [*STREAMS, *descriptors])
         # The server takes signals only after it has read the request.

@@ -19,6 +19,7 @@ import type { JobId, PeerId } from "../../../base/id.ts";
 import { addMs, type Instant, msBetween } from "../../../base/time.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import type { EndRequest } from "../../../protocol/job/run.ts";
+import { decodeLine } from "../../../protocol/job/stage_outcome.ts";
 import type { JobEvent } from "../../../protocol/link/job_message.ts";
 import type { CurrentJob, WorkerStatus } from "../../../protocol/worker/worker.ts";
 import { runnerJobOf } from "../../../sleap/runner/registry.ts";
@@ -360,7 +361,7 @@ export class JobSlot {
   }
 
   #log(stream: "stdout" | "stderr", text: string): void {
-    this.#report((stamp) => ({ type: "job_log", ...stamp, stream, text }));
+    this.#report((stamp) => ({ type: "job_log", ...stamp, stream, ...decodeLine(text) }));
   }
 
   /** Logs a notice from the worker, in brackets to set it apart from the trainer's lines. */

@@ -5,6 +5,7 @@ import type { Instant } from "../../../base/time.ts";
 import type { JobSpec } from "../../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import type { EndRequest } from "../../../protocol/job/run.ts";
+import type { StageOutcome } from "../../../protocol/job/stage_outcome.ts";
 import type { Epoch } from "../../../protocol/link/job_message.ts";
 
 /** Identifies a client's request. */
@@ -23,6 +24,7 @@ export type Verdict =
     /** As in `job_done`. */
     readonly device?: string;
     readonly exportRevision?: number;
+    readonly outcomes?: StageOutcome[];
     /** Set if its trainer's installation changed during the run. */
     readonly isTrainerChanged?: true;
   }

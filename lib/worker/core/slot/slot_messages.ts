@@ -54,6 +54,7 @@ export function verdictFields(verdict: Verdict, version?: string): Unstamped<End
         ...(trainer_version && { trainer_version }),
         ...(device && { device }),
         ...(verdict.exportRevision && { export_revision: verdict.exportRevision }),
+        ...(verdict.outcomes && { stage_outcomes: verdict.outcomes }),
       } as const;
     }
     case "cancelled": {

@@ -36,7 +36,9 @@ MEASURES = {
 
 # In earlier releases, the program is a file of the job.
 if "sleap_rtc_worker.measure_quality" in sys.modules or sys.argv[0].endswith("measure_quality.py"):
-    _order, video, _predictions, _names, record = sys.argv[1:]
+    # Earlier releases name the files after the order.
+    order = {**dict(zip(("source", "predictions", "names", "record"), sys.argv[2:])), **json.loads(sys.argv[1])}
+    video, record = order["source"], order["record"]
     videos = [{"name": Path(video).name, **MEASURES}]
     Path(record).write_text(json.dumps({"format": 1, "videos": videos}))
     sys.exit()

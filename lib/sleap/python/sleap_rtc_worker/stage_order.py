@@ -1,0 +1,112 @@
+"""The JSON orders of a task's stages. `stage_order.ts` declares and explains the same fields.
+
+The orders that `warm_client.py` reads stay dictionaries, because it cannot afford to import `typing`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal, TypedDict
+
+
+class Reuse(TypedDict, total=False):
+    role: Literal["model", "results"]
+    obstacle: str
+
+
+class OptionalStage(TypedDict, total=False):
+    loss: str
+    warnings: str
+    outcomes: str
+    scratch: str
+
+
+class StageOrder(TypedDict, total=False):
+    """Omits the fields that only `job-stages` reads."""
+
+    title: str
+    announcement: str
+    args: list[str]
+    reuse: Reuse
+    optional: OptionalStage
+
+
+class Notices(TypedDict):
+    rerun: str
+    killed: str
+    failed: str
+    stopped: str
+
+
+class TaskOrder(TypedDict):
+    server: str
+    output: str | None
+    stages: list[StageOrder]
+    notices: Notices
+
+
+@dataclass(frozen=True)
+class ConversionOrder:
+    config: str
+
+
+@dataclass(frozen=True)
+class TrackingOrder:
+    allows_blocks: bool
+
+
+@dataclass(frozen=True)
+class ShardOrder:
+    video: str
+    predictions: str
+    record: str
+    index: int
+    count: int
+    batch_size: int
+    frames: list[int] | None
+
+
+@dataclass(frozen=True)
+class MergeOrder:
+    video: str
+    predictions: str
+    record: str
+    count: int
+    shards: str
+    notice: str
+    warnings: str
+    keeps_empty_frames: bool
+    can_spool: bool
+    allows_blocks: bool
+    tracking: list[str] | None
+
+
+@dataclass(frozen=True)
+class RestoreOrder:
+    folder: str
+
+
+@dataclass(frozen=True)
+class ExportOrder:
+    file_format: Literal["csv", "h5", "nwb", "mp4"]
+    source: str
+    predictions: str
+    names: str
+    scratch: str
+    warnings: str
+    outcomes: str
+    reading: Literal["count", "seek"]
+
+
+@dataclass(frozen=True)
+class QualityOrder:
+    range: tuple[int, int | None] | None
+    source: str
+    predictions: str
+    names: str
+    record: str
+    keeps_empty_frames: bool = False
+    tracks_labels: bool = False
+    may_omit_frames: bool = False
+    target_animals: int | None = None
+    max_tracks: int | None = None

@@ -1,0 +1,143 @@
+/**
+ * The JSON orders of a task's stages. `stage_order.py` declares the same fields.
+ *
+ * A program takes its order as its first argument. Any further arguments are sleap-nn's own, to which
+ * a retry appends its batch size. `stage_outcome.ts` has the codes that come back.
+ */
+
+import { z } from "zod";
+import { announcement } from "../../protocol/job/stage_outcome.ts";
+import type { ExportFormat } from "./prediction_export.ts";
+import { programArgs } from "./python_entry.ts";
+import type { Stage } from "./runner.ts";
+
+/**
+ * A {@linkcode Stage}, for `job-stages` and for the client of a warm process. After an upgrade,
+ * `job-stages` reads the orders of earlier releases, so a new field must be optional.
+ */
+export const stageOrderSchema = z.object({
+  title: z.string(),
+  /** Printed in place of the title. */
+  announcement: z.string().optional(),
+  executable: z.string(),
+  args: z.array(z.string()).readonly(),
+  is_cleanup: z.boolean().optional(),
+  is_cpu_only: z.boolean().optional(),
+  reuse: z.object({
+    role: z.enum(["model", "results"]),
+    obstacle: z.string().optional(),
+  }).optional(),
+  optional: z.object({
+    loss: z.string(),
+    warnings: z.string().optional(),
+    outcomes: z.string().optional(),
+    scratch: z.string(),
+  }).optional(),
+  retry: z.object({
+    step: z.string(),
+    size: z.int().min(1),
+    args: z.array(z.string()).readonly(),
+    warnings: z.string(),
+    outcomes: z.string().optional(),
+    folder: z.string().optional(),
+  }).optional(),
+});
+export type StageOrder = z.infer<typeof stageOrderSchema>;
+
+/** The files of a shard or a merge. `record` names a shard's record, beside its predictions. */
+interface ShardFiles {
+  readonly video: string;
+  readonly predictions: string;
+  readonly record: string;
+}
+
+/** The order of each program that takes one. */
+export interface ProgramOrders {
+  readonly warm_client: {
+    /** The folder of the server's socket. */
+    readonly server: string;
+    /** The task's output folder, if the server cannot write to it. */
+    readonly output: string | null;
+    readonly stages: readonly StageOrder[];
+    /** All but `rerun` continue a stage's `loss`. In `failed`, `{end}` stands for how it ended. */
+    readonly notices: Readonly<Record<"rerun" | "killed" | "failed" | "stopped", string>>;
+  };
+  readonly convert_legacy_config: { readonly config: string };
+  readonly tracking_entry: { readonly allows_blocks: boolean };
+  readonly predict_shard: ShardFiles & {
+    readonly index: number;
+    readonly count: number;
+    readonly batch_size: number;
+    /** The first and last frame of the whole prediction. */
+    readonly frames: readonly [number, number] | null;
+  };
+  readonly merge_shards: ShardFiles & {
+    readonly count: number;
+    /** Has a folder for each shard, numbered from 1. */
+    readonly shards: string;
+    /** Begins the line that says why the shards are discarded. */
+    readonly notice: string;
+    /** The name of the warnings file. */
+    readonly warnings: string;
+    readonly keeps_empty_frames: boolean;
+    readonly can_spool: boolean;
+    readonly allows_blocks: boolean;
+    /** The tracker's arguments, if the job tracks. */
+    readonly tracking: readonly string[] | null;
+  };
+  readonly restore_videos: { readonly folder: string };
+  readonly export_predictions: {
+    readonly file_format: ExportFormat;
+    /** The file to read. */
+    readonly source: string;
+    /** The file after which the exports are named. */
+    readonly predictions: string;
+    readonly names: string;
+    readonly scratch: string;
+    readonly warnings: string;
+    readonly outcomes: string;
+    /** How the prediction found its frames: from the video's start, or by sleap-io's seeking. */
+    readonly reading: "count" | "seek";
+  };
+  readonly measure_quality: {
+    /** The requested frames of a video file. Null if only the predictions say which were read. */
+    readonly range: readonly [number, number | null] | null;
+    /** The job's input. */
+    readonly source: string;
+    readonly predictions: string;
+    readonly names: string;
+    /** The file to write. */
+    readonly record: string;
+    readonly keeps_empty_frames: boolean;
+    /** Whether the job has no model. */
+    readonly tracks_labels: boolean;
+    /** Whether such a job takes all frames. */
+    readonly may_omit_frames: boolean;
+    readonly target_animals: number | null;
+    readonly max_tracks: number | null;
+  };
+}
+
+/** Returns Python's arguments for running a program with its order. */
+export function orderArgs<Program extends keyof ProgramOrders>(
+  program: Program,
+  order: ProgramOrders[Program],
+): string[] {
+  return [...programArgs(program), JSON.stringify(order)];
+}
+
+/** Describes a stage to the process that runs it. */
+export function stageOrder(stage: Stage): StageOrder {
+  const { title, code, command, reuse, optional, retry } = stage;
+  return {
+    title,
+    announcement: code && announcement(title, code),
+    executable: command.executable,
+    args: command.args,
+    is_cleanup: stage.isCleanup,
+    is_cpu_only: stage.isCpuOnly,
+    reuse,
+    optional,
+    retry,
+  };
+}

@@ -1,0 +1,42 @@
+/** The file in a task's output to which its stages append their outcomes, one JSON object a line. */
+
+import { constants, existsSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import {
+  OUTCOMES_MAX,
+  type StageOutcome,
+  stageOutcomeSchema,
+} from "../../protocol/job/stage_outcome.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { OUTCOMES_NAME } from "../../sleap/runner/result_files.ts";
+
+const BYTES_MAX = 64 * 1024;
+
+/** @param path Absent in the orders of earlier releases, which would deliver the file as a result. */
+export async function appendOutcome(
+  path: string | undefined,
+  outcome: StageOutcome,
+): Promise<void> {
+  if (path === undefined) return;
+  await Deno.writeTextFile(path, `${JSON.stringify(outcome)}\n`, { append: true });
+}
+
+/** Returns the outcomes in an output folder, and removes their file. A full disk may have cut a line. */
+export async function takeOutcomes(output: string): Promise<StageOutcome[]> {
+  const path = join(output, OUTCOMES_NAME);
+  // The job may have left a link of this name, to any file of the worker.
+  if (!existsSync(path) || !(await Deno.lstat(path)).isFile) return [];
+  const lines = (await readStart(path)).split("\n");
+  await Deno.remove(path);
+  return lines.flatMap((line) => {
+    const decoded = decodeJson(line, stageOutcomeSchema);
+    return decoded.ok ? [decoded.value] : [];
+  }).slice(-OUTCOMES_MAX);
+}
+
+async function readStart(path: string): Promise<string> {
+  await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+  const { buffer, bytesRead } = await file.read(new Uint8Array(BYTES_MAX), 0, BYTES_MAX, 0);
+  return new TextDecoder().decode(buffer.subarray(0, bytesRead));
+}

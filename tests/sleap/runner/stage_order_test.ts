@@ -1,0 +1,105 @@
+/** Tests the contract of a task's stages: their orders, the paths that options allow, and their codes. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { stageInSentence } from "../../../lib/protocol/compat/sentences.ts";
+import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
+import { announcement, decodeLine } from "../../../lib/protocol/job/stage_outcome.ts";
+import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
+import { stageOf } from "../../../lib/sleap/runner/stage_title.ts";
+import { obstacleTo } from "../../../lib/sleap/runner/tracking_option.ts";
+import { clientStages } from "../../../lib/sleap/runner/warm_command.ts";
+import {
+  failedExports,
+  missingExports,
+  reductionsIn,
+} from "../../../lib/sleap/runner/warning_outcome.ts";
+import { lacks } from "../../requirements.ts";
+import { PYTHON_SOURCES } from "../../support/python_sources.ts";
+import { EXECUTABLES, PATHS, SLEAP_NN } from "./runner_scene.ts";
+
+const TRACK: JobSpec = {
+  kind: "track",
+  runner: "sleap-nn",
+  package: "a.mp4",
+  run_name: "a",
+  models: ["model"],
+  options: { tracking: true },
+  restore_source_videos: true,
+  export: ["csv"],
+};
+const programs = { "sleap-nn": { path: "sleap-nn", python: "python", version: "0.3.5" } };
+const stagesOf = (spec: JobSpec) => runnerJobOf(spec).stages(PATHS, { ...EXECUTABLES, programs });
+
+const PRINT_FIELDS = `import json, sys
+from sleap_rtc_worker import stage_order
+print(json.dumps([sorted(getattr(stage_order, name).__annotations__) for name in sys.argv[1:]]))`;
+
+Deno.test("Python declares the fields of each order", { ignore: lacks("python") }, async () => {
+  const [first, RestoreOrder, ExportOrder, QualityOrder] = stagesOf(TRACK);
+  const stages = {
+    TrackingOrder: first,
+    RestoreOrder,
+    ExportOrder,
+    QualityOrder,
+    ShardOrder: stagesOf({ ...TRACK, shards: 2, shard: 0 })[0],
+    MergeOrder: stagesOf({ ...TRACK, shards: 2 })[0],
+    TaskOrder: first && clientStages([first], first.command, { folder: "warm" })[0],
+  };
+  const { stdout } = await new Deno.Command("python3", {
+    args: ["-B", "-c", PRINT_FIELDS, ...Object.keys(stages)],
+    env: PYTHON_SOURCES,
+    stderr: "inherit",
+  }).output();
+  deepEqual(
+    JSON.parse(new TextDecoder().decode(stdout)),
+    Object.values(stages).map((stage) =>
+      Object.keys(JSON.parse(stage?.command.args[2] ?? "")).sort()
+    ),
+  );
+});
+
+Deno.test("an option allows only the paths that it declares", () => {
+  const cases = {
+    "--tracking --max_tracks 2 --batch_size 8": "shards kept_model blocks",
+    "--tracker classic --tracking_clean_instance_count 0": "shards kept_model blocks",
+    "--tracker sort": "shards kept_model",
+    "--tracking_clean_instance_count 2": "shards kept_model",
+    "--post_connect_single_breaks": "shards kept_model",
+    "--link_tracklets": "shards kept_model",
+    "--only_labeled_frames": "shards blocks",
+    "--gui --use_kalman --max_height 100": "blocks",
+    "--embed true": "",
+    "--tracking --repair_tracks": "",
+  };
+  for (const [line, allowed] of Object.entries(cases)) {
+    const paths = (["shards", "kept_model", "blocks"] as const)
+      .filter((path) => obstacleTo(path, line.split(" ")) === undefined);
+    equal(paths.join(" "), allowed, line);
+  }
+});
+
+Deno.test("earlier releases find each stage's code in its title", () => {
+  const pair = { ...SLEAP_NN, next_config_contents: ["trainer_config: {}"], predict: true };
+  for (const { title, code } of [TRACK, pair].flatMap(stagesOf)) {
+    deepEqual(stageInSentence(title), code, title);
+  }
+});
+
+Deno.test("a stage is known by its code, whatever its title", () => {
+  const stage = { code: "training", model: 1 } as const;
+  const line = decodeLine(`cut ${announcement("Reworded", stage)}`);
+  deepEqual([line.text, stageOf(line)], ["cut Reworded", stage]);
+  deepEqual(decodeLine("sleap-rtc: stage {"), { text: "sleap-rtc: stage {" });
+});
+
+Deno.test("a warning is classified by its code, whatever its words", () => {
+  const outcomes = [
+    { code: "export_failed", warning: "Reworded" },
+    { code: "export_skipped", warning: "No csv file was written, for a new reason." },
+    { code: "batch_reduced", warning: "Halved", step: "It", from: 4, to: 2 },
+  ] as const;
+  const warnings = outcomes.map(({ warning }) => warning);
+  deepEqual(failedExports(warnings, outcomes), ["Reworded"]);
+  deepEqual(missingExports(warnings, outcomes), warnings.slice(0, 2));
+  deepEqual(reductionsIn(warnings, outcomes), [{ step: "It", from: 4, to: 2 }]);
+});
