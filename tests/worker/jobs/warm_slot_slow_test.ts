@@ -216,6 +216,7 @@ test(
     for (const [id, parsed] of [[task(1), 2], [task(2), 0], [task(1, "b"), 2]] as const) {
       await scene.predict(client, id);
       ok(scene.log(id).includes(`loaded a a b, parsed ${parsed}`), scene.log(id).join("\n"));
+      equal([...Deno.readDirSync(join(scene.warmFolder, "shared", "configs"))].length, 2);
     }
   },
   {

@@ -52,7 +52,7 @@ def captured(stream: int, texts: dict[int, bytes]) -> Iterator[None]:
         texts[stream] = file.read()
 
 
-def preload(modules: list[str]) -> dict[int, bytes]:
+def preload(folder: Path, modules: list[str]) -> dict[int, bytes]:
     """Returns what the imports printed, which belongs in the log of every task."""
     printed: dict[int, bytes] = {}
     postpone_cuda()
@@ -65,7 +65,7 @@ def preload(modules: list[str]) -> dict[int, bytes]:
             # Versions differ in their modules. A task that needs a missing one reports that itself.
             with contextlib.suppress(ImportError):
                 importlib.import_module(module)
-        parse_configs_once()
+        parse_configs_once(folder / "configs")
     for program in PREDICTING_PROGRAMS:
         importlib.import_module(f".{program}", __package__)
     # Lightning calls this when it loads a model. It searches all modules for each frame whose file
@@ -78,17 +78,16 @@ def preload(modules: list[str]) -> dict[int, bytes]:
     return printed
 
 
-def parse_configs_once() -> None:
+def parse_configs_once(store: Path) -> None:
     """A prediction parses each model's configuration five times, which is half of a short task.
 
-    The job's later tasks get the results through files in the current folder.
+    The job's later tasks get the results through files in `store`, which is removed with the server.
     """
     try:
         from omegaconf import OmegaConf
     except ImportError:
         return
     plain_load = OmegaConf.load
-    store = Path("configs").resolve()
     store.mkdir()
 
     def load(file_: Any) -> Any:
@@ -175,7 +174,7 @@ def killed_first() -> Iterator[None]:
         OOM_SCORE.write_text(usual)
 
 
-def serve(folder: str, modules: list[str]) -> Fork:
+def serve(folder: Path, modules: list[str]) -> Fork:
     """Returns only in a fork."""
     serving = threading.Lock()
     threading.Thread(target=exit_with_worker, args=[serving], daemon=True).start()
@@ -187,7 +186,7 @@ def serve(folder: str, modules: list[str]) -> Fork:
         print("listening", flush=True)
         packages = installed_packages()
         with killed_first():
-            pool = ForkPool(preload(modules))
+            pool = ForkPool(preload(folder, modules))
         if is_cuda_initialized():
             gc.unfreeze()
             sys.exit("An import initialized CUDA, which a fork cannot use")
@@ -205,5 +204,5 @@ def serve(folder: str, modules: list[str]) -> Fork:
 
 
 def main(folder: str, *modules: str) -> None:
-    fork = serve(folder, list(modules))
+    fork = serve(Path(folder).absolute(), list(modules))
     run_and_exit(lambda: run_fork(fork.link, fork.role))
