@@ -126,7 +126,7 @@ function clientArgs(
   server: string,
   output: string | undefined,
 ): string[] {
-  return orderArgs("warm_client", {
+  const [, ...args] = orderArgs("warm_client", {
     server,
     output: output ?? null,
     stages: stages.map(stageOrder),
@@ -137,6 +137,8 @@ function clientArgs(
       stopped: stoppedNotice(""),
     },
   });
+  // The client needs no installed package, so it starts without `site`.
+  return ["-Sc", ...args];
 }
 
 function isProgramFor(python: string | undefined, { executable, args }: RunnerCommand): boolean {

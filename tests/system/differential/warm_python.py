@@ -100,7 +100,7 @@ def execute(link: socket.socket, folder: Path) -> int:
     args, cwd, environment = json.loads(link.makefile().readline())
     os.chdir(cwd)
     os.environ.update(environment)
-    sys.argv = ["-c", *args[2:]] if args[0] == "-c" else args
+    sys.argv = ["-c", *args[2:]] if args[0] in ("-c", "-Sc") else args
     # A program that is a file of the job precedes the command.
     if {"train", "predict", "track"} & set(sys.argv[1:3]):
         record_reads(folder / "reads")
@@ -112,7 +112,7 @@ def execute(link: socket.socket, folder: Path) -> int:
     if environment.get("READING", "plain") != "plain":
         read_from_start(is_complete=environment["READING"] == "exact and complete")
     try:
-        if args[0] == "-c":
+        if args[0] in ("-c", "-Sc"):
             exec(args[1], {"__name__": "__main__"})  # noqa: S102 - this is `python -c`
         else:
             runpy.run_path(args[0], run_name="__main__")

@@ -132,7 +132,7 @@ run() {
 
 # `-c PROGRAM` comes first. The real client of the warm process finds no server, and starts this
 # script for each stage. In earlier releases, PROGRAM is the client's source.
-if [ "$1" = -c ]; then
+if [ "$1" = -c ] || [ "$1" = -Sc ]; then
   program=$2
   shift 2
   case $program in *".warm_client import"* | *"def run_in_new_python"*)

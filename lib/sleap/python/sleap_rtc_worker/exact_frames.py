@@ -14,7 +14,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from .program_state import patch, retire_process
+from .program_state import PROCESS, patch, retire_process
 
 # Clients print the lines that begin with this.
 FRAME_NOTE = "Note on frames:"
@@ -41,6 +41,9 @@ class OpenCvDecoder:
         import cv2
 
         self._cv2, self._path, self._capture = cv2, path, cv2.VideoCapture(path)
+
+    def claimed_frames(self) -> int:
+        return int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT))
 
     def packet_times(self) -> Iterator[float]:
         cv2 = self._cv2
@@ -112,8 +115,10 @@ class PyAvDecoder:
 class ExactVideo:
     """The frames of one video before `stop`."""
 
-    def __init__(self, path: str, decoder: Any, claimed: int) -> None:
-        self.path, self._open = path, functools.partial(decoder, path)
+    def __init__(self, path: str, probe: Any, first_time: float, claimed: int) -> None:
+        """`probe` is a decoder that has read the first frame."""
+        self.path, self._open = path, functools.partial(type(probe), path)
+        self._probe, self._first_time = probe, first_time
         # The number of frames according to the header.
         self.claimed = claimed
         self.stop = LAST_FRAME + 1
@@ -126,7 +131,13 @@ class ExactVideo:
         self._last: tuple[int, Any] = (-1, None)
         # sleap-nn reads on several threads.
         self._lock = threading.Lock()
-        self._rewind()
+        self._opened: Any = None
+        self._position = 0
+
+    @property
+    def _decoder(self) -> Any:
+        self._opened = self._opened or self._open()
+        return self._opened
 
     @property
     def has_times(self) -> bool:
@@ -135,10 +146,12 @@ class ExactVideo:
 
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
-        packets = sorted(itertools.islice(self._decoder.packet_times(), stop + EXTRA_PACKETS))
+        start = [self._first_time] if self._probe else []
+        probe, self._probe = self._probe or self._open(), None
+        packets = sorted(itertools.islice(probe.packet_times(), stop + EXTRA_PACKETS))
         # Reading past the end is slow, and needless if the header and the packets agree on it.
         end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
-        decoded = list(itertools.islice(iter(self._open().grab, None), min(end, NEAR_FRAMES)))
+        decoded = [*start, *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start))]
         # An edit list hides the first packets, and in AVI a frame has the time of a later packet.
         times = [time for time in packets if time >= decoded[0]]
         if times[: len(decoded)] == decoded and len(set(times)) == len(times):
@@ -148,6 +161,9 @@ class ExactVideo:
         is_plausible = not self._times and len(packets) == self.claimed > 0 and decoded == sorted(decoded)
         if len(packets) == stop + EXTRA_PACKETS or is_plausible:
             self.stop = min(stop, len(packets))
+            return
+        if len(decoded) >= min(stop, end):
+            self.stop = min(stop, end)
             return
         self._move_to(max(0, min(stop, len(self._times)) - NEAR_FRAMES))
         self._decode_to(min(stop, end))
@@ -180,7 +196,7 @@ class ExactVideo:
         print(FRAME_NOTE, text, file=sys.stderr, flush=True)
 
     def _rewind(self) -> None:
-        self._decoder, self._position = self._open(), 0
+        self._opened, self._position = None, 0
 
     def _decode_to(self, position: int) -> "float | None":
         """Returns the time of the last frame that it decodes, or None if it falls short."""
@@ -210,6 +226,15 @@ class ExactVideo:
         return False
 
 
+def probe_codecs_once() -> None:
+    """sleap-io opens a video for its codec whenever it builds an object for it."""
+    from sleap_io.io import video_reading
+
+    probe = getattr(video_reading, "_probe_video_codec", None)
+    if probe is not None and not hasattr(probe, "cache_info"):
+        patch(video_reading, _probe_video_codec=functools.cache(probe))
+
+
 def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | None":
     """Opens a video, or one of those in a labels file.
 
@@ -225,11 +250,16 @@ def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | N
             path = read_videos(path, open_backend=False)[video_index].filename
         if not isinstance(path, str) or not path.lower().endswith(MediaVideo.EXTS):
             return None
-        backend = MediaVideo(path)
-        if backend.plugin == "opencv" and OpenCvDecoder(path).grab() is not None:
-            return ExactVideo(path, OpenCvDecoder, backend.num_frames)
-        if PyAvDecoder(path).grab() is not None:
-            return ExactVideo(path, PyAvDecoder, MediaVideo(path, plugin="pyav").num_frames)
+        if PROCESS.is_reused:
+            probe_codecs_once()
+        if MediaVideo(path).plugin == "opencv":
+            opencv = OpenCvDecoder(path)
+            claimed = opencv.claimed_frames()
+            if (time := opencv.grab()) is not None:
+                return ExactVideo(path, opencv, time, claimed)
+        pyav = PyAvDecoder(path)
+        if (time := pyav.grab()) is not None:
+            return ExactVideo(path, pyav, time, MediaVideo(path, plugin="pyav").num_frames)
     except Exception as error:  # noqa: BLE001 - each reader has its own errors
         # A whole package may be absent, but a name that has moved within one must be noticed.
         if not isinstance(error, ModuleNotFoundError) or "." in (error.name or ""):
@@ -357,17 +387,19 @@ def follows_labels(args: Sequence[str], frames: "Sequence[int] | None") -> bool:
 
 
 def predict_exactly(
-    args: Sequence[str], on_attempt: Callable[[ExactVideo], None] = lambda _video: None
+    args: Sequence[str],
+    on_attempt: Callable[[ExactVideo], None] = lambda _video: None,
+    opened: "ExactVideo | None" = None,
 ) -> None:
-    """Runs a prediction of sleap-nn, whose frames are in ascending order."""
+    """Runs a prediction of sleap-nn, whose frames are in ascending order. `opened` is its video."""
     path, text = value_of(args, "--data_path") or "", value_of(args, "--frames")
     frames = None if text is None else parse_frames(text)
     is_labels = path.endswith(".slp")
     video = None
     if not is_labels:
-        video = open_exactly(path)
+        video = opened or open_exactly(path)
     elif "--model_paths" in args and not follows_labels(args, frames):
-        video = open_exactly(path, int(value_of(args, "--video_index") or 0))
+        video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
         run_sleap_nn(args)
         return

@@ -81,6 +81,11 @@ class ForkPool:
         return [link for link in links if link.fileno() >= 0]
 
     @property
+    def must_poll(self) -> bool:
+        """Whether a fork has closed its socket, so that nothing announces its exit."""
+        return any(fork.link.fileno() < 0 for fork in self._busy)
+
+    @property
     def _busy(self) -> list[Fork]:
         return [client.fork for client in self._clients if client.fork is not None]
 

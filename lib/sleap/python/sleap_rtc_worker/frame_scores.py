@@ -9,7 +9,7 @@ import gc
 from collections.abc import Callable
 from typing import Any
 
-from .program_state import patch
+from .program_state import PROCESS, patch
 from .trainer_release import is_release_among
 
 # Add a version or a method only after `frame_scores_slow_test.ts` has passed with it.
@@ -24,6 +24,8 @@ COMPARED_METHODS = (
 TESTED_FRAMES = 8
 # Earlier poses whose number of visible points is remembered.
 COUNTED_POSES = 4_096
+# The options with which an earlier video of this batch has passed the self-test.
+PASSED_OPTIONS: list[tuple[object, ...]] = []
 
 
 def score_pairs(tracker: Any, poses: list[Any], earlier: list[Any]) -> Any:
@@ -87,6 +89,11 @@ def has_compared_options(tracker: Any) -> bool:
     )
 
 
+def scoring_options(tracker: Any) -> tuple[object, ...]:
+    names = ("features", "scoring_method", "scoring_reduction", "robust_best_instance", "oks_stddev")
+    return (type(tracker), type(tracker.candidate), *(getattr(tracker, name, None) for name in names))
+
+
 def collect_garbage_rarely() -> None:
     """Saves a tracker a tenth of its time. A prediction must not do this: garbage may hold tensors."""
     gc.set_threshold(50_000)
@@ -111,16 +118,24 @@ def score_frames_at_once() -> None:
     def fast_scores(tracker: Any, current: Any, candidates: Any) -> Any:
         return score_frame(tracker, current, candidates, count)
 
+    def turn_on() -> None:
+        print("Scoring whole frames: fast scoring has passed its self-test", flush=True)
+        patch(Tracker, get_scores=fast_scores)
+
     def tested_scores(tracker: Any, current: Any, candidates: Any) -> Any:
         nonlocal tested
+        if has_compared_options(tracker) and scoring_options(tracker) in PASSED_OPTIONS:
+            turn_on()
+            return fast_scores(tracker, current, candidates)
         scores = plain_scores(tracker, current, candidates)
         if not has_compared_options(tracker):
             turn_off("is untested with these options")
         elif not np.array_equal(scores, fast_scores(tracker, current, candidates), equal_nan=True):
             turn_off("has failed its self-test")
         elif np.isfinite(scores).any() and (tested := tested + 1) == TESTED_FRAMES:
-            print("Scoring whole frames: fast scoring has passed its self-test", flush=True)
-            patch(Tracker, get_scores=fast_scores)
+            turn_on()
+            if PROCESS.is_reused:
+                PASSED_OPTIONS.append(scoring_options(tracker))
         return scores
 
     patch(Tracker, get_scores=tested_scores)

@@ -13,7 +13,8 @@ from typing import Any
 from .fork_roles import COMPARED_BACKBONES, COMPARED_MODELS
 from .program_state import retire_process
 
-MODEL_FILES = ("best.ckpt", "training_config.yaml")
+CONFIG_NAME = "training_config.yaml"
+MODEL_FILES = ("best.ckpt", CONFIG_NAME)
 # The digests of uploaded checkpoints, by path. The worker has verified them.
 DIGESTS_VARIABLE = "SLEAP_RTC_DIGESTS"
 BLOCK_BYTES = 2**20
@@ -26,6 +27,8 @@ class KeptModel:
         self._digests: dict[tuple[int, ...], str] = {}
         # The key, network and backbone of each type of model.
         self._networks: dict[str, tuple[object, Any, str]] = {}
+        # The configurations of those models, by their digests.
+        self._configs: dict[str, Any] = {}
 
     def install(self) -> None:
         from sleap_nn import system_info
@@ -34,12 +37,18 @@ class KeptModel:
         # For each video's provenance, these would start nvidia-smi and parse packages' metadata.
         for name in ("get_nvidia_driver_version", "get_package_info"):
             setattr(system_info, name, functools.cache(getattr(system_info, name)))
+        self._read_config = loaders._load_training_config
+        loaders._load_training_config = self._shared_config
         plain = loaders._load_lightning_module
         loaders._load_lightning_module = functools.partial(self._load, plain)
 
-    def _load(self, plain: Any, kind: type, folder: str, **options: Any) -> Any:
-        from sleap_nn.inference.loaders import _load_training_config
+    def _shared_config(self, folder: str) -> Any:
+        """sleap-nn reads it four times only for the model's type. `_load` returns a copy instead."""
+        path = os.path.join(folder, CONFIG_NAME)
+        known = self._configs.get(self._digest(path)) if os.path.isfile(path) else None
+        return known or self._read_config(folder)
 
+    def _load(self, plain: Any, kind: type, folder: str, **options: Any) -> Any:
         name, paths = options["model_type"], [os.path.join(folder, one) for one in MODEL_FILES]
         if name not in COMPARED_MODELS or not all(map(os.path.isfile, paths)):
             retire_process("keeping this kind of model is untested")
@@ -51,17 +60,19 @@ class KeptModel:
             if backbone not in COMPARED_BACKBONES:
                 retire_process(f"keeping a model with the backbone {backbone} is untested")
             self._networks[name] = (key, network, backbone)
+            self._configs[self._digest(paths[-1])] = self._read_config(folder)
             return network, config, backbone
         kept_key, network, backbone = self._networks[name]
         if key != kept_key:
             retire_process("the model has changed")
+            self._configs.clear()
             return plain(kind, folder, **options)
         print(f"Reusing the loaded {name} model", flush=True)
-        return network, _load_training_config(folder)[0], backbone
+        return network, self._read_config(folder)[0], backbone
 
     def _digest(self, path: str) -> str:
         uploaded: dict[str, str] = json.loads(os.environ.get(DIGESTS_VARIABLE, "{}"))
-        if known := uploaded.get(os.path.realpath(path)):
+        if known := path.endswith(".ckpt") and uploaded.get(os.path.realpath(path)):
             return known
         with open(path, "rb") as file:
             status = os.fstat(file.fileno())

@@ -6,6 +6,7 @@ Only the videos in the order's `names` are opened, because labels can name any f
 Stretches are found by position among the predicted frames, which need not be consecutive.
 """
 
+import functools
 import json
 import os
 import struct
@@ -258,15 +259,22 @@ def has_spot(image: Any) -> bool:
     return bool(deviations.max() > max(SPOT_LEVELS, SPOT_NOISES * noise))
 
 
-def take_sample(read: Callable[[int], Any], frames: Any, at: int) -> "Sample | None":
+def read_gray(read: Callable[[int], Any], frame: int) -> Any:
     import cv2
 
-    def gray(frame: int) -> Any:
-        image = read(frame)
-        if image is None or image.dtype != np.uint8:
-            return None
-        image = np.ascontiguousarray(image)
-        return cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) if image.shape[-1] == 3 else image[..., 0]
+    image = read(frame)
+    if image is None or image.dtype != np.uint8:
+        return None
+    if image.shape[-1] != 3:
+        return np.ascontiguousarray(image)[..., 0]
+    # OpenCV's pictures are reversed views, which are slow to copy.
+    if image.strides[-1] < 0:
+        return cv2.cvtColor(image[..., ::-1], cv2.COLOR_BGR2GRAY)
+    return cv2.cvtColor(np.ascontiguousarray(image), cv2.COLOR_RGB2GRAY)
+
+
+def take_sample(gray: Callable[[int], Any], frames: Any, at: int) -> "Sample | None":
+    import cv2
 
     image = gray(int(frames[at]))
     if image is None:
@@ -533,7 +541,8 @@ def measure_video(
         counts = np.bincount(positions, minlength=len(frames))
         still, is_leap = find_pauses(animals, positions, counts)
         chosen = sample_positions(still, is_leap, counts)
-        samples = {at: one for at in chosen if (one := take_sample(read, frames, at)) is not None}
+        gray = functools.lru_cache(1)(functools.partial(read_gray, read))
+        samples = {at: one for at in chosen if (one := take_sample(gray, frames, at)) is not None}
         if samples:
             blank = find_blank(samples, counts)
             frozen = find_frozen(samples, blank, is_leap, counts)

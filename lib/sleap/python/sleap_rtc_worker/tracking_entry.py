@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from .exact_frames import open_exactly, parse_frames, predict_exactly, value_of
+from .exact_frames import ExactVideo, open_exactly, parse_frames, predict_exactly, value_of
 from .fork_safety import is_cuda_initialized, postpone_cuda
 from .gpu_unneeded import give_up_gpu
 from .prediction_entry import run_prediction
@@ -24,16 +24,15 @@ from .tracking_forks import import_for_forks, track_beside
 LONG_FRAMES_MIN = 1_000
 
 
-def is_long(args: Sequence[str]) -> bool:
-    """Returns whether the prediction covers many frames of one video."""
+def open_if_maybe_long(args: Sequence[str]) -> "ExactVideo | None":
+    """Returns the prediction's one video, unless the options select only few of its frames."""
     path, frames = value_of(args, "--data_path") or "", value_of(args, "--frames")
     index = value_of(args, "--video_index")
     if frames is not None and len(parse_frames(frames)) < LONG_FRAMES_MIN:
-        return False
+        return None
     if any(arg.startswith("--only_") for arg in args):
-        return False
-    video = open_exactly(path, int(index) if index and path.endswith(".slp") else None)
-    return video is not None and video.claimed >= LONG_FRAMES_MIN
+        return None
+    return open_exactly(path, int(index) if index and path.endswith(".slp") else None)
 
 
 def give_up_gpu_at_tracking() -> None:
@@ -54,7 +53,10 @@ def give_up_gpu_at_tracking() -> None:
 
 
 def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
-    if sys.platform == "linux" and is_long(args):
+    video = open_if_maybe_long(args) if sys.platform == "linux" else None
+    if video is not None and video.claimed >= LONG_FRAMES_MIN:
+        # A fork would lack the threads of its decoder.
+        video = None
         if PROCESS.is_reused:
             raise NeedsOwnFork
         import_for_forks()
@@ -64,7 +66,7 @@ def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
     if value_of(args, "--device") == "cpu":
         give_up_gpu_at_tracking()
     require_gpus()
-    predict_exactly(args)
+    predict_exactly(args, opened=video)
 
 
 def main(text: str, *args: str) -> None:

@@ -7,7 +7,7 @@ A server in another sandbox cannot see the task's output folder, and writes to `
 own folder instead.
 
 This program starts for each video, while the GPU is idle. Importing `json`, `shutil`, `signal` and
-`socket` would more than double its cost.
+`socket` would more than double its cost, and so would `site`.
 """
 
 import _json
@@ -114,7 +114,8 @@ def exit_with(code: int) -> None:
         if code != -_signal.SIGKILL:
             _signal.signal(-code, _signal.SIG_DFL)
         _signal.raise_signal(-code)
-    sys.exit(code)
+    # Every line is flushed already.
+    os._exit(code)
 
 
 def report_loss(stage: "OptionalStage", cause: str, has_failed: bool) -> None:

@@ -37,6 +37,10 @@ def close_streams(*streams: int) -> None:
     os.close(nothing)
 
 
+def set_variables(wanted: dict[str, str]) -> None:
+    os.environ.update({name: text for name, text in wanted.items() if os.environ.get(name) != text})
+
+
 def run_program(request: "Request", descriptors: list[int]) -> None:
     for descriptor, stream in zip(descriptors, STREAMS):
         os.dup2(descriptor, stream)
@@ -46,7 +50,7 @@ def run_program(request: "Request", descriptors: list[int]) -> None:
         os.write(stream, text)
     os.chdir(request["folder"])
     # Variables that the imports have set stay, as they would in a new process.
-    os.environ.update(request["environment"])
+    set_variables(request["environment"])
     program, *args = request["args"]
     sys.argv = ["-c", *args]
     sys.modules["__main__"] = module = types.ModuleType("__main__")
@@ -71,8 +75,9 @@ def run_and_undo(request: "Request", descriptors: list[int]) -> bytes:
     gc.collect()
     for descriptor in PROCESS.descriptors:
         os.close(descriptor)
-    os.environ.clear()
-    os.environ.update(environment)
+    for name in set(os.environ).difference(environment):
+        del os.environ[name]
+    set_variables(environment)
     sys.path = path
     os.chdir(folder)
     return answer

@@ -35,12 +35,16 @@ STREAMS = (1, 2)
 # The streams, and a spool.
 DESCRIPTORS_MAX = 3
 ANSWER_BYTES_MAX = 8
+# A request begins with its length.
+LENGTH_BYTES = 4
 
 
 def send_request(link: _socket.socket, request: "Request", descriptors: list[int]) -> None:
     packed = b"".join(one.to_bytes(4, sys.byteorder) for one in descriptors)
-    link.sendmsg([b"."], [(_socket.SOL_SOCKET, _socket.SCM_RIGHTS, packed)])
-    link.sendall(marshal.dumps(dict(request)))
+    data = marshal.dumps(dict(request))
+    length = len(data).to_bytes(LENGTH_BYTES, sys.byteorder)
+    link.sendmsg([length], [(_socket.SOL_SOCKET, _socket.SCM_RIGHTS, packed)])
+    link.sendall(data)
 
 
 def receive_request(link: "socket.socket") -> "tuple[Request, list[int]] | None":
@@ -49,9 +53,9 @@ def receive_request(link: "socket.socket") -> "tuple[Request, list[int]] | None"
 
     descriptors: list[int] = []
     try:
-        descriptors = recv_fds(link, 1, DESCRIPTORS_MAX)[1]
+        length, descriptors, *_ = recv_fds(link, LENGTH_BYTES, DESCRIPTORS_MAX)
         with link.makefile("rb") as file:
-            return marshal.load(file), descriptors
+            return marshal.loads(file.read(int.from_bytes(length, sys.byteorder))), descriptors
     except (ConnectionError, EOFError):
         for descriptor in descriptors:
             os.close(descriptor)

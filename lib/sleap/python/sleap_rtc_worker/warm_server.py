@@ -9,6 +9,7 @@ Closing the input also counts as `0`, and the server exits once it has no client
 """
 
 import contextlib
+import functools
 import gc
 import hashlib
 import importlib
@@ -32,7 +33,8 @@ from .warm_fork import run_fork
 # How often an idle server checks that its packages are still the installed ones.
 RECHECK_S = 60
 OOM_SCORE = Path("/proc/self/oom_score_adj")
-POLL_S = 0.01
+# The longer interval finds a dead fork whose socket one of its children keeps open.
+POLL_S, RARE_POLL_S = 0.01, 0.5
 # These are on the stack when a model is loaded, so the index in `preload` must have their files.
 PREDICTING_PROGRAMS = ("prediction_entry", "tracking_entry", "predict_shard")
 WORKER = 0
@@ -112,7 +114,8 @@ def serve_clients(
     sources: list[Any] = [server, WORKER]
     unanswered = 0
     while True:
-        readable = select.select([*sources, *pool.links], [], [], POLL_S)[0]
+        is_quiet = pool.links and not pool.must_poll and unanswered == 0
+        readable = select.select([*sources, *pool.links], [], [], RARE_POLL_S if is_quiet else POLL_S)[0]
         if WORKER in readable:
             order = os.read(WORKER, 1)
             pool.allow_reuse(order == b"1")
@@ -156,7 +159,13 @@ def exit_with_worker(serving: threading.Lock) -> None:
 def installed_packages() -> set[tuple[str, int]]:
     """Changes if a package is upgraded. A fork would then mix its old and new modules."""
     folders = [path for path in sys.path if os.path.isdir(path) and os.access(path, os.R_OK)]
-    entries = (entry for folder in folders for entry in os.scandir(folder))
+    return packages_in(tuple((folder, os.stat(folder).st_ctime_ns) for folder in folders))
+
+
+@functools.lru_cache(1)
+def packages_in(dated_folders: tuple[tuple[str, int], ...]) -> set[tuple[str, int]]:
+    """An installer replaces a package's record, which changes the date of the folder that has it."""
+    entries = (entry for folder, _ in dated_folders for entry in os.scandir(folder))
     records = (entry for entry in entries if entry.name.endswith(".dist-info"))
     return {(record.path, record.stat().st_mtime_ns) for record in records}
 
