@@ -16,7 +16,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { withinOr } from "../../os/deadline.ts";
-import { infoIfPresent, removeTree } from "../../os/folder_content.ts";
+import { removeTree } from "../../os/folder_content.ts";
 import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess, isSafeToSignal } from "../../os/process_identity.ts";
@@ -65,9 +65,9 @@ export class WarmFolder {
     inputs: readonly string[],
   ): Promise<void> {
     const inView = (path: string) => join(this.view, relative(dirname(task.path), path));
-    await Deno.mkdir(inView(task.path));
+    Deno.mkdirSync(inView(task.path));
     for (const path of inputs) {
-      if (await infoIfPresent(path) !== undefined) await linkTree(path, inView(path));
+      if (existsSync(path)) await linkTree(path, inView(path), Deno.lstatSync(path));
     }
     linkFolder(this.#transitOf(basename(task.path)), inView(task.output));
   }
@@ -84,12 +84,15 @@ export class WarmFolder {
   }
 }
 
-async function linkTree(source: string, target: string): Promise<void> {
-  const { isDirectory, isSymlink } = await Deno.lstat(source);
+async function linkTree(
+  source: string,
+  target: string,
+  { isDirectory, isSymlink }: Pick<Deno.DirEntry, "isDirectory" | "isSymlink">,
+): Promise<void> {
   if (isDirectory) {
-    await Deno.mkdir(target, { recursive: true });
-    for await (const { name } of Deno.readDir(source)) {
-      await linkTree(join(source, name), join(target, name));
+    Deno.mkdirSync(target, { recursive: true });
+    for (const entry of Deno.readDirSync(source)) {
+      await linkTree(join(source, entry.name), join(target, entry.name), entry);
     }
     return;
   }

@@ -79,6 +79,9 @@ type TaskFiles = Pick<JobFolder, "path" | "output" | "visibleFiles"> & { readonl
 
 /** Everything that decides what a process runs and sees. */
 interface Setup {
+  readonly server: RunnerCommand;
+  /** The plan without its sandbox. */
+  readonly open: RunPlan;
   readonly plan: RunPlan;
   readonly files: readonly string[];
 }
@@ -283,14 +286,18 @@ export class WarmSlot {
   async #setupOf(server: RunnerCommand, inputs: readonly string[]): Promise<Setup> {
     const { pythonPackage, sandbox, jobs } = this.#options;
     const { shared, view } = this.#folder;
-    const open = await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
+    // Each run checks the package's files itself.
+    const known = this.#running?.setup;
+    const open = known !== undefined && isDeepStrictEqual(known.server, server)
+      ? known.open
+      : await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
     const plan = await sandbox?.confine(open, {
       programs: [],
       inputs: [],
       outputs: [shared],
       view: { source: view, path: jobs, inputs },
     }, this.isBusy && this.#job?.hasSiblings ? this.#job.id : undefined) ?? open;
-    return { plan, files: await mountedFiles(plan, jobs) };
+    return { server, open, plan, files: await mountedFiles(plan, jobs) };
   }
 
   /** Replaces the process. The new one counts as a standby unless a run has the slot. */
