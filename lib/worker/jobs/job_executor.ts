@@ -143,12 +143,11 @@ export class JobExecutor {
   /** Finds the warm processes from before a restart, and which of the jobs `left` runs in each. */
   async takeUp(left: readonly RecoveredJob[]): Promise<void> {
     const names = (await ownEntries(this.#options.folder, WARM_NAME)).map((path) => basename(path));
-    await Promise.all(names.map((name) => this.#warmSlot(name).takeUp()));
-    for (const { jobId, warmPid } of left) {
-      const slot = warmPid && this.#warm.values().find(({ pid }) => pid === warmPid);
-      if (!slot) continue;
-      slot.hold(jobId);
-      this.#recoveredWarm.set(jobId, slot);
+    for (const slot of names.map((name) => this.#warmSlot(name))) {
+      for (const { jobId } of await slot.takeUp(left)) {
+        slot.hold(jobId);
+        this.#recoveredWarm.set(jobId, slot);
+      }
     }
     await this.#updatePythonPackage();
   }

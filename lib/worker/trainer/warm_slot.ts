@@ -159,12 +159,21 @@ export class WarmSlot {
     return this.#endIf(() => this.#running?.isStandby === true);
   }
 
-  /** Finds the process from before a restart. */
-  takeUp(): Promise<void> {
-    return this.#tidy(async () => {
+  /**
+   * Finds the process from before a restart, and returns those of the runs that were given it. Even if it
+   * has ended, they need its folder: for their results, their memory grants and the sandbox of a retry.
+   */
+  async takeUp<Run extends { readonly warmPid?: number | undefined }>(
+    runs: readonly Run[],
+  ): Promise<Run[]> {
+    let own: Run[] = [];
+    await this.#tidy(async () => {
+      const leader = await this.#folder.run.trainer();
+      own = runs.filter(({ warmPid }) => leader !== undefined && warmPid === leader.pid);
       this.#adopted = await findWarmProcess(this.#folder);
-      if (this.#adopted === undefined) await this.#end();
+      if (this.#adopted === undefined && own.length === 0) await this.#end();
     });
+    return own;
   }
 
   /** Marks the slot as busy with a run from before a restart. */

@@ -326,3 +326,19 @@ for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
     }, { files: { ...exportsWith(fault), "h5py.py": "def File(*_): raise OSError" } });
   }
 }
+
+test("a task that has outlived its process keeps that folder across a restart", async (scene) => {
+  const client = await scene.lab.client();
+  await scene.predict(client, task(1));
+  const pid = await scene.warmPid();
+  await Deno.mkdir(join(scene.packages, "sleap_io-9.0.dist-info"));
+  await scene.start(client, task(2), WAITS);
+  await until("the process to end", () => !isAlive(pid));
+  await scene.lab.nextLife();
+  ok(existsSync(join(scene.warmFolder, "shared")));
+  const next = await scene.lab.client();
+  next.follow(task(2), 0);
+  await Deno.writeTextFile(join(scene.packages, "sleap_nn", "go"), "");
+  await scene.result(next, task(2));
+  equal(existsSync(scene.warmFolder), false);
+});
