@@ -3,7 +3,8 @@
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { QueueStatus } from "../../client/job/queue_status.ts";
 import type { StateCounts } from "../../keeper/core/job_summary.ts";
-import type { NextStep } from "../../keeper/core/next_step.ts";
+import { areResultsMissing, type NextStep } from "../../keeper/core/next_step.ts";
+import type { Task } from "../../keeper/core/task_record.ts";
 import type { PartRole } from "../../protocol/job/run.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { jobAccess, type JobParty } from "../../protocol/member/job_access.ts";
@@ -36,7 +37,8 @@ export interface TaskView {
   readonly state: ViewState;
   /**
    * `away`: it is queued, but no computer that has its inputs is online. `reserved`: it is queued, and
-   * its inputs are being sent to its worker. `lost`: it has failed because its machine or trainer died.
+   * its inputs are being sent to its worker. `lost`: it has failed because its machine or trainer died,
+   * or its results were not downloaded and no worker has them any more.
    */
   readonly detail?: "away" | "reserved" | "lost" | undefined;
   /** The worker that runs it or ran it. */
@@ -139,6 +141,19 @@ export function countsText(
 /** Returns whether a task or job is queued or running. */
 export function isActive({ state }: Pick<TaskView, "state">): boolean {
   return state === "queued" || state === "running";
+}
+
+/**
+ * Shows a task as lost if its results can no longer be downloaded. Its record still says that it has
+ * succeeded, so that no keeper repeats it.
+ */
+export function markMissingResults(view: TaskView, task: Task): TaskView {
+  // Only the merge reads a shard's results, and it fails by itself if it lacks them.
+  if (view.role === "shard" || !view.next || !areResultsMissing(task, view.next)) return view;
+  const { expiresAtMs: _, ...rest } = view;
+  const failure = "It finished, but no worker has its results any more. " +
+    "They were lost or removed, have expired, or were downloaded to another computer.";
+  return { ...rest, state: "failed", detail: "lost", failure };
 }
 
 /** Returns the view of a task that is addressed as a job of its own. */

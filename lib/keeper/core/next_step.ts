@@ -22,7 +22,7 @@ import {
   taskState,
   validResults,
 } from "./task_record.ts";
-import { areResultsGone } from "./task_results.ts";
+import { areResultsDenied, areResultsGone } from "./task_results.ts";
 
 /** What the answer depends on besides the task's record. */
 export interface RoomFacts {
@@ -74,7 +74,9 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
   }
   const results = state === "succeeded" ? validResults(task) : [];
   const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
-  if (results.some((one) => isServed(one, room))) return { actor: "owner", ...expiry };
+  if (results.some((one) => isServed(one, room))) {
+    return areResultsDenied(task) ? { actor: "nobody" } : { actor: "owner", ...expiry };
+  }
 
   // It needs another run, or the return of a worker.
   const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };
@@ -86,6 +88,7 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
     return { actor: "submitter", ...wait };
   }
   if (results.length > 0) {
+    if (areResultsDenied(task)) return { actor: "nobody" };
     const workers = [...new Set(results.flatMap((one) => workersWith(one)))];
     return { actor: "offline_workers", workers, have: "results", ...expiry };
   }
@@ -100,6 +103,11 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
 /** Returns whether the step's time is up, with no worker online that could still take it. */
 export function isAbandoned(step: NextStep, wallMs: number): boolean {
   return (step.actor === "submitter" || step.actor === "offline_workers") && wallMs >= step.untilMs;
+}
+
+/** Returns whether a task has succeeded, but no download is known and none is possible any more. */
+export function areResultsMissing(task: Task, step: NextStep): boolean {
+  return step.actor === "nobody" && taskState(task) === "succeeded" && !isClosedTask(task);
 }
 
 function isServed(run: Run, room: RoomFacts): boolean {

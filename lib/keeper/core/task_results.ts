@@ -6,7 +6,14 @@ import type { Run } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 import { areFilesLost, durableCopies, lacksFiles, removersOf, workersWith } from "./run_copies.ts";
-import { keepersOf, resultRuns, type Task, taskState, validResults } from "./task_record.ts";
+import {
+  keepersOf,
+  resultRuns,
+  type Task,
+  taskState,
+  TEMPORARY_RANK,
+  validResults,
+} from "./task_record.ts";
 
 /** The tasks in a task's `after`, in that order. A keeper may lack some. */
 export type Dependencies = readonly (Task | undefined)[];
@@ -28,6 +35,20 @@ export function areResultsGone(
 ): boolean {
   return taskState(task) === "succeeded" && !isPublicationId(task.info.id) &&
     validResults(task).every((run) => workersWith(run, poolOf).length === 0);
+}
+
+/**
+ * Returns whether the workers have denied an open task whose results the record still lists. A laptop
+ * marks no copy of an old run as lost, because that would repeat a task that may have been downloaded
+ * elsewhere. A temporary worker's denial proves nothing, since its pool keeps its runs.
+ */
+export function areResultsDenied(task: Task): boolean {
+  const { holders, failure } = task.record;
+  if (holders.length === 0 || holders.some(({ has }) => has !== "nothing")) return false;
+  const hasDenied = (worker: PeerId) =>
+    holders.some((one) => one.worker === worker && one.rank < TEMPORARY_RANK);
+  return failure !== undefined ||
+    validResults(task).every((run) => workersWith(run).every(hasDenied));
 }
 
 /**

@@ -176,6 +176,24 @@ const CASES: [string, Scene, RegExp][] = [
     { record: DONE, answer: UNKNOWN },
     /^job_refused.*downloaded elsewhere, or have expired/,
   ],
+  [
+    "results that a worker has denied before it went offline",
+    { record: { ...DONE, holders: held("nothing", A) }, online: [B], canRun: true },
+    /^worker_lost.*No worker has its results/,
+  ],
+  [
+    "the download of results that were lost, and can be made again",
+    {
+      record: {
+        runs: [
+          run(1, "succeeded", { corrections: [{ worker: A.peer_id, version: 1, state: "lost" }] }),
+        ],
+      },
+      answer: refusal(new Failure("job_refused", "The job's results are not on this worker")),
+      rules: FETCH,
+    },
+    /^job_refused.*were lost. To make them again/,
+  ],
 ];
 
 for (const [name, scene, expected] of CASES) {

@@ -32,7 +32,7 @@ import {
   SECOND_MS,
 } from "../../../base/time.ts";
 import type { JobState } from "../../../client/core/job_state.ts";
-import { isAbandoned } from "../../../keeper/core/next_step.ts";
+import { areResultsMissing, isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
 import { removersOf, workersWith } from "../../../keeper/core/run_copies.ts";
 import {
@@ -421,6 +421,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const task = this.#task;
     const refusal = this.#refusal()?.refusal;
     if (refusal?.kind === "worker_lost") return this.#offlineFailure(wallMs) ?? refusal;
+    // A worker that has lost the results cannot tell that from a wrong ID.
+    if (refusal?.kind === "job_refused" && isRepeated(task)) {
+      return deletedResults(task, refusal) ?? refusal;
+    }
     if (refusal !== undefined) return refusal;
     if (taskState(task) === "failed") {
       return new Failure("job_failed", `${this.#id} never ran: ${failureReason(task)}`);
@@ -438,6 +442,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (workersToAsk(run, scheduler.presence).length > 0) return undefined;
     if (workersWith(run).length === 0) return deletedResults(task, undefined);
     const step = scheduler.nextStep(task);
+    if (areResultsMissing(task, step)) {
+      const problem = "No worker has its results any more. Submit the job again.";
+      return new Failure("worker_lost", `Cannot download ${this.#id}. ${problem}`);
+    }
     const have = run.end?.state === "succeeded" ? "results" : "run";
     const text = step.actor === "offline_workers"
       ? nextStepText(this.#id, step, wallMs)
@@ -515,7 +523,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (!isRunLost && waitedMs < reattachMs) return undefined;
     const hasResults = taskState(task) === "succeeded";
     const offline = hasResults ? this.#offlineFailure(wallMs) : undefined;
-    const isLast = !this.#room.mayRestart(task) || !mayRunAgain(task) || isClosedTask(task);
+    const isLast = !this.#room.mayRestart(task) || !mayRunAgain(task) || isClosedTask(task) ||
+      areResultsMissing(task, this.#room.scheduler.nextStep(task));
     if (isLast) return offline ?? failure;
     if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
       return undefined;
