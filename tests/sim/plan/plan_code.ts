@@ -2,6 +2,8 @@
 
 import { TaskFollower } from "../../../lib/api/follow/core/task_follower.ts";
 import { claimedChange } from "../../../lib/keeper/core/claim_reading.ts";
+import { evictableTasks } from "../../../lib/keeper/core/eviction_choice.ts";
+import { areResultsMissing } from "../../../lib/keeper/core/next_step.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { originRuns } from "../../../lib/keeper/core/task_results.ts";
 import { taskExpiryMs } from "../../../lib/keeper/core/task_expiry.ts";
@@ -11,7 +13,9 @@ import { workersNeeded } from "../../../lib/pool/core/demand.ts";
 export const PLAN_CODE = {
   TaskScheduler,
   TaskFollower,
+  areResultsMissing,
   claimedChange,
+  evictableTasks,
   originRuns,
   taskExpiryMs,
   workersNeeded,

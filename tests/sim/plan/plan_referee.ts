@@ -27,6 +27,11 @@
  *  9. After every step, each open task has somebody responsible for it. A keeper that `nextStep` names
  *     acts, and no keeper has deleted the last copy of the inputs. After the deadline, every task has
  *     finished on its laptop and on every worker.
+ * 10. Without `can_resend`, a keeper evicts inputs only if a lasting worker in its reach has them. For 15
+ *     seconds after a change in the room, it may still count on a worker that is gone. An eviction
+ *     makes a task need its laptop only if it took the last copy, or if the other copy is lost.
+ * 11. In a calm room, a personal computer shows a result as available only if a worker has it, or if a
+ *     worker that may have it cannot be asked. It never shows a result as missing that a keeper serves.
  *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
@@ -37,6 +42,7 @@
  *
  * A wipe counts as the loss of a machine, but leaves nothing to wait for. It may fail a task whose
  * downloaded dependency is then on no disk. A laptop that hears of it a week later repeats nothing.
+ * Without `can_resend`, a laptop's inputs change after the handover, so it cannot make up for any loss.
  */
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
@@ -65,7 +71,7 @@ import {
 } from "../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
-import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
+import type { Role, SimHost, SimRequest, SimRun } from "./sim_host.ts";
 import type { SimRoom } from "./sim_room.ts";
 
 /** The time allowed for a link to open, a view to catch up and a query to be answered. */
@@ -88,6 +94,8 @@ export interface History {
   /** The hosts that have ever had its inputs, and those that have ever had its record. */
   readonly recipients: Set<SimHost>;
   readonly holders: Set<SimHost>;
+  /** The hosts that have deleted its inputs because it had an outcome. */
+  readonly releasers: Set<SimHost>;
   /** When each run was first recorded, and when its worker first denied it. */
   readonly eventsMs: Map<string, number>;
   readonly downloads: Set<SimRun>;
@@ -108,8 +116,8 @@ export interface History {
   maySeemForgotten: boolean;
   isReplicated: boolean;
   isCancelled: boolean;
-  /** Whether a keeper has evicted its inputs. That may make it wait for its laptop, but never fails it. */
-  wasEvicted: boolean;
+  /** For each eviction of its inputs, the other lasting workers that had them. */
+  readonly evictions: (readonly SimHost[])[];
   /** Whether its inputs have changed on some host. */
   isSpoiled: boolean;
   /** The latest expiry that a personal computer could have shown. */
@@ -130,6 +138,10 @@ export class PlanReferee {
     return [...this.#histories.values()];
   }
 
+  get evictions(): number {
+    return this.histories.reduce((sum, { evictions }) => sum + evictions.length, 0);
+  }
+
   /** Returns the history of a task. */
   of(info: TaskInfo): History {
     const history = this.#histories.get(info.id) ?? {
@@ -138,6 +150,7 @@ export class PlanReferee {
       keepers: new Set(),
       recipients: new Set(),
       holders: new Set(),
+      releasers: new Set(),
       eventsMs: new Map(),
       downloads: new Set(),
       witnesses: new Map(),
@@ -148,7 +161,7 @@ export class PlanReferee {
       maySeemForgotten: false,
       isReplicated: false,
       isCancelled: false,
-      wasEvicted: false,
+      evictions: [],
       isSpoiled: false,
       shownExpiryMs: 0,
     };
@@ -260,6 +273,41 @@ export class PlanReferee {
     const hasResult = history.runs.some(({ end }) => end?.state === "succeeded");
     const isOver = hasResult || history.isCancelled || this.mayFail(history);
     check(isElsewhere || isOver, 9, history, `loses its last inputs on ${host.name}`);
+    history.releasers.add(host);
+  }
+
+  /** Checks that a keeper may evict the inputs, given what is on the other disks. */
+  evicting(host: SimHost, info: TaskInfo): void {
+    const room = this.#room;
+    const history = this.of(info);
+    const others = room.hosts.filter((one) =>
+      one !== host && isLasting(one.role) && (one.inputs.has(info.id) || history.releasers.has(one))
+    );
+    const isViewStale = room.now - room.changedAt < SPREAD_MS;
+    const isCopied = others.some((one) => isViewStale || host.reaches(one));
+    const what = `is evicted by ${host.name}, although nobody can send its inputs again`;
+    check(isCopied || info.can_resend === true, 10, history, what);
+    history.evictions.push(others);
+  }
+
+  /** Describes what is wrong with showing a task's undownloaded result as missing, or as available. */
+  misreported(client: SimHost, info: TaskInfo, isShownMissing: boolean): string | undefined {
+    const room = this.#room;
+    const history = this.of(info);
+    const results = history.runs.filter(({ end }) => end?.state === "succeeded");
+    const sources = room.workersAt(client).filter((one) =>
+      results.some((run) => room.serves(one, run))
+    );
+    if (isShownMissing) {
+      const keeper = sources.find(({ journal }) => journal.has(info.id));
+      return keeper &&
+        report(11, history, `is missing on ${client.name}, but ${keeper.name} has it`);
+    }
+    const mayBeOffline = [...history.holders, ...results.map(({ host }) => host)]
+      .flatMap((one) => (one.role === "seat" ? room.pool : room.host(one.id)) ?? [])
+      .some(({ isClient, state }) => !isClient && state !== "on");
+    if (sources.length > 0 || mayBeOffline) return undefined;
+    return report(11, history, `is available on ${client.name}, but no worker has its result`);
   }
 
   /** A worker tells a personal computer that it does not know a task, which the record says it has had. */
@@ -279,9 +327,7 @@ export class PlanReferee {
    * promise covers one loss at a time.
    */
   recount(): void {
-    const workers = this.#room.hosts.filter(({ role, state }) =>
-      state === "on" && (role === "worker" || role === "pool")
-    );
+    const workers = this.#room.hosts.filter(({ role, state }) => state === "on" && isLasting(role));
     for (const history of this.histories) {
       const wasPromised = history.isReplicated ||
         history.keepers.values().some(({ state }) => state !== "lost");
@@ -393,7 +439,7 @@ export class PlanReferee {
       ? []
       : this.histories.filter((history) =>
         !history.isSpoiled && history.runs.length === 0 && history.info.after.length === 0 &&
-        !history.isCancelled && (!history.wasEvicted || this.#isOnWorker(history.info)) &&
+        !history.isCancelled && !this.#needsResend(history) &&
         history.info.runs_max > 1 && [...history.keepers].some(({ state }) => state === "on")
       );
     const offered = room.hosts.filter(({ hasGpu, state, entry }) =>
@@ -408,11 +454,10 @@ export class PlanReferee {
 
   /** Returns whether the room has promised to finish a task without its laptop. */
   isPromised(history: History): boolean {
-    const isKept = ({ info, keepers, isReplicated, wasEvicted }: History): boolean =>
-      (!wasEvicted || this.#isOnWorker(info)) && (isReplicated || [...keepers].some(({ state }) =>
-        state !== "lost"
-      )) &&
-      this.#dependenciesOf(info).every(isKept);
+    const isKept = (one: History): boolean =>
+      !this.#needsResend(one) &&
+      (one.isReplicated || one.keepers.values().some(({ state }) => state !== "lost")) &&
+      this.#dependenciesOf(one.info).every(isKept);
     return isKept(history) && !history.isCancelled && !this.isStranded(history) &&
       !this.isSpent(history);
   }
@@ -426,21 +471,22 @@ export class PlanReferee {
 
   /**
    * Returns whether a task's result is on a lost machine, and nobody may make it again: the task has a
-   * single run, or only a laptop has its or a dependency's inputs, and its deadline has passed or it seems
-   * forgotten.
+   * single run, or only a laptop has its or a dependency's inputs, and its deadline has passed.
    */
-  isSpent({ info, runs, maySeemForgotten }: History): boolean {
+  isSpent({ info, runs }: History): boolean {
     const isKept = this.#room.hosts.some(({ isClient, state, inputs }) =>
       !isClient && state === "on" && inputs.has(info.id)
     );
-    const isLate = maySeemForgotten || this.#room.wallMs >= this.deadlineMs(info);
+    const isLate = this.#room.wallMs >= this.deadlineMs(info);
     const lacksDependency = this.#dependenciesOf(info).some((one) => this.isSpent(one));
     return (info.runs_max === 1 || (isLate && (!isKept || lacksDependency))) &&
       runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
   }
 
   /** Returns whether a task waits for files that only a lost machine may have, perhaps through a dependency. */
-  isStranded({ info, isSpoiled, maySeemForgotten, runs, recipients }: History): boolean {
+  isStranded(history: History): boolean {
+    const { info, maySeemForgotten, runs, recipients } = history;
+    const isSpoiled = history.isSpoiled || this.#hasLostInputs(history);
     // Nobody can know whether a lost keeper still has the inputs, or whether its disk was wiped.
     const isHeldByLost = this.#room.hosts.some((host) => {
       const { state, role } = this.#room.host(host.id) ?? host;
@@ -462,9 +508,7 @@ export class PlanReferee {
 
   /** Describes the first promise that the workers have not kept yet, if any. */
   unfinished(): string | undefined {
-    const workers = this.#room.hosts.filter(({ role, state }) =>
-      state === "on" && (role === "worker" || role === "pool")
-    );
+    const workers = this.#room.hosts.filter(({ role, state }) => state === "on" && isLasting(role));
     for (const history of this.histories) {
       if (!this.isPromised(history) || history.downloads.size > 0) continue;
       const { info, isReplicated } = history;
@@ -486,9 +530,10 @@ export class PlanReferee {
   }
 
   /** Returns whether a task has a real reason to fail. */
-  mayFail({ info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency }: History): boolean {
+  mayFail(history: History): boolean {
+    const { info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency } = history;
     if (maySeemForgotten || hasExpiredDependency) return true;
-    if (this.#wasOverdue(info)) return true;
+    if (this.#wasOverdue(info) || this.#hasLostInputs(history)) return true;
     if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
       return runs.length === 0 || runs.some((run) => !this.#isServed(run) || !run.end?.digest);
@@ -532,10 +577,23 @@ export class PlanReferee {
     return after.flatMap((id) => this.#histories.get(id) ?? []);
   }
 
+  /** Returns whether an eviction has taken the workers' last copy, or has left only one that is lost. */
+  #needsResend({ info, evictions }: History): boolean {
+    return evictions.some((others) => others.every(({ state }) => state === "lost")) &&
+      !this.#isOnWorker(info);
+  }
+
+  /** Returns whether the loss of a disk, and no eviction alone, has taken what a laptop cannot replace. */
+  #hasLostInputs({ info, recipients, runs }: History): boolean {
+    if (info.can_resend || this.#isOnWorker(info)) return false;
+    return recipients.values().some(({ state, role }) => state === "lost" || role === "seat") ||
+      runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
+  }
+
   /** Returns whether a lasting worker has a task's inputs or a valid result of it. */
   #isOnWorker({ id }: TaskInfo): boolean {
     return this.#room.hosts.some(({ role, state, inputs, copies }) =>
-      (role === "worker" || role === "pool") && state !== "lost" &&
+      isLasting(role) && state !== "lost" &&
       (inputs.has(id) || copies.values().some((run) => run.info.id === id && !this.isOutdated(run)))
     );
   }
@@ -593,6 +651,10 @@ export function stateOn({ journal }: SimHost, { id, after }: TaskInfo): TaskStat
 
 function isHolder({ record }: Task, host: SimHost): boolean {
   return record.holders.some(({ worker, has }) => worker === host.id && has !== "nothing");
+}
+
+function isLasting(role: Role): boolean {
+  return role === "worker" || role === "pool";
 }
 
 function machinesOf(hosts: readonly SimHost[]): number {

@@ -65,15 +65,15 @@ export function replacesWorkers(seed: number): boolean {
 /** Runs one seed. `virtualMs` excludes the days on which every machine is off. */
 export function simulatePlans(
   options: PlanOptions,
-): { violation: string | undefined; virtualMs: number } {
+): { violation: string | undefined; virtualMs: number; evictions: number } {
   const world = new PlanWorld(options);
   try {
     world.run();
-    return { violation: undefined, virtualMs: world.virtualMs };
+    return { violation: undefined, virtualMs: world.virtualMs, evictions: world.referee.evictions };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     const violation = `Plans, at ${Math.floor(world.room.now / SECOND_MS)} s: ${error.message}`;
-    return { violation, virtualMs: world.virtualMs };
+    return { violation, virtualMs: world.virtualMs, evictions: world.referee.evictions };
   }
 }
 
@@ -152,7 +152,8 @@ class PlanWorld implements ReplacedWorld {
     this.#startAll(() => true);
     this.#commands?.calm();
     this.#await(() =>
-      this.#commands?.running() ?? this.#undelivered("laptop") ?? referee.disagreement() ??
+      this.#misreported() ?? this.#commands?.running() ?? this.#undelivered("laptop") ??
+        referee.disagreement() ??
         this.#unrest()
     );
 
@@ -255,6 +256,7 @@ class PlanWorld implements ReplacedWorld {
     plan(room.between(0, 16), () => this.#fault());
     plan(room.between(-1, 3), () => this.#cancel());
     plan(room.oneIn(3) ? 0 : 1, () => this.#lose());
+    plan(room.oneIn(4) ? 0 : room.between(2, 12), () => this.#exceedQuota());
     if (this.#hasInputFaults) plan(room.between(1, 4), () => this.#inputFault());
     // A replacement begins while tasks are still waiting.
     const seconds = this.#isReplaced ? Math.max(...submissions) / SECOND_MS + 15 : TROUBLE_S;
@@ -354,10 +356,26 @@ class PlanWorld implements ReplacedWorld {
         return room.closeLinks(host);
       case "disk":
         host.isFull = true;
-        if (!host.isClient && room.oneIn(2)) keeper.evictInputs();
         return room.oneIn(2) ? this.#later(() => host.isFull = false) : undefined;
       default:
         fault satisfies never;
+    }
+  }
+
+  /** One keeper reaches its quota, or all do at once, as in a shared home folder. */
+  #exceedQuota(): void {
+    const { room } = this;
+    const hosts = this.#hosts(({ isClient, state, inputs }) =>
+      !isClient && state === "on" && inputs.size > 0
+    );
+    const chosen = pick(hosts, room.random);
+    const isShared = room.oneIn(2);
+    for (const host of hosts.filter((one) => isShared || one === chosen)) {
+      room.note(`### ${host.name} reaches its quota`);
+      this.keepers.get(host)?.evictInputs();
+      if (!room.oneIn(3)) continue;
+      host.isFull = true;
+      this.#later(() => host.isFull = false);
     }
   }
 
@@ -543,9 +561,9 @@ class PlanWorld implements ReplacedWorld {
     for (const host of this.#hosts((host) => host.role === role)) {
       for (const history of referee.histories) {
         if (!isDue(host, history) || (role === "desktop" && history.downloads.size > 0)) continue;
-        const scheduler = this.keepers.get(host)?.scheduler;
-        const task = scheduler?.get(history.info.id);
-        const state = task && taskState(task);
+        const keeper = this.keepers.get(host);
+        const task = keeper?.scheduler.get(history.info.id);
+        const state = task && (keeper?.showsMissing(task) ? "failed" : taskState(task));
 
         const isExpired = history.forgotten.size > 0 && task?.record.failure !== undefined;
         const isOver = (task !== undefined && isClosedTask(task)) || isExpired ||
@@ -553,6 +571,18 @@ class PlanWorld implements ReplacedWorld {
           (state === "failed" && (referee.mayFail(history) || history.downloads.size > 0)) ||
           (state === "succeeded" && (this.#isLeft(history) || referee.isSpent(history)));
         if (!isOver) return report(1, history, `is ${state ?? "unknown"} on ${host.name}`);
+      }
+    }
+    return undefined;
+  }
+
+  /** Describes the first result about which a personal computer misleads its user, if any. */
+  #misreported(): string | undefined {
+    for (const [host, keeper] of this.keepers) {
+      for (const task of host.isClient ? keeper.scheduler.tasks : []) {
+        if (taskState(task) !== "succeeded" || isClosedTask(task)) continue;
+        const reason = this.referee.misreported(host, task.info, keeper.showsMissing(task));
+        if (reason !== undefined) return reason;
       }
     }
     return undefined;

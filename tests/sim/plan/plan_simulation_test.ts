@@ -3,11 +3,14 @@
 import assert from "node:assert/strict";
 import { replacesWorkers, simulatePlans } from "./plan_simulation.ts";
 
-Deno.test("plans: 30 seeds keep the invariants", () => {
+Deno.test("plans: 30 seeds keep the invariants, and a third of them evict inputs", () => {
+  let evicting = 0;
   for (let seed = 1; seed <= 30; seed++) {
-    const { violation } = simulatePlans({ seed });
+    const { violation, evictions } = simulatePlans({ seed });
     assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
+    if (evictions > 0) evicting++;
   }
+  assert.ok(evicting >= 10, `only ${evicting} seeds evict`);
 });
 
 Deno.test("plans: 20 more seeds replace all workers, and lose nothing", () => {

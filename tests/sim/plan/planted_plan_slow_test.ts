@@ -8,9 +8,16 @@ import { PLANTED_IN_PLANS } from "../planted/planted_plans.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
 import { simulatePlans } from "./plan_simulation.ts";
 
-const SEEDS = 300;
+/** The rarest fault shows in under 1% of the seeds. A test ends with the first that finds it. */
+const SEEDS = 1_000;
 const MODULES: Record<string, string[]> = {
-  "keeper/core": ["scheduler.ts", "task_results.ts", "task_expiry.ts"],
+  "keeper/core": [
+    "eviction_choice.ts",
+    "next_step.ts",
+    "scheduler.ts",
+    "task_results.ts",
+    "task_expiry.ts",
+  ],
   "pool/core": ["demand.ts"],
   "api/follow/core": ["task_follower.ts"],
 };

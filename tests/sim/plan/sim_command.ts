@@ -85,7 +85,10 @@ export class SimCommand {
     if (!(error instanceof Failure)) return false;
     // It must say that the results are gone, and not just repeat a worker's refusal.
     const isGone = error.kind === "job_refused" && !(error instanceof UnknownRun);
-    if (isGone) return this.#stage.referee.of(this.#info).forgotten.size > 0;
+    if (isGone) {
+      return this.#stage.referee.of(this.#info).forgotten.size > 0 ||
+        this.keeper.showsMissing(task);
+    }
     if (error.kind === "job_cancelled") return taskState(task) === "cancelled";
     if (taskState(task) !== "succeeded") return taskState(task) === "failed";
     // A cancelled task does not run again, so its result can be out of reach for good.

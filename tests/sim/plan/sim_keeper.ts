@@ -4,7 +4,6 @@ import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../lib/files/core/retention.ts";
-import { evictableTasks } from "../../../lib/keeper/core/eviction_choice.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -197,14 +196,19 @@ export class SimKeeper implements Member {
   evictInputs(): void {
     const host = this.#host;
     const held = [...this.scheduler.tasks].filter(({ hasInputs }) => hasInputs);
-    const ids = evictableTasks(held, host.id, this.scheduler);
+    const ids = this.#stage.code.evictableTasks(held, host.id, this.scheduler);
     for (const { info } of held.filter(({ info }) => ids.includes(info.id))) {
-      if (host.work?.info.id === info.id) continue;
-      this.#stage.referee.of(info).wasEvicted = true;
+      if (host.work?.info.id === info.id || !this.#isAlive) continue;
+      this.#stage.referee.evicting(host, info);
       host.inputs.delete(info.id);
       host.evicted.add(info.id);
       this.step({ type: "inputs_evicted", id: info.id });
     }
+  }
+
+  /** Returns whether its user is told that a task's results can no longer be downloaded. */
+  showsMissing(task: Task): boolean {
+    return this.#stage.code.areResultsMissing(task, this.scheduler.nextStep(task));
   }
 
   /** Takes no more runs, and starts to hand over. */
@@ -415,6 +419,7 @@ export class SimKeeper implements Member {
         });
         if (effect.task.info.model !== undefined) return;
         this.#stage.referee.saved(host, effect.task);
+        if (host.role === "laptop") this.#changeOriginals(effect.task);
         for (const client of host.isClient ? [] : room.hosts) {
           if (isOwner(client, effect.task.info)) this.#tell(client, effect.task);
         }
@@ -448,6 +453,12 @@ export class SimKeeper implements Member {
       default:
         effect satisfies never;
     }
+  }
+
+  /** Without `can_resend`, the owner changes the inputs as soon as a worker has confirmed its copy. */
+  #changeOriginals({ info, record }: Task): void {
+    if (info.can_resend || !record.holders.some(({ has }) => has === "inputs")) return;
+    this.#host.spoiled.add(info.id);
   }
 
   #answer(to: SimHost, { query, ids }: Extract<SchedulerEffect, { type: "query" }>): void {

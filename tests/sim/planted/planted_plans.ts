@@ -5,6 +5,7 @@
 
 const DECISION = "keeper/core/task_decision.ts";
 const WORKER = "keeper/core/worker_policy.ts";
+const EVICTION = "keeper/core/eviction_choice.ts";
 const FOLLOWER = "api/follow/core/task_follower.ts";
 
 /** The fault's name, its file in `lib`, and the original and faulty text. */
@@ -95,4 +96,15 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
       'has === "inputs" &&',
     ],
   ],
+  10: [
+    ["all inputs count as resendable", EVICTION, "info.can_resend === true && ", ""],
+    ["all idle inputs are evicted", EVICTION, "[...new Set([...copied, ...others])]", "idle"],
+    ["two keepers rely on each other", EVICTION, "at > own && isResendable(task)", "at > own"],
+  ],
+  11: [[
+    "a missing result is shown as available",
+    "keeper/core/next_step.ts",
+    'step.actor === "nobody" &&',
+    "false &&",
+  ]],
 };
