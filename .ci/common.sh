@@ -69,6 +69,23 @@ explain() {
   printf 'Log of the step: %s\nRepeat the step: %s\n' "$log" "${repeat[$1]-$script $1}"
 }
 
+# Prints the checksum of each file in the checkout. That includes files that git ignores, such as a
+# server's database, but not build output and caches.
+list_tree() {
+  find . \( -path ./.git -o -path ./dist -o -name __pycache__ -o -name node_modules -o -name .venv \) \
+    -prune -o -type f -print0 | xargs -0 cksum | sort
+}
+list_tree >"$work/tree"
+
+check_tree() {
+  local changed
+  changed=$(list_tree | comm -3 "$work/tree" - | cut -d ' ' -f 3- | sort -u)
+  [ -n "$changed" ] || return 0
+  printf '\n== FAILED: the checkout changed during this run. Tests must use temporary folders.\n%s\n' \
+    "$changed"
+  return 1
+}
+
 end() {
   local status=$? name
   for name in "${!running[@]}"; do kill -- "-${running[$name]}" 2>/dev/null || true; done
@@ -85,6 +102,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 passed() {
+  check_tree
   stop_if_failed
   printf '\n%s passed in %d s\n' "$script" "$SECONDS"
 }
