@@ -12,9 +12,13 @@ import { parseArgs } from "node:util";
 import { SOFTWARE_VERSION } from "../lib/protocol/name/version.ts";
 import { addonOf } from "./compile/addon.ts";
 import { denoOutput } from "./compile/deno_command.ts";
+import { explainFailure } from "./compile/failure.ts";
 import { ASSETS, stage } from "./compile/stage.ts";
 import { type Target, targetOf, TARGETS } from "./compile/target.ts";
 import { V8_FLAGS } from "../lib/base/v8_flags.ts";
+import type { BundledPackage } from "./notices/component.ts";
+import { denoRuntime } from "./notices/embedded.ts";
+import { NOTICES } from "./notices/notices.ts";
 import { makeRelease } from "./release/release.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "..");
@@ -26,7 +30,8 @@ export function outputOf({ target }: Target): string {
 }
 
 /**
- * Compiles the program for `target` into the file `output`.
+ * Compiles the program for `target` into the file `output`, writes its notices beside it, and
+ * returns the packages that it contains.
  *
  * @param env Extra environment variables for `deno compile`.
  * @throws {Error} If a package or the runtime is unavailable.
@@ -35,10 +40,10 @@ export async function compile(
   target: Target,
   output: string,
   env: Readonly<Record<string, string>> = {},
-): Promise<void> {
+): Promise<BundledPackage[]> {
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-compile-" });
   try {
-    await stage([target], folder, ROOT);
+    const packages = await stage([target], folder, ROOT, { added: [denoRuntime(Deno.version)] });
     await denoOutput(
       [
         "compile",
@@ -60,12 +65,14 @@ export async function compile(
       folder,
       env,
     );
+    await Deno.copyFile(join(folder, NOTICES), `${output}.${NOTICES}`);
+    return packages;
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
 }
 
-if (import.meta.main) {
+async function main(): Promise<void> {
   const { values } = parseArgs({
     args: Deno.args,
     options: {
@@ -77,7 +84,7 @@ if (import.meta.main) {
     },
   });
   const { runtimes } = values;
-  const compileHere = (target: Target, output: string): Promise<void> =>
+  const compileHere = (target: Target, output: string): Promise<BundledPackage[]> =>
     compile(
       target,
       output,
@@ -105,4 +112,11 @@ if (import.meta.main) {
     await compileHere(target, output);
     report(output);
   }
+}
+
+if (import.meta.main) {
+  await main().catch((error: unknown) => {
+    process.stderr.write(explainFailure(error));
+    process.exitCode = 1;
+  });
 }

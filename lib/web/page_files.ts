@@ -3,14 +3,14 @@
 import { createRequire } from "node:module";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Plugin } from "esbuild";
+import type { Metafile, Plugin } from "esbuild";
 import { BUNDLED, IS_BUNDLE } from "../base/bundled.ts";
 
 /** Contents by file name. */
 export type PageFiles = ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
 
 /** The npm packages that the page is made of. */
-export const PAGE_PACKAGES: readonly string[] = [
+const PAGE_PACKAGES: readonly string[] = [
   "preact",
   "punycode",
   "string-width",
@@ -41,21 +41,26 @@ const BY_IMPORT_MAP: Plugin = {
  * @throws {Error} If the sources cannot be bundled.
  */
 export async function loadPageFiles(): Promise<PageFiles> {
-  if (!IS_BUNDLE) return await bundlePage();
+  if (!IS_BUNDLE) return (await bundlePage()).files;
   const folder = fileURLToPath(new URL(BUNDLED.page, import.meta.url));
   const entries = [...Deno.readDirSync(folder)];
   return new Map(entries.map(({ name }) => [name, Deno.readFileSync(join(folder, name))]));
 }
 
-async function bundlePage(): Promise<PageFiles> {
+/** Builds the page from its sources. The paths in `metafile` are relative to `folder`. */
+export async function bundlePage(): Promise<
+  { files: PageFiles; metafile: Metafile; folder: string }
+> {
+  const folder = fileURLToPath(new URL("./page", import.meta.url));
   const { build, stop } = await import("esbuild");
   try {
-    const { outputFiles } = await build({
-      absWorkingDir: fileURLToPath(new URL("./page", import.meta.url)),
+    const { outputFiles, metafile } = await build({
+      absWorkingDir: folder,
       entryPoints: ENTRIES,
       entryNames: "[name]",
       outdir: "out",
       write: false,
+      metafile: true,
       bundle: true,
       minify: true,
       format: "esm",
@@ -65,7 +70,10 @@ async function bundlePage(): Promise<PageFiles> {
       plugins: [BY_IMPORT_MAP],
       logLevel: "silent",
     });
-    return new Map(outputFiles.map((file) => [basename(file.path), new Uint8Array(file.contents)]));
+    const files = new Map(
+      outputFiles.map((file) => [basename(file.path), new Uint8Array(file.contents)]),
+    );
+    return { files, metafile, folder };
   } finally {
     await stop();
   }

@@ -6,7 +6,7 @@ const STACK = { RUST_MIN_STACK: String(32 * 1024 * 1024) };
 /**
  * Runs `deno` with `args`, and returns its standard output.
  *
- * @throws {Error} If it fails. The message includes the end of its standard error.
+ * @throws {Error} If it fails. The message includes its error, without the progress before it.
  */
 export async function denoOutput(
   args: readonly string[],
@@ -16,12 +16,11 @@ export async function denoOutput(
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [...args],
     cwd,
-    env: { ...STACK, NO_COLOR: "1", ...env },
+    env: { ...STACK, NO_COLOR: "1", RUST_LIB_BACKTRACE: "0", ...env },
     stdin: "null",
   }).output();
   const decoder = new TextDecoder();
   if (success) return decoder.decode(stdout);
-  throw new Error(
-    `Expected \`deno ${args.join(" ")}\` to succeed, got:\n${decoder.decode(stderr).slice(-4_000)}`,
-  );
+  const reason = decoder.decode(stderr).replace(/^.*?^error: /ms, "").slice(-4_000);
+  throw new Error(`\`deno ${args[0]}\` failed: ${reason}`);
 }

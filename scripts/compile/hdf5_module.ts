@@ -7,6 +7,9 @@ import { join } from "node:path";
 import type { Plugin } from "esbuild";
 import { BUNDLED } from "../../lib/base/bundled.ts";
 
+/** Matches the path of the script that has the module. */
+export const HDF5_SCRIPT = /h5wasm[/\\]dist[/\\]node[/\\]hdf5_util\.js$/;
+
 const EMBEDDED =
   /(?<=findWasmBinary\(\)\{return )binaryDecode\(('.*')\)(?=\}function getBinarySync)/s;
 
@@ -15,7 +18,7 @@ export function separateHdf5Module(folder: string): Plugin {
   return {
     name: "separate HDF5 module",
     setup({ onLoad }) {
-      onLoad({ filter: /h5wasm[/\\]dist[/\\]node[/\\]hdf5_util\.js$/ }, async ({ path }) => {
+      onLoad({ filter: HDF5_SCRIPT }, async ({ path }) => {
         const script = await Deno.readTextFile(path);
         const literal = EMBEDDED.exec(script)?.[1];
         if (literal === undefined) throw new Error(`${path} has no embedded WebAssembly module`);

@@ -10,6 +10,8 @@ import { buildBundle } from "../bundle.ts";
 import { executedLines } from "./bundle_lines.ts";
 import type { Executed } from "./profiles.ts";
 
+const ROOT = join(import.meta.dirname ?? ".", "..", "..");
+
 /** The bundle, with its command. */
 export class MeasuredProgram {
   readonly command: string;
@@ -48,7 +50,7 @@ export class MeasuredProgram {
     for (const name of globSync("*.js", { cwd: bundle })) {
       const path = join(bundle, name);
       const map = new SourceMap(JSON.parse(await Deno.readTextFile(`${path}.map`)));
-      if (map.payload.sources.some((source) => sources.has(resolve(bundle, source)))) {
+      if (map.payload.sources.some((source) => sources.has(resolve(ROOT, source)))) {
         program.#scripts.set(pathToFileURL(path).href, { path, map });
       }
     }
@@ -67,7 +69,7 @@ export class MeasuredProgram {
       const executed = profiles.get(url);
       if (executed === undefined) continue;
       for (const [source, lines] of executedLines(Deno.readTextFileSync(path), map, executed)) {
-        files.getOrInsert(resolve(this.#bundle, source), []).push(...lines);
+        files.getOrInsert(resolve(ROOT, source), []).push(...lines);
       }
     }
     return files;

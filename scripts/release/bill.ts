@@ -4,47 +4,31 @@
  */
 
 import { Buffer } from "node:buffer";
-
-/** An npm package in the binary. */
-export interface Material {
-  /** Its key in `deno.lock`: `NAME@VERSION` plus its resolved peer dependencies. */
-  readonly id: string;
-  readonly name: string;
-  readonly version: string;
-  /** The `license` field of its `package.json`, verbatim. */
-  readonly license: string | undefined;
-  /** As in `deno.lock`: `sha512-…`, in base64. */
-  readonly integrity: string;
-  /** Whether only some targets' binaries contain it. */
-  readonly isOptional: boolean;
-  /** The IDs of its dependencies. */
-  readonly dependencies: readonly string[];
-}
+import { TARGETS } from "../compile/target.ts";
+import { type BundledPackage, type Component, distinct, idOf } from "../notices/component.ts";
 
 /** The product that the bill describes. */
 export interface Product {
   readonly version: string;
-  readonly denoVersion: string;
+  readonly runtime: Component;
   /** The URL of the repository that publishes it. */
   readonly repository?: string | undefined;
   readonly madeAt: Date;
-  /** The IDs of its direct dependencies. */
-  readonly dependencies: readonly string[];
 }
 
-/** An SPDX licence expression, such as `(MIT AND Zlib)`. */
-const SPDX_EXPRESSION = /^\(?[\w.+-]+( (AND|OR|WITH) [\w.+-]+)*\)?$/;
-
-/** Returns a licence in CycloneDX form: an SPDX expression, or otherwise a plain name. */
-function licensesOf(license: string | undefined): object {
-  if (license === undefined) return {};
-  if (SPDX_EXPRESSION.test(license)) return { licenses: [{ expression: license }] };
-  return { licenses: [{ license: { name: license } }] };
-}
-
-/** Returns the package URL (purl). */
-function urlOf({ name, version }: Material): string {
-  return `pkg:npm/${name.replace("@", "%40")}@${version}`;
+function entryOf(component: Component): object {
+  const { name, version, license, copyright, purl, cpe, source } = component;
+  return {
+    type: "library",
+    "bom-ref": idOf(component),
+    name,
+    version,
+    copyright,
+    purl,
+    cpe,
+    licenses: [{ expression: license }],
+    externalReferences: [{ type: "source-distribution", url: source }],
+  };
 }
 
 /** Converts a `deno.lock` digest to a CycloneDX hash. */
@@ -54,9 +38,17 @@ function hashOf(integrity: string): object {
   return { alg: "SHA-512", content: Buffer.from(digest, "base64").toString("hex") };
 }
 
-/** Returns the bill for `product`, which consists of `materials` and the Deno runtime. */
-export function billOf(product: Product, materials: readonly Material[]): object {
-  const { version, denoVersion, repository } = product;
+/** Returns the bill for `product`, which consists of the `bundled` packages and its runtime. */
+export function billOf(product: Product, bundled: readonly BundledPackage[]): object {
+  const { version, runtime, repository } = product;
+  const packages = distinct(bundled);
+  const embedded = distinct([runtime, ...packages].flatMap(({ parts = [] }) => parts));
+  const dependenciesOf = ({ dependencies, parts = [] }: BundledPackage) => [
+    ...packages.filter((other) =>
+      dependencies.includes(other.name) || dependencies.includes(idOf(other))
+    ),
+    ...parts,
+  ];
   return {
     $schema: "http://cyclonedx.org/schema/bom-1.6.schema.json",
     bomFormat: "CycloneDX",
@@ -70,32 +62,23 @@ export function billOf(product: Product, materials: readonly Material[]): object
         name: "sleap-rtc",
         version,
         externalReferences: repository === undefined ? [] : [{ type: "vcs", url: repository }],
-        ...licensesOf("BSD-3-Clause"),
+        licenses: [{ expression: "BSD-3-Clause" }],
       },
     },
     components: [
-      {
-        type: "platform",
-        "bom-ref": "deno",
-        name: "deno",
-        version: denoVersion,
-        purl: `pkg:github/denoland/deno@v${denoVersion}`,
-        ...licensesOf("MIT"),
-      },
-      ...materials.map((material) => ({
-        type: "library",
-        "bom-ref": material.id,
-        name: material.name,
-        version: material.version,
-        scope: material.isOptional ? "optional" : "required",
-        hashes: [hashOf(material.integrity)],
-        purl: urlOf(material),
-        ...licensesOf(material.license),
+      { ...entryOf(runtime), type: "platform" },
+      ...packages.map((item) => ({
+        ...entryOf(item),
+        // Each binary has only its own addon.
+        scope: TARGETS.some(({ addon }) => addon === item.name) ? "optional" : "required",
+        hashes: [hashOf(item.integrity)],
       })),
+      ...embedded.map(entryOf),
     ],
     dependencies: [
-      { ref: "sleap-rtc", dependsOn: ["deno", ...product.dependencies] },
-      ...materials.map(({ id, dependencies }) => ({ ref: id, dependsOn: [...dependencies] })),
+      { ref: "sleap-rtc", dependsOn: [runtime, ...packages].map(idOf) },
+      { ref: idOf(runtime), dependsOn: runtime.parts?.map(idOf) },
+      ...packages.map((item) => ({ ref: idOf(item), dependsOn: dependenciesOf(item).map(idOf) })),
     ],
   };
 }

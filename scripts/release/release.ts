@@ -6,11 +6,13 @@
 import { join } from "node:path";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import type { Target } from "../compile/target.ts";
+import type { BundledPackage } from "../notices/component.ts";
+import { denoRuntime } from "../notices/embedded.ts";
+import { NOTICES } from "../notices/notices.ts";
 import { type AddonFiles, checkAddon } from "./addons_inside.ts";
 import { billOf } from "./bill.ts";
 import { checksumsOf } from "./checksums.ts";
 import { archiveName, BILL, binaryName, CHECKSUMS, INSTALLERS } from "./download.ts";
-import { findMaterials } from "./materials.ts";
 
 /** The default of `--from` in both install scripts. */
 const DEFAULT_SOURCE = /''(?= # Set by the release workflow)/;
@@ -21,8 +23,8 @@ export interface ReleaseOptions {
   readonly root: string;
   /** The URL of the repository that publishes the release. Its install scripts download from there. */
   readonly repository?: string | undefined;
-  /** Compiles the program for a target into a file. */
-  readonly compile: (target: Target, output: string) => Promise<void>;
+  /** Writes a target's binary to `output` and its notices beside it, and returns its packages. */
+  readonly compile: (target: Target, output: string) => Promise<BundledPackage[]>;
   /** The targets to build, each with the only addon that its binary may contain. */
   readonly addons: AddonFiles;
   /** Called with the name of each finished file. */
@@ -39,23 +41,24 @@ async function pack(folder: string, names: readonly string[], output: string): P
   throw new Error(`Expected tar to write ${output}, got: ${new TextDecoder().decode(stderr)}`);
 }
 
-/** Compiles for `target`, and puts the binary and the licence into an archive in `folder`. */
+/** Writes the archive for `target` to `folder`, and returns the packages in its binary. */
 async function makeArchive(
   folder: string,
   target: Target,
   { root, compile, addons }: ReleaseOptions,
-): Promise<string> {
+): Promise<BundledPackage[]> {
   const work = await Deno.makeTempDir({ prefix: "sleap-rtc-release-" });
   try {
     const binary = binaryName(target);
-    await compile(target, join(work, binary));
+    const packages = await compile(target, join(work, binary));
     await checkAddon(join(work, binary), target, addons);
     await Deno.copyFile(join(root, "LICENSE"), join(work, "LICENSE"));
-    await pack(work, [binary, "LICENSE"], join(folder, archiveName(target)));
+    await Deno.rename(join(work, `${binary}.${NOTICES}`), join(work, NOTICES));
+    await pack(work, [binary, "LICENSE", NOTICES], join(folder, archiveName(target)));
+    return packages;
   } finally {
     await Deno.remove(work, { recursive: true });
   }
-  return archiveName(target);
 }
 
 /**
@@ -75,23 +78,25 @@ export async function makeRelease(folder: string, options: ReleaseOptions): Prom
     names.push(name);
     report(name);
   };
-  for (const target of options.addons.keys()) add(await makeArchive(folder, target, options));
+  const packages: BundledPackage[] = [];
+  for (const target of options.addons.keys()) {
+    packages.push(...await makeArchive(folder, target, options));
+    add(archiveName(target));
+  }
   for (const name of INSTALLERS) {
     const script = await Deno.readTextFile(join(root, name));
     await Deno.writeTextFile(join(folder, name), script.replace(DEFAULT_SOURCE, `'${releases}'`));
     add(name);
   }
-  const { roots, materials } = await findMaterials(root);
   const product = {
     version: SOFTWARE_VERSION,
-    denoVersion: Deno.version.deno,
+    runtime: denoRuntime(Deno.version),
     repository,
     madeAt: new Date(),
-    dependencies: roots,
   };
   await Deno.writeTextFile(
     join(folder, BILL),
-    `${JSON.stringify(billOf(product, materials), null, 2)}\n`,
+    `${JSON.stringify(billOf(product, packages), null, 2)}\n`,
   );
   add(BILL);
   await Deno.writeTextFile(join(folder, CHECKSUMS), await checksumsOf(folder, names));

@@ -8,6 +8,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BUNDLED } from "../../../lib/base/bundled.ts";
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
+import { checkNotices } from "../../install/notices.ts";
 import { withFolder } from "../../support/condition.ts";
 import { LONG_HANG_MS } from "../../system/harness/condition.ts";
 import { endsWith } from "../../system/harness/stage.ts";
@@ -37,5 +38,6 @@ Deno.test({
         ...files.map((name) => `{"n":"${name}",`),
       ];
       for (const text of expected) ok(binary.includes(text), `The binary lacks ${text}`);
+      checkNotices(await readFile(`${output}.NOTICES.txt`, "utf8"), binary.toString("latin1"));
     }),
 });

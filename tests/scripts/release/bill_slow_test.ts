@@ -3,21 +3,24 @@
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import { join } from "node:path";
 import { Spec, Validation } from "@cyclonedx/cyclonedx-library";
+import { z } from "zod";
 import { TARGETS } from "../../../scripts/compile/target.ts";
-import { billOf, type Material } from "../../../scripts/release/bill.ts";
-import { findMaterials, reachedPackages } from "../../../scripts/release/materials.ts";
+import { stage } from "../../../scripts/compile/stage.ts";
+import type { BundledPackage } from "../../../scripts/notices/component.ts";
+import { denoRuntime } from "../../../scripts/notices/embedded.ts";
+import { billOf } from "../../../scripts/release/bill.ts";
+import { withFolder } from "../../support/condition.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "..", "..", "..");
 
-const PRODUCT = { version: "1.2.3", denoVersion: "2.9.6", madeAt: new Date(0), dependencies: [] };
+const PRODUCT = { version: "1.2.3", runtime: denoRuntime(Deno.version), madeAt: new Date(0) };
 
-const MATERIAL: Material = {
-  id: "@one/two@3.0.0_four@5.0.0",
+const MATERIAL: BundledPackage = {
   name: "@one/two",
   version: "3.0.0",
   license: "MIT",
   integrity: `sha512-${btoa("x".repeat(64))}`,
-  isOptional: false,
+  source: "https://example.org/two",
   dependencies: [],
 };
 
@@ -27,26 +30,38 @@ async function faultsOf(bill: object): Promise<unknown> {
   return await validator.validate(JSON.stringify(bill));
 }
 
-Deno.test("the bill of this program is valid, and names each addon that we ship", async () => {
-  const { roots, materials } = await findMaterials(ROOT);
-  equal(await faultsOf(billOf({ ...PRODUCT, dependencies: roots }, materials)), null);
-  const names = materials.map(({ name }) => name);
-  ok(names.includes("zod"));
-  ok(!names.includes("fast-check"), "what only tests import is not in the binary");
-  deepEqual(
-    materials.filter(({ isOptional }) => isOptional).map(({ name }) => name),
-    TARGETS.map(({ addon }) => addon).sort(),
-  );
-});
-
-Deno.test("a licence that is not an SPDX ID is listed by name", async () => {
-  const licenses = [undefined, "MIT", "(MIT AND Zlib)", "SEE LICENSE IN LICENSE.txt", "MPL 2.0"];
-  const materials = licenses.map((license, index) => ({ ...MATERIAL, id: `${index}`, license }));
-  const bill = billOf(PRODUCT, materials);
-  equal(await faultsOf(bill), null);
-  const text = JSON.stringify(bill);
-  ok(text.includes('{"expression":"(MIT AND Zlib)"}'));
-  ok(text.includes('{"license":{"name":"MPL 2.0"}}'));
+Deno.test({
+  name: "the bill of this program is valid, and names each addon and its contents",
+  fn: () =>
+    withFolder(async (folder) => {
+      const packages = await stage(TARGETS, folder, ROOT);
+      // A release passes the packages of each binary, which overlap.
+      const bill = billOf(PRODUCT, [...packages, ...packages]);
+      equal(await faultsOf(bill), null);
+      const { components, dependencies } = z.object({
+        components: z.array(
+          z.object({ name: z.string(), scope: z.string().optional(), cpe: z.string().optional() }),
+        ),
+        dependencies: z.array(z.object({ ref: z.string(), dependsOn: z.array(z.string()) })),
+      }).parse(bill);
+      const names = components.map(({ name }) => name);
+      for (const name of ["zod", "preact", "v8", "usrsctp", "hdf5", "ZenLib", "sha2"]) {
+        ok(names.includes(name), name);
+      }
+      ok(!names.includes("fast-check"), "what only tests import is not in the binary");
+      deepEqual(
+        components.filter(({ scope }) => scope === "optional").map(({ name }) => name),
+        TARGETS.map(({ addon }) => addon).sort(),
+      );
+      // SECURITY.md states this.
+      deepEqual(
+        dependencies.filter(({ dependsOn }) => dependsOn.includes("openssl@1.1.1w")).map((
+          { ref },
+        ) => ref),
+        ["@node-datachannel/linux-arm64-gnu@0.33.4", "@node-datachannel/linux-x64-gnu@0.33.4"],
+      );
+      ok(components.some(({ cpe }) => cpe?.startsWith("cpe:2.3:a:openssl:openssl:1.1.1w:")));
+    }),
 });
 
 Deno.test("a digest with another algorithm is refused", () => {
@@ -54,17 +69,4 @@ Deno.test("a digest with another algorithm is refused", () => {
     () => billOf(PRODUCT, [{ ...MATERIAL, integrity: "sha1-abc" }]),
     /by sha512, got sha1-abc/,
   );
-});
-
-Deno.test("reachedPackages follows dependencies, including cycles", () => {
-  const node = (name: string, ...dependencies: string[]) => ({
-    name,
-    version: "1.0.0",
-    dependencies,
-  });
-  const found = reachedPackages({
-    modules: [{ npmPackage: "a" }, {}, { npmPackage: "a" }],
-    npmPackages: { a: node("a", "b"), b: node("b", "a", "c"), c: node("c"), test: node("test") },
-  });
-  deepEqual(found, { roots: ["a"], all: ["a", "b", "c"] });
 });

@@ -1,9 +1,10 @@
 /** Tests the contents of a release, using fake programs and addons. */
 
-import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
 import { join } from "node:path";
 import { type Target, TARGETS } from "../../../scripts/compile/target.ts";
 import { checkAddon } from "../../../scripts/release/addons_inside.ts";
+import { releaseNotes } from "../../../scripts/release/notes.ts";
 import { makeRelease } from "../../../scripts/release/release.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "..", "..", "..");
@@ -40,7 +41,11 @@ Deno.test("a release has an archive for each system, and a digest for each file"
     await makeRelease(folder, {
       root: ROOT,
       repository: "https://example.org/lab/rtc",
-      compile: (target, output) => writeProgram(output, target),
+      compile: async (target, output) => {
+        await writeProgram(output, target);
+        await Deno.writeTextFile(`${output}.NOTICES.txt`, `Notices for ${target.target}`);
+        return [];
+      },
       addons,
       report: (name) => void reported.push(name),
     });
@@ -55,6 +60,9 @@ Deno.test("a release has an archive for each system, and a digest for each file"
       "sleap-rtc.cdx.json",
       "SHA256SUMS",
     ]);
+    const args = ["-xzOf", "sleap-rtc-windows-x64.tar.gz", "NOTICES.txt"];
+    const { stdout } = await new Deno.Command("tar", { args, cwd: folder }).output();
+    equal(new TextDecoder().decode(stdout), "Notices for x86_64-pc-windows-msvc");
     const sums = await Deno.readTextFile(join(folder, "SHA256SUMS"));
     deepEqual([...sums.match(/(?<=^[0-9a-f]{64} {2}).*$/gm) ?? []], reported.slice(0, -1));
     const read = (name: string) => Deno.readTextFile(join(folder, name));
@@ -62,6 +70,18 @@ Deno.test("a release has an archive for each system, and a digest for each file"
     match(await read("install.ps1"), /From = 'https:\/\/example.org\/lab\/rtc\/releases'/);
     match(await read("sleap-rtc.cdx.json"), /"url": "https:\/\/example.org\/lab\/rtc"/);
   }));
+
+Deno.test("release notes are the version's dated section, with absolute links", () => {
+  const changelog = "# Log\n\n## 1.2.30 (2027-02-01)\n\nLater\n\n## 1.2.3 (2027-01-01)\n\n" +
+    "### Check\n\n[a](a.md#b) [c](https://example.com/)\n\n## 1.2.2\n\nEarlier\n";
+  const notes = (version: string) => releaseNotes(changelog, version, "https://example.org/v");
+  deepEqual(notes("1.2.3").split("\n\n"), [
+    "### Check",
+    "[a](https://example.org/v/a.md#b) [c](https://example.com/)",
+    "See [Upgrading](https://example.org/v/docs/upgrading.md) for required steps.\n",
+  ]);
+  for (const version of ["1.2.2", "2.0.0"]) throws(() => notes(version), /needs a section/);
+});
 
 Deno.test("a binary with the addon of another system, with two or none is refused", () =>
   withAddons(async (folder, addons) => {
