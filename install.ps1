@@ -54,17 +54,24 @@ function Expand-Release([string]$release) {
     if ((Get-Sha256 $file) -ne $line.Split(' ')[0]) {
         throw "$archive does not match its SHA-256 checksum. Nothing was installed. Try again."
     }
-    tar.exe -xzf $file -C $work sleap-rtc.exe
+    tar.exe -xzf $file -C $work
     if ($LASTEXITCODE -ne 0) { throw "tar.exe could not unpack $archive (see above)." }
+}
+
+# Releases before 0.4.0 have no notices.
+function Copy-Notices([string]$source, [string]$destination) {
+    if (Test-Path -LiteralPath $source) { Copy-Item -LiteralPath $source -Destination $destination }
+    elseif (Test-Path -LiteralPath $destination) { Remove-Item -LiteralPath $destination }
 }
 
 # Copies the binary that `deno task compile` wrote to $From to $work.
 function Copy-Compiled {
     $name = "sleap-rtc-$($Version -replace '^latest$', '*')-x86_64-pc-windows-msvc.exe"
     $found = @(Get-ChildItem -LiteralPath $From -Filter $name)
-    if ($found.Count -eq 0) { throw "$From contains no $name. Build it with: deno task compile" }
+    if ($found.Count -eq 0) { throw "$From contains no $name. Build it with: deno task compile. Without access to Deno's downloads, install with npm or uv: see docs/install.md." }
     if ($found.Count -gt 1) { throw "$From contains several versions. Choose one with -Version: $found" }
     Copy-Item -LiteralPath $found[0].FullName -Destination (Join-Path $work 'sleap-rtc.exe')
+    Copy-Notices "$($found[0].FullName).NOTICES.txt" (Join-Path $work 'NOTICES.txt')
 }
 
 New-Item -ItemType Directory -Path $work | Out-Null
@@ -82,6 +89,7 @@ try {
     # Windows lets nobody write over a program that runs, but move it.
     if (Test-Path $binary) { Move-Item -Force -Path $binary -Destination "$binary.old" }
     Move-Item -Path (Join-Path $work 'sleap-rtc.exe') -Destination $binary
+    Copy-Notices (Join-Path $work 'NOTICES.txt') "$binary.NOTICES.txt"
     Write-Output "Installed $($said | Select-Object -First 1) as $binary"
 
     if ($PSBoundParameters.ContainsKey('To')) { return }

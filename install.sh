@@ -20,6 +20,12 @@ fail() {
   exit 1
 }
 
+fail_without_binary() {
+  fail "$1
+Without a binary, or access to Deno's downloads, run this in a clone of the repository:
+  npm install -g \"git+file://\$PWD\""
+}
+
 # Sets this computer's name in a release ($system) and in `deno compile` ($target).
 find_system() {
   kernel=$(uname -s)
@@ -79,13 +85,18 @@ unpack_release() {
   archive=sleap-rtc-$system.tar.gz
   echo "Fetching $1/$archive"
   for name in SHA256SUMS "$archive"; do
-    fetch "$1" "$name" || fail "Could not fetch $1/$name. Check --from, --version and the network."
+    fetch "$1" "$name" ||
+      fail_without_binary "Could not fetch $1/$name. Check --from, --version and the network."
   done
   wanted=$(sed -n "s/^\([0-9a-f]\{64\}\)  $archive\$/\1/p" "$work/SHA256SUMS")
   [ -n "$wanted" ] || fail "$1/SHA256SUMS does not list $archive. Check --from."
   [ "$(digest_of "$work/$archive")" = "$wanted" ] ||
     fail "$archive does not match its SHA-256 checksum. Nothing was installed. Try again."
   tar -xzf "$work/$archive" -C "$work" sleap-rtc
+  # Releases before 0.4.0 have no notices.
+  case $(tar -tzf "$work/$archive") in
+    *NOTICES.txt*) tar -xzf "$work/$archive" -C "$work" NOTICES.txt ;;
+  esac
 }
 
 # Copies the binary that `deno task compile` wrote to $from to $work.
@@ -95,9 +106,10 @@ copy_compiled() {
   else
     set -- "$from/sleap-rtc-$version-$target"
   fi
-  [ -f "$1" ] || fail "$1 does not exist. Build it with: deno task compile"
+  [ -f "$1" ] || fail_without_binary "$1 does not exist. Build it with: deno task compile"
   [ $# = 1 ] || fail "$from contains several versions. Choose one with --version: $*"
   cp -- "$1" "$work/sleap-rtc"
+  [ ! -f "$1.NOTICES.txt" ] || cp -- "$1.NOTICES.txt" "$work/NOTICES.txt"
 }
 
 # Explains why the binary did not start.
@@ -132,7 +144,7 @@ main() {
   case $from in
     '') fail "Add --from with a folder or URL. After \`deno task compile\`, use --from dist." ;;
     *://*) ;;
-    *) [ -d "$from" ] || fail "$from is not a folder or URL. Build with: deno task compile" ;;
+    *) [ -d "$from" ] || fail_without_binary "$from is not a folder or URL. Build with: deno task compile" ;;
   esac
 
   find_system
@@ -151,13 +163,17 @@ main() {
     unpack_release "$from"
   fi
 
-  mkdir -p "$to"
+  if ! mkdir -p "$to" || [ ! -w "$to" ]; then
+    fail "Cannot write to $to. Choose another folder with --to."
+  fi
   # Beside its place, so that the old one is there until the new one is whole and runs.
   new=$to/.sleap-rtc-$$
   cp "$work/sleap-rtc" "$new"
   chmod 755 "$new"
   said=$("$new" version) || fail_to_run
   mv -f "$new" "$to/sleap-rtc"
+  rm -f "$to/sleap-rtc.NOTICES.txt"
+  [ ! -f "$work/NOTICES.txt" ] || cp "$work/NOTICES.txt" "$to/sleap-rtc.NOTICES.txt"
   echo "Installed $(echo "$said" | head -n 1) as $to/sleap-rtc"
   case :$PATH: in
     *:"$to":*) ;;

@@ -24,7 +24,9 @@ spec:
           env:
             - name: SLEAP_RTC_INVITE
               valueFrom: { secretKeyRef: { name: sleap-rtc, key: invite } }
-          resources: { limits: { nvidia.com/gpu: 1 } }
+          resources:
+            requests: { cpu: "2", memory: 8Gi } # a starting point; /dev/shm counts as memory
+            limits: { nvidia.com/gpu: 1 }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: shm, mountPath: /dev/shm } # for PyTorch's data loaders

@@ -10,6 +10,7 @@ import { DENO_ENV_FILE } from "../../lib/base/bundled.ts";
 import { type Line, Program } from "../../lib/demo/lab/program.ts";
 import { fixture } from "../fixtures/fixture.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "../system/harness/condition.ts";
+import { checkNotices } from "./notices.ts";
 
 const ROOT = join(import.meta.dirname ?? ".", "..", "..");
 const GIT_URL = `git+${pathToFileURL(ROOT)}`;
@@ -38,6 +39,9 @@ async function shell(script: string, cwd: string, env: Record<string, string>) {
   assert.equal(code, 0, `${script}\n${output}`);
   return output;
 }
+
+/** The checksums of the first installation's bundle. Each is built in another folder. */
+let firstBundle: string | undefined;
 
 for (const [name, install] of Object.entries(INSTALLS)) {
   Deno.test(name, async (t) => {
@@ -87,6 +91,26 @@ for (const [name, install] of Object.entries(INSTALLS)) {
 
     await t.step("runs the demo with native WebRTC", async () => {
       assert.match(await run("../bin/sleap-rtc demo --rtc native"), /Everything worked/);
+    });
+
+    const inBundle = (script: string) =>
+      run(`cd "$(dirname "$(find .. -name ${DENO_ENV_FILE} -type f)")"; ${script}`);
+
+    await t.step("has its notices", async () => {
+      const notices = await inBundle("cat NOTICES.txt");
+      checkNotices(notices, await inBundle("cat *.js"));
+      if (name.startsWith("npm")) return;
+      const info = "../../sleap_rtc_client-*.dist-info";
+      assert.equal(await inBundle(`cat ${info}/licenses/NOTICES.txt`), notices);
+      const metadata = await inBundle(`cat ${info}/METADATA`);
+      assert.match(metadata, /^License-Expression: .*BSD-3-Clause.*MPL-2.0/m);
+      assert.match(metadata, /^License-File: LICENSE\nLicense-File: NOTICES.txt$/m);
+      assert.doesNotMatch(metadata, /\]\((?!https:)/, "The README has a relative link");
+    });
+
+    await t.step("has the same bundle as the other installations", async () => {
+      const checksums = await inBundle("find . -type f -exec cksum {} + | sort -k 3");
+      assert.equal(checksums, firstBundle ??= checksums);
     });
 
     await t.step("knows its commit", async () => {

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { z } from "zod";
 import { HOUR_MS } from "../../lib/base/time.ts";
@@ -11,6 +12,7 @@ import { type Line, Program } from "../../lib/demo/lab/program.ts";
 import { startFakeCognito } from "../cli/fake_cognito.ts";
 import { LONG_HANG_MS } from "../system/harness/condition.ts";
 import { endsWith } from "../system/harness/stage.ts";
+import { checkNotices } from "./notices.ts";
 
 const roomSchema = z.object({ room_id: z.string(), expires_at: z.number() });
 
@@ -51,6 +53,13 @@ Deno.test("the compiled release", async (t) => {
   await run(...installer(release, `http://127.0.0.1:${downloads.addr.port}`, join(cwd, "bin")));
   const bin = join(cwd, "bin", "sleap-rtc");
 
+  await t.step("has its notices", async () => {
+    const binary = Deno.build.os === "windows" ? `${bin}.exe` : bin;
+    const notices = await readFile(`${binary}.NOTICES.txt`, "utf8");
+    checkNotices(notices, await readFile(binary, "latin1"));
+    assert.match(notices, /^deno@/m);
+  });
+
   await t.step("runs the demo", async () => {
     assert.match(await run(bin, "demo"), /Everything worked/);
   });
@@ -69,6 +78,26 @@ Deno.test("the compiled release", async (t) => {
     const worker = start(bin, "worker", "--runner", "demo", "--gpu-memory", "0", "--json");
     const { peer_id } = await worker.line(isReady, "that the worker is ready", LONG_HANG_MS);
     assert.ok((await run(bin, "discover", "--json")).includes(String(peer_id)));
+
+    // SECURITY.md says which processes load the addon, with its old OpenSSL.
+    if (Deno.build.os !== "linux") return;
+    const other = start(
+      bin,
+      "worker",
+      "--runner",
+      "demo",
+      "--gpu-memory",
+      "0",
+      "--json",
+      "--name",
+      "other",
+      "--rtc",
+      "werift",
+    );
+    await other.line(isReady, "that the worker is ready", LONG_HANG_MS);
+    const hasAddon = ({ pid }: Program) =>
+      Deno.readTextFileSync(`/proc/${pid}/maps`).includes(`${Deno.build.target}.node`);
+    assert.deepEqual([server, worker, other].map(hasAddon), [false, true, false]);
   });
 
   if (Deno.build.os === "linux") {

@@ -212,11 +212,20 @@ test("installs a compiled binary, and does not choose between versions", async (
   const install = async (...args: string[]) =>
     (await place.install(["--from", dist, ...args])).join();
   match(await install(), /^1,.*does not exist. Build it with: deno task compile/);
+  for (const from of [dist, join(dist, "missing")]) {
+    match(await install("--from", from), /^1,.*\n.*\n {2}npm install -g "git\+file:\/\/\$PWD"\n$/);
+  }
   await compile("1.0.0");
   match(await install(), /^0,Installed sleap-rtc 1\.0\.0/);
   await compile("2.0.0");
   match(await install(), /^1,.*several versions/);
+  const notices = join(dist, "sleap-rtc-2.0.0-x86_64-unknown-linux-gnu.NOTICES.txt");
+  await Deno.writeTextFile(notices, "Notices");
   match(await install("--version", "2.0.0"), /^0,Installed sleap-rtc 2\.0\.0/);
+  deepEqual(place.left().sort(), ["sleap-rtc", "sleap-rtc.NOTICES.txt"]);
+  match(await install("--version", "1.0.0"), /^0,/);
+  deepEqual(place.left(), ["sleap-rtc"]);
+  match(await install("--version", "1.0.0", "--to", notices), /^1,.*another folder with --to/s);
 });
 
 test("has no default source in the repository", async () => {
