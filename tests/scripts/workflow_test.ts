@@ -1,7 +1,7 @@
 /** Tests the commands in the GitHub workflows. `actionlint` checks their syntax. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
@@ -85,9 +85,23 @@ Deno.test("a release is published only after every job of the test workflow", ()
   const { complete, ...others } = jobsOf("test.yml");
   deepEqual(complete?.needs, Object.keys(others));
   ok(complete.steps.some(({ run }) => run?.includes("task check-shards")));
-  const { test, publish } = jobsOf("release.yml");
+  const { test, attest, publish } = jobsOf("release.yml");
   equal(test?.uses, "./.github/workflows/test.yml");
-  deepEqual(publish?.needs, ["test", "try"]);
+  deepEqual(publish?.needs, ["test", "attest"]);
+  deepEqual(attest?.needs, ["try", "container"]);
+});
+
+Deno.test("a manual run of the release workflow skips only the publication", () => {
+  match(read(".github/workflows/release.yml"), /^ {2}workflow_dispatch:/m);
+  const { publish, ...others } = jobsOf("release.yml");
+  equal(publish?.if, "github.event_name == 'push'");
+  for (const job of Object.values(others)) equal(job.if, undefined);
+});
+
+Deno.test("actions are pinned to commits, and uv to the version of the CI scripts", () => {
+  const text = globSync(".github/**/*.yml", { cwd: ROOT }).map(read).join("\n");
+  for (const [line] of text.matchAll(/uses: \w.*/g)) match(line, /@[0-9a-f]{40} # v\d+\.\d+\.\d+$/);
+  deepEqual(text.match(/\buv==[\d.]+/g), CI_SCRIPTS.match(/\buv==[\d.]+/g));
 });
 
 Deno.test("workflows use the Deno of the CI scripts", () => {

@@ -12,17 +12,13 @@ runs:
     - name: Allow the user namespaces that the job sandbox uses
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
-    - uses: actions/cache@v4
+    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: |
           ~/.cache/deno/npm
           ~/.npm
         key: npm-${{ runner.os }}-${{ hashFiles('deno.lock', '.ci/install.sh') }}
-    - if: inputs.command == '.ci/run' || contains(inputs.command, 'slow') || contains(inputs.command, 'seeds') || contains(inputs.command, 'other-user')
-      uses: actions/cache@v4
-      with:
-        path: ~/.cache/sleap-rtc-ci
-        key: tools-${{ runner.os }}-${{ github.job }}-${{ hashFiles('.ci/**', 'lib/worker/install/tested/*') }}
+    # The Python environments are not cached: each takes 7 GB, and a repository may cache 10 GB.
     - run: ${{ inputs.command }}
       shell: bash
     - if: failure()
@@ -30,7 +26,7 @@ runs:
       run: sudo find /tmp -maxdepth 1 -name 'sleap-rtc-logs-*' -exec cp -r --no-preserve=mode {} dist/ci \;
       shell: bash
     - if: ${{ !cancelled() }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with:
         name: results-${{ github.job }}-${{ strategy.job-index }}
         path: |
