@@ -30,7 +30,7 @@ import {
 /** `workers` is a digest of the room's workers, if the row depends on them. */
 const entrySchema = settledRowSchema.extend({ workers: z.string().optional() });
 type Entry = z.infer<typeof entrySchema>;
-const FORMAT = cacheFormat("rows", entrySchema);
+const FORMAT = cacheFormat("job-rows", entrySchema);
 
 /** A query whose unreadable files are reported to the user. */
 export type RowQuery = JobQuery & Required<Pick<JobQuery, "unread">>;

@@ -32,7 +32,13 @@ import { jobModels, missingModels } from "./job_models.ts";
 import { predictionTitle, videoTitle } from "./job_names.ts";
 import type { JobRow } from "./job_row.ts";
 import type { Submission } from "./submission_record.ts";
-import { isActive, type JobView, ownership, type TaskView } from "./task_view.ts";
+import {
+  isActive,
+  type JobView,
+  markMissingResults,
+  ownership,
+  type TaskView,
+} from "./task_view.ts";
 
 /** The data that views are built from. */
 export interface ViewSources {
@@ -66,7 +72,8 @@ export function jobViews(sources: ViewSources): JobView[] {
     queueStatus: queueStatuses(sources.list),
   };
   for (const task of sources.tasks) {
-    views.set(task.info.id, taskView(task, views.get(task.info.id), room, sources));
+    const view = taskView(task, views.get(task.info.id), room, sources);
+    views.set(task.info.id, markMissingResults(view, task));
   }
   const tasksOf = Map.groupBy(sources.tasks, ({ info }) => parentJobId(info.id));
   const submissions = new Map(sources.submissions.map((one) => [one.job_id, one]));

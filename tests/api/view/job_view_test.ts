@@ -138,6 +138,26 @@ Deno.test("job view: a task waits for a result that only an offline worker has",
   assert.deepEqual([waitsFor(KEEPER), waitsFor(OFFLINE)], [undefined, [after]]);
 });
 
+Deno.test("job view: results that no worker has are lost, unless nobody has to download them", () => {
+  const shown = (tasks: Task[]) =>
+    rows(tasks).map((job) => [stateLabel(job), job.state, job.expiresAtMs]);
+  const denied = {
+    ...DONE,
+    holders: [{ worker: A, version: 2, rank: 0, has: "nothing" } as const],
+  };
+  const discarded = {
+    runs: [run(1, "succeeded", { corrections: [{ worker: A, version: 1, state: "removed" }] })],
+  };
+  for (const record of [denied, discarded]) {
+    assert.deepEqual(shown([task(record)]), [["lost", "failed", undefined]]);
+    assert.match(rows([task(record)])[0]?.failure ?? "", /no worker has its results/);
+  }
+  assert.deepEqual(shown(batch(2, [DONE, denied])), [["failed", "failed", 9 * DAY_MS]]);
+  const fetched = task({ ...denied, runs: [run(1, "succeeded", { is_fetched: true })] });
+  const shard = task(denied, { part: { role: "shard", job_name: "cage" } });
+  for (const one of [fetched, shard]) assert.equal(rows([one])[0]?.state, "succeeded");
+});
+
 Deno.test("job view: only results that were not downloaded expire", () => {
   const fetched = { runs: [run(1, "succeeded", { is_fetched: true })] };
   assert.deepEqual([DONE, fetched, HELD].map((record) => rows([task(record)])[0]?.expiresAtMs), [
