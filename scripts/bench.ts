@@ -5,6 +5,7 @@ import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { z } from "zod";
+import { errorMessage } from "../lib/base/error_message.ts";
 import { type Bench, readable } from "./bench/bench.ts";
 
 const FOLDER = join(import.meta.dirname ?? ".", "bench");
@@ -96,7 +97,7 @@ if (import.meta.main) {
       await write(line, Deno.stdout);
     });
   } catch (error) {
-    await write(error instanceof Error ? error.message : String(error), Deno.stderr);
+    await write(errorMessage(error), Deno.stderr);
     process.exitCode = 1;
   }
 }

@@ -149,7 +149,8 @@ export class Keeper {
     const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
     const isOnlyNews = mayDefer && effects.every(({ type }) => type === "save" || type === "tell");
     // Only an offer and a deletion rely on a client's record being on the disk.
-    const isRepeatable = mayDefer && effects.every(({ type }) => type !== "begin" && type !== "release");
+    const isRepeatable = mayDefer &&
+      effects.every(({ type }) => type !== "begin" && type !== "release");
     for (const task of saved) {
       const isAwaited = this.scheduler.isAwaited(task.info.id);
       const defersFlush = self === undefined ? isRepeatable : isRecoverable(task, self, isAwaited);

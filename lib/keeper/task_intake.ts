@@ -204,7 +204,11 @@ export class TaskIntake {
     if (parentJobId(job_id) !== job_id) this.#siblings.set(parentJobId(job_id), copy);
   }
 
-  async #takeFromSibling(id: JobId, file: FileEntry, folder: string): Promise<"linked" | "copied" | undefined> {
+  async #takeFromSibling(
+    id: JobId,
+    file: FileEntry,
+    folder: string,
+  ): Promise<"linked" | "copied" | undefined> {
     const from = this.#siblings.get(parentJobId(id))?.inputPath(file);
     if (from === undefined || from === join(folder, file.path)) return undefined;
     try {

@@ -1,6 +1,7 @@
 /** Serves one old client: receives its package, runs the jobs in it, and sends the results. */
 
 import { basename, join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
 import { MINUTE_MS } from "../base/time.ts";
 import { within } from "../os/deadline.ts";
@@ -55,7 +56,7 @@ export async function serveClient(session: ClientSession): Promise<string | unde
     if (request.kind === "track") channel.send("INFERENCE_JOBS_DONE");
     return isSent ? undefined : result.path;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     log.write("warning", "An old client's package was not run", { reason });
     reportFailure(channel, request.kind, "package", reason);
     return undefined;

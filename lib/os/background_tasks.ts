@@ -1,5 +1,6 @@
 /** Tracks background tasks, so that their owner can wait for them before it closes. */
 
+import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 
@@ -22,7 +23,7 @@ export class BackgroundTasks {
 
   /** Logs a failure. */
   warn(failureMessage: string, error: unknown, jobId: JobId | undefined): void {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.#log.write("warning", `${failureMessage}: ${reason}`, jobId && { job_id: jobId });
   }
 

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type DiskShortage, diskState } from "../base/disk_shortage.ts";
+import { errorMessage } from "../base/error_message.ts";
 import { DiskFailure, type FailureKind } from "../base/failure.ts";
 import { writeFully } from "./file_bytes.ts";
 import { flushFile } from "./platform/flushing.ts";
@@ -79,7 +80,7 @@ export async function explainDiskError(
     return new DiskFailure(context.kind, message, { cause: error });
   }
   if (!isUnwritableDisk(error)) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   const message = `Cannot write to ${place}: ${reason}; check the disk and ${advice}`;
   return new DiskFailure(context.kind, message, { cause: error });
 }

@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
 import { searchFolders } from "./platform/environment.ts";
 import { PLATFORM } from "./platform/platform.ts";
 
@@ -60,7 +61,7 @@ export async function explainStartError(path: string, error: unknown): Promise<s
   if (interpreter !== undefined && !existsSync(interpreter)) {
     return `${path} needs the interpreter ${interpreter}, which does not exist; reinstall the program`;
   }
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Returns the interpreter and arguments in a script's shebang line. Empty if there is none. */

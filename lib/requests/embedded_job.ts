@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../base/error_message.ts";
 import { totalBytes } from "../sleap/labels/fingerprint.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { type EmbeddingOptions, embedFrames } from "./frame_embedding.ts";
@@ -55,7 +56,7 @@ export async function embeddedJob(
       }
     } catch (error) {
       options.signal.throwIfAborted();
-      return { reason: error instanceof Error ? error.message : String(error), hasFailed: true };
+      return { reason: errorMessage(error), hasFailed: true };
     }
     const path = input.path.replace(/(\.pkg)?(\.slp)?$/i, ".pkg.slp");
     packages.set(input.path, { path, local: target });

@@ -11,6 +11,7 @@ import {
 import { join } from "node:path";
 import { base32nopad, base64urlnopad } from "@scure/base";
 import { z } from "zod";
+import { errorMessage } from "../base/error_message.ts";
 import type { PeerId } from "../base/id.ts";
 import { createWhole } from "../os/disk/whole_file.ts";
 import { isFullDisk } from "../os/disk_space.ts";
@@ -63,7 +64,7 @@ export async function loadIdentity(folder: string): Promise<PeerIdentity> {
   const path = join(folder, FILE_NAME);
   const found = await readIdentity(path);
   const signIns = await loadSignIns(folder).catch((cause: unknown) => {
-    throw new IdentityError(cause instanceof Error ? cause.message : String(cause), { cause });
+    throw new IdentityError(errorMessage(cause), { cause });
   });
   if (found !== undefined) return { ...toPeerIdentity(found, path, signIns), home: folder };
   await createIdentity(folder, path);

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../base/error_message.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { removeIfPresent } from "../os/file_removal.ts";
@@ -70,7 +71,7 @@ export class MaintenanceNote {
     try {
       return await this.reason();
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
   }
 }

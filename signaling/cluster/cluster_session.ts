@@ -1,5 +1,6 @@
 /** Runs one `ClusterNode` over Redis, from joining until it leaves or is fenced. */
 
+import { errorMessage } from "../../lib/base/error_message.ts";
 import type { Clock } from "../../lib/base/time.ts";
 import type { Meter } from "../metrics/metric_event.ts";
 import type { ServerId } from "../ownership/bus.ts";
@@ -67,7 +68,7 @@ export class ClusterSession {
       void this.ended.then(() => clearInterval(timer));
       renew();
     } catch (error) {
-      this.#end(error instanceof Error ? error.message : String(error));
+      this.#end(errorMessage(error));
     }
     return await Promise.race([this.#joined.promise, this.ended]);
   }

@@ -72,7 +72,8 @@ export class VideoFolder extends ResultFolder {
       for (const path of [wanted, wanted.replace(/(\.\w+)?$/, `.${this.#runId}$1`)]) {
         if (placed.has(file)) break;
         const isThere = await hasFilesAt(path, [{ ...file, path: "" }]) ||
-          (from !== undefined && await moveIfAbsent(join(from, file.path), path, { flushesName: false }));
+          (from !== undefined &&
+            await moveIfAbsent(join(from, file.path), path, { flushesName: false }));
         if (isThere) placed.set(file, basename(path));
       }
       if (!placed.has(file)) return undefined;

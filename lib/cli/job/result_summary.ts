@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import type { ResultState } from "../../api/study/single_result.ts";
 import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
+import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import { recordedOutcomes } from "../../client/job/provenance.ts";
@@ -122,7 +123,7 @@ async function countResultPredictions(
   try {
     return await countForeignPredictions(paths);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     io.err(cleanText(`Cannot count the animals in ${paths.join(", ")}: ${reason}`));
     return undefined;
   }

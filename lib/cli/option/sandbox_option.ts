@@ -8,6 +8,7 @@ import { isAbsolute, resolve } from "node:path";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
+import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
@@ -53,7 +54,7 @@ export async function openSandbox(
   try {
     return await Sandbox.open(env, { ...options, paths });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     if (wanted?.value === "on") {
       throw new UsageError(`${wanted.from} requires a sandbox for jobs, but none works: ${why}`, {
         cause,

@@ -1,5 +1,6 @@
 /** Builds a support bundle, and redacts secrets from every string when it is serialized. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { WITHHELD, withoutSecrets } from "../../os/redaction.ts";
 import { ENTRY_MESSAGE_MAX, type TimelineEntry } from "../../protocol/record/timeline_entry.ts";
 import type { Config } from "../../settings/config.ts";
@@ -99,14 +100,10 @@ export class SupportBundle {
     try {
       return await collect();
     } catch (error) {
-      this.#missing.push(`Skipped ${name}: ${reasonOf(error)}`);
+      this.#missing.push(`Skipped ${name}: ${errorMessage(error)}`);
       return undefined;
     } finally {
       this.#signal.throwIfAborted();
     }
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,6 @@
 /** Opens a URL in the user's browser, if there is a desktop. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { Io } from "../terminal/io.ts";
 
 /**
@@ -33,7 +34,7 @@ export function openBrowser(command: string, url: string, io: Pick<Io, "err">): 
       stderr: "null",
     }).spawn().unref();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     io.err(`Could not start a browser (${reason}). Copy the address into your browser.`);
   }
 }

@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId, type PeerId, type RoomId } from "../../base/id.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { readJsonFile } from "../../os/json_file.ts";
@@ -102,7 +103,7 @@ export class JobRecords {
         const record = await this.find(jobId);
         if (record !== undefined) records.push(record);
       } catch (error) {
-        onUnreadable(error instanceof Error ? error.message : String(error));
+        onUnreadable(errorMessage(error));
       }
     }
     records.sort((one, other) => other.started_at_ms - one.started_at_ms);

@@ -1,5 +1,6 @@
 /** Saves a job's record as its events arrive, at a limited rate. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
@@ -79,7 +80,7 @@ export class RecordWriter {
     } catch (error) {
       if (this.#hasWarned) return;
       this.#hasWarned = true;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#log.write("warning", `Cannot save the job record: ${reason}`, {
         job_id: this.#record.job_id,
       });

@@ -9,6 +9,7 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
@@ -78,7 +79,7 @@ export class ResultFolder {
       await folder.#requireWritable();
     } catch (cause) {
       if (cause instanceof Failure) throw cause;
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new Failure(
         "no_place",
         `Cannot create the results folder ${folder.path}: ${reason}. Choose another --output.`,
@@ -197,7 +198,7 @@ export class ResultFolder {
         places.set(part, await this.#findPart(part) ?? await this.#movePart(part));
       }
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new Failure(
         "no_place",
         `The results were downloaded to ${this.files}, but cannot be moved to ${this.path}: ` +

@@ -20,7 +20,11 @@ const CLAIM_MS = 1_000;
  *
  * @param flushesName If false, the caller flushes the target folder, once for several moves.
  */
-export async function moveIfAbsent(from: string, to: string, { flushesName = true } = {}): Promise<boolean> {
+export async function moveIfAbsent(
+  from: string,
+  to: string,
+  { flushesName = true } = {},
+): Promise<boolean> {
   await flushTree(from);
   const { isDirectory } = await Deno.stat(from);
   const isMoved = isDirectory ? await moveFolder(from, to) : await moveFile(from, to);

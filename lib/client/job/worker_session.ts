@@ -3,6 +3,7 @@
  * it.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { msBetween, SECOND_MS } from "../../base/time.ts";
@@ -278,7 +279,7 @@ async function asFailure(transfer: Promise<void>, kind: FailureKind, what: strin
     await transfer;
   } catch (cause) {
     if (cause instanceof Failure) throw cause;
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new Failure(kind, `${what}: ${reason}`, { cause });
   }
 }

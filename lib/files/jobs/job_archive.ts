@@ -1,6 +1,7 @@
 /** Finds and reads the job folders of a worker. */
 
 import { dirname } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId, type RoomId } from "../../base/id.ts";
 import { CLIENTS_MAX } from "../../base/limits.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -75,7 +76,7 @@ export class JobArchive {
       const verdict = lateVerdict() ?? await folder.events.verdict();
       return { state: "found", ...ownership, verdict };
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       return { state: "unreadable", ...ownership ?? { owner: undefined }, why };
     }
   }

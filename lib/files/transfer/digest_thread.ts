@@ -4,6 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
+import { errorMessage } from "../../base/error_message.ts";
 
 /** The size of each read, small enough to stay in the CPU cache until it is hashed. */
 const PART_BYTES = 256 * 1024;
@@ -52,7 +53,7 @@ function serve(scope: ThreadScope): void {
     try {
       digest(data, (report) => scope.postMessage(report));
     } catch (error) {
-      scope.postMessage({ failure: error instanceof Error ? error.message : String(error) });
+      scope.postMessage({ failure: errorMessage(error) });
     }
   };
 }

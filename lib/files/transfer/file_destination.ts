@@ -88,7 +88,9 @@ export class FileDestination {
       return true;
     }
     const temporary = wholePathOf(this.#options.partsFolder, entry);
-    if (existsSync(temporary) && await matchesEntry(temporary, entry, { followsLinks: false, beat })) {
+    if (
+      existsSync(temporary) && await matchesEntry(temporary, entry, { followsLinks: false, beat })
+    ) {
       await renamePath(temporary, await this.#preparePath(entry));
       return true;
     }
@@ -154,7 +156,8 @@ export class FileDestination {
     const temporary = this.#temporaryPath();
     try {
       // The GPU waits for this, and handing each step to a thread costs more than a small copy.
-      const small = located === undefined && stored !== undefined && readSmallVerified(entry, stored);
+      const small = located === undefined && stored !== undefined &&
+        readSmallVerified(entry, stored);
       if (small) {
         const path = this.#pathOf(entry);
         Deno.writeFileSync(temporary, small, { mode: 0o600 });

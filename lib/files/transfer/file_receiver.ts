@@ -325,7 +325,7 @@ export class FileReceiver {
 
   #fail(error: unknown): void {
     if (this.#isEnded) return;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     const reason = message.slice(0, 1_000);
     const cause = { reason, is_disk_fault: error instanceof DiskFailure };
     sendToPeer(this.#link, { type: "transfer_failed", ...this.#transfer, ...cause });
@@ -350,7 +350,7 @@ export class FileReceiver {
     try {
       await this.#files.addToCache();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#options.onWarning?.(`A file cannot be cached: ${reason}`);
     }
   }

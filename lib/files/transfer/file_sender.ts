@@ -3,6 +3,7 @@
  * checksums, no faster than the receiver writes them.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
@@ -266,7 +267,7 @@ export class FileSender {
   #fail(error: unknown): void {
     if (this.#isEnded) return;
     const { jobId: job_id, purpose } = this.#options;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.#sendMessage({ type: "transfer_failed", job_id, purpose, reason: reason.slice(0, 1_000) });
     this.end(new Error(`Cannot send the files: ${reason}`, { cause: error }));
   }

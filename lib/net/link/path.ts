@@ -4,6 +4,7 @@
  */
 
 import { freeBuffer } from "../../base/buffer.ts";
+import { errorMessage } from "../../base/error_message.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
@@ -12,7 +13,6 @@ import { decodeBye, encodeBye, FrameError, isBye } from "./framing.ts";
 import { Handshake, type ProvenPeer } from "./handshake.ts";
 import { HelloError, type HelloSelf } from "./hello.ts";
 import type { BackendName, Link, LinkBackend, LinkInfo, LinkOptions } from "./lifecycle/link.ts";
-import { reasonOf } from "./lifecycle/link_lifecycle.ts";
 import type { Timers } from "./lifecycle/timers.ts";
 import { NoiseError } from "./noise.ts";
 import { isSealedFrame, SEALED_OVERHEAD_BYTES } from "./sealed_frames.ts";
@@ -158,7 +158,7 @@ export class Path {
     try {
       this.#link.send(bye);
     } catch (error) {
-      this.#link.close(`${reason} (could not notify the peer: ${reasonOf(error)})`);
+      this.#link.close(`${reason} (could not notify the peer: ${errorMessage(error)})`);
       return;
     }
     this.#link.close(reason);

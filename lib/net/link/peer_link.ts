@@ -1,5 +1,6 @@
 /** An authenticated link to a peer, which carries messages and data over whichever path is best. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -237,7 +238,7 @@ export class PeerLink {
     try {
       this.sendMessage(text);
     } catch (error) {
-      this.close(`A message could not be sent: ${error instanceof Error ? error.message : error}`);
+      this.close(`A message could not be sent: ${errorMessage(error)}`);
     }
   }
 

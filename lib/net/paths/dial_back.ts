@@ -4,13 +4,13 @@
  * desktop firewalls prompt about open ports.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
-import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import type { Timers } from "../link/lifecycle/timers.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { DirectPort } from "./direct_port.ts";
@@ -72,7 +72,7 @@ export class DialBack implements Disposable {
       this.#held.defer(timers.set(LISTEN_MS, () => this.#held.dispose()));
       say(port.invitation(this.#link.id));
     } catch (error) {
-      log.write("info", `The worker cannot connect to this computer: ${reasonOf(error)}`);
+      log.write("info", `The worker cannot connect to this computer: ${errorMessage(error)}`);
     }
   }
 }

@@ -6,6 +6,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { LinkId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
@@ -19,7 +20,6 @@ import { randomName } from "../../os/random_ids.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { ADDRESSES_MAX, type PortAddress } from "../../protocol/worker/port.ts";
 import type { LinkBackend } from "../link/lifecycle/link.ts";
-import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 import { hostAddresses, recentInterfaces } from "../link/webrtc/host_address.ts";
 import { certificateDigest, NO_CERTIFICATE } from "./port_certificate.ts";
 import { calledLink, GREETING_LENGTH } from "./port_greeting.ts";
@@ -97,14 +97,17 @@ export class DirectPort implements Disposable {
     try {
       setListenerNoDelay(port);
     } catch (error) {
-      options.log.write("info", `Answers on port ${port} may be 40 ms late: ${reasonOf(error)}`);
+      options.log.write(
+        "info",
+        `Answers on port ${port} may be 40 ms late: ${errorMessage(error)}`,
+      );
     }
     try {
       if (path !== undefined && port !== saved?.port) {
         await writeWhole(path, `${JSON.stringify({ port, cert, key })}\n`);
       }
     } catch (error) {
-      options.log.write("warning", `Cannot save the port to ${path}: ${reasonOf(error)}`);
+      options.log.write("warning", `Cannot save the port to ${path}: ${errorMessage(error)}`);
     }
     return new DirectPort(options, listener, cert);
   }
@@ -115,7 +118,7 @@ export class DirectPort implements Disposable {
     } catch (cause) {
       throw new Failure(
         "no_place",
-        `Cannot listen on port ${at.port}: ${reasonOf(cause)}. ` +
+        `Cannot listen on port ${at.port}: ${errorMessage(cause)}. ` +
           "Choose another --direct-port, or use --no-direct.",
         { cause },
       );
@@ -169,7 +172,7 @@ export class DirectPort implements Disposable {
         }
       } catch (error) {
         if (error instanceof Deno.errors.BadResource) return;
-        this.#options.log.write("debug", `A direct connection failed: ${reasonOf(error)}`);
+        this.#options.log.write("debug", `A direct connection failed: ${errorMessage(error)}`);
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
       }
     }
@@ -180,7 +183,7 @@ export class DirectPort implements Disposable {
       await connection.handshake();
     } catch (error) {
       closeConnection(connection);
-      this.#options.log.write("debug", `A direct connection failed: ${reasonOf(error)}`);
+      this.#options.log.write("debug", `A direct connection failed: ${errorMessage(error)}`);
       return undefined;
     } finally {
       this.#handshaking.delete(connection);
@@ -216,7 +219,7 @@ export class DirectPort implements Disposable {
     } catch (error) {
       // The connection failed, or we closed it.
       closeConnection(connection);
-      this.#options.log.write("debug", `A direct connection failed: ${reasonOf(error)}`);
+      this.#options.log.write("debug", `A direct connection failed: ${errorMessage(error)}`);
       return undefined;
     } finally {
       clearTimeout(timer);
@@ -251,7 +254,7 @@ function listenAgain(
   try {
     return listenOn(at);
   } catch (error) {
-    log.write("info", `Cannot reuse port ${at.port}, choosing another: ${reasonOf(error)}`);
+    log.write("info", `Cannot reuse port ${at.port}, choosing another: ${errorMessage(error)}`);
     return undefined;
   }
 }

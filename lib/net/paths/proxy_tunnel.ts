@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { request } from "node:http";
 import { isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { errorMessage } from "../../base/error_message.ts";
 import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import type { Endpoint, Proxy } from "./server_proxy.ts";
 import { connectTcp } from "./tcp_connection.ts";
@@ -93,7 +94,7 @@ async function withProxySocket(
     socket?.destroy();
     if (error instanceof ProxyError) throw error;
     // No cause: the SOCKS library's errors carry the password.
-    throw new ProxyError(proxy, `failed (${error instanceof Error ? error.message : error})`);
+    throw new ProxyError(proxy, `failed (${errorMessage(error)})`);
   } finally {
     clearTimeout(timer);
   }

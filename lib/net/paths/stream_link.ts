@@ -3,6 +3,7 @@
  * bytes.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { readFully, writeFully } from "../../os/file_bytes.ts";
@@ -15,7 +16,7 @@ import type {
   LinkOptions,
   LinkPath,
 } from "../link/lifecycle/link.ts";
-import { LinkLifecycle, reasonOf } from "../link/lifecycle/link_lifecycle.ts";
+import { LinkLifecycle } from "../link/lifecycle/link_lifecycle.ts";
 import { isLocalAddress } from "../link/webrtc/host_address.ts";
 import { FrameBuffers } from "./frame_buffers.ts";
 import { readAhead } from "./read_ahead.ts";
@@ -143,7 +144,7 @@ class StreamLink implements Link {
     } catch (error) {
       // The peer's last frame may say why it has closed the connection.
       await pause(LINGER_MS, this.#readEnded.signal);
-      this.#life.end(`The connection was lost: ${reasonOf(error)}`);
+      this.#life.end(`The connection was lost: ${errorMessage(error)}`);
       this.#close();
     }
     this.#isWriting = false;
@@ -167,7 +168,7 @@ class StreamLink implements Link {
       }
       this.#life.end("The peer closed the connection");
     } catch (error) {
-      this.#life.end(`The connection was lost: ${reasonOf(error)}`);
+      this.#life.end(`The connection was lost: ${errorMessage(error)}`);
     }
   }
 

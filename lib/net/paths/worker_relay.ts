@@ -3,12 +3,13 @@
  * relay. The third worker forwards sealed frames (`link_carrier.ts`).
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RelayMessage } from "../../protocol/link/path_message.ts";
 import type { Link, LinkBackend, LinkInfo, LinkOptions } from "../link/lifecycle/link.ts";
-import { LinkLifecycle, reasonOf } from "../link/lifecycle/link_lifecycle.ts";
+import { LinkLifecycle } from "../link/lifecycle/link_lifecycle.ts";
 import type { PeerLink } from "../link/peer_link.ts";
 import { type CarrierPorts, LinkCarrier } from "./link_carrier.ts";
 
@@ -116,7 +117,7 @@ class RelayedLink implements Link {
         link.sendData(stream, 0, next);
       }
     } catch (error) {
-      return this.lose(`Lost the relaying worker: ${reasonOf(error)}`);
+      return this.lose(`Lost the relaying worker: ${errorMessage(error)}`);
     }
     if (this.#life.phase === "closed") this.#leave();
   }

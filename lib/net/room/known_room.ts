@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import type { RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
@@ -10,7 +11,6 @@ import { passSchema, publicKeySchema } from "../../protocol/member/pass.ts";
 import { peerIdSchema } from "../../protocol/name/name.ts";
 import { portAddressSchema } from "../../protocol/worker/port.ts";
 import { knownRoomPath, readRecord } from "../../settings/saved_rooms.ts";
-import { reasonOf } from "../link/lifecycle/link_lifecycle.ts";
 
 const knownWorkerSchema = portAddressSchema.extend({
   peer_id: peerIdSchema,
@@ -63,7 +63,7 @@ export class KnownRoomFile {
     try {
       this.#room = readRecord(this.#path, knownRoomSchema) ?? this.#room;
     } catch (error) {
-      this.#log.write("info", `Ignoring the last known state of the room: ${reasonOf(error)}`);
+      this.#log.write("info", `Ignoring the last known state of the room: ${errorMessage(error)}`);
     }
     return this.#room;
   }
@@ -84,7 +84,7 @@ export class KnownRoomFile {
       this.#isShared = false;
       this.#log.write(
         "info",
-        `Cannot save the room's details to ${this.#path}: ${reasonOf(error)}`,
+        `Cannot save the room's details to ${this.#path}: ${errorMessage(error)}`,
       );
     }
   }

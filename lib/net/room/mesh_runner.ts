@@ -3,6 +3,7 @@
  * input and all its effects finish before the next begins.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
@@ -156,7 +157,7 @@ export class MeshRunner {
     try {
       link.sendMessage(text);
     } catch (error) {
-      link.close(`A message could not be sent: ${error instanceof Error ? error.message : error}`);
+      link.close(`A message could not be sent: ${errorMessage(error)}`);
     }
   }
 

@@ -208,7 +208,9 @@ export async function isGroupGone(pid: number): Promise<boolean> {
 /** Lists the IDs of the group's live processes, or of those `among` them. Empty without `/proc`. */
 export async function groupMembers(group: number, among?: readonly number[]): Promise<number[]> {
   if (!PLATFORM.hasProc || !groupExists(group)) return [];
-  return (await processesInProc(among)).filter((each) => each.group === group).map(({ pid }) => pid);
+  return (await processesInProc(among)).filter((each) => each.group === group).map(({ pid }) =>
+    pid
+  );
 }
 
 async function processesInProc(

@@ -16,6 +16,7 @@ import {
   visit,
   type YAMLMap,
 } from "yaml";
+import { errorMessage } from "../../base/error_message.ts";
 import { memoizeLast } from "../../base/memo.ts";
 import { quote } from "../../base/text.ts";
 
@@ -79,7 +80,7 @@ function parseYaml(text: string): YamlText | YamlFault {
   try {
     value = document.toJS({ maxAliasCount: ALIASES_MAX });
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     return { line: 1, reason: withoutContent(reason) };
   }
   return {

@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { ReaderCrashed } from "./foreign_labels.ts";
 import { borrowResultReader } from "./result_reader.ts";
@@ -54,7 +55,7 @@ export class ForeignResults implements AsyncDisposable {
         const text = "Cannot check the results. Download them again with `sleap-rtc results`.";
         throw new Error(text, { cause });
       }
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw unsafe(folder, reason, cause);
     }
   }

@@ -1,6 +1,7 @@
 /** The thread that reads untrusted labels. It answers one query at a time. */
 
 import { parentPort } from "node:worker_threads";
+import { errorMessage } from "../../base/error_message.ts";
 import { type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
 import { countPredictions } from "./prediction_count.ts";
@@ -119,7 +120,7 @@ async function answerTo(query: LabelQuery): Promise<LabelAnswer> {
   try {
     return { ok: true, value: await valueFor(query) };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const isSpent = error instanceof LabelsDamaged || !(error instanceof LabelsRefused);
     return { ok: false, reason, isSpent, isDamaged: error instanceof LabelsDamaged };
   }

@@ -1,6 +1,7 @@
 /** Fetches single jobs from the dashboard's server. */
 
 import { useEffect, useState } from "preact/hooks";
+import { errorMessage } from "../../base/error_message.ts";
 import { takeToken } from "./feed.ts";
 import type { PageAction, PageDetail, PageOutcome, PageResults } from "./job_model.ts";
 import type { TaskResults } from "./shown_models.ts";
@@ -66,7 +67,7 @@ export function poll(
       try {
         if (!document.hidden && !await ask(signal)) return;
       } catch (error) {
-        if (!signal.aborted) failed(error instanceof Error ? error.message : String(error));
+        if (!signal.aborted) failed(errorMessage(error));
       }
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }

@@ -3,6 +3,7 @@
  * free again. It kills no process.
  */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { addMs, type Clock, SECOND_MS } from "../../base/time.ts";
 import type { GpuSlot } from "./gpu_watch.ts";
 import { linuxProcessLookup, type ProcessLookup } from "./ownership.ts";
@@ -58,7 +59,7 @@ async function checkRelease(
   try {
     reading = await source.read(gpu);
   } catch (error) {
-    return { state: "unclear", why: error instanceof Error ? error.message : String(error) };
+    return { state: "unclear", why: errorMessage(error) };
   }
   if (reading.state === "failed") return { state: "unclear", why: reading.reason };
   const { memoryUsedMb, memoryTotalMb, processes = [] } = reading;

@@ -1,5 +1,6 @@
 /** Polls a worker's GPU and reports changes. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { Gpu, GpuReading, GpuSource } from "./gpu.ts";
@@ -96,7 +97,7 @@ export class GpuWatch {
     try {
       return await statusFrom(await this.#slot.source.read({ index, uuid }), owners);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       return gpuStatusOf({ state: "failed", index, uuid, reason }, false);
     }
   }

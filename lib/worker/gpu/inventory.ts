@@ -1,5 +1,6 @@
 /** Detects this machine's GPUs through NVML, falling back to `nvidia-smi`. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { findExecutable } from "../../os/executable.ts";
 import { findAppleGpu } from "./apple_gpu.ts";
 import type { DriverDeadlines, GpuReading, GpuSource } from "./gpu.ts";
@@ -87,7 +88,7 @@ export async function takeInventory(options: InventoryOptions): Promise<Inventor
       return { state: "found", source, gpus, visible, by, why };
     } catch (error) {
       state = "failed";
-      why.push(error instanceof Error ? error.message : String(error));
+      why.push(errorMessage(error));
       await source?.close().catch((reason: unknown) => why.push(String(reason)));
     }
   }

@@ -1,5 +1,6 @@
 /** Reads GPUs by parsing the output of `nvidia-smi`, for machines where NVML cannot be loaded. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { signalGroup } from "../../os/platform/process_group.ts";
 import {
@@ -150,7 +151,7 @@ export class NvidiaSmi implements GpuSource {
         detached: true,
       }).spawn();
     } catch (error) {
-      throw new Error(`Cannot run ${this.#path}: ${messageOf(error)}`, { cause: error });
+      throw new Error(`Cannot run ${this.#path}: ${errorMessage(error)}`, { cause: error });
     }
   }
 }
@@ -255,8 +256,4 @@ async function endProcess(child: Deno.ChildProcess, reader: Reader): Promise<voi
   clearTimeout(timer);
   // A process stuck in the driver must not delay our own exit either.
   child.unref();
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,6 @@
 /** The FFI binding of NVML: its symbols, timeouts for calls, and safe unloading. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
 
 // Without `nonblocking`, a hung driver would also stop the worker's heartbeats.
@@ -66,7 +67,7 @@ export function loadNvml(
     const loaded = Deno.dlopen(name, SYMBOLS);
     return { library: new NvmlLibrary(loaded, missingSymbols(name), answerMsMax), why: "" };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     // Deno repeats this prefix twice before the cause.
     const cause = reason.split("Could not open library: ").at(-1)?.split("\n")[0] ?? "";
     return { why: `NVML cannot be loaded: ${cause.includes(name) ? cause : `${name}: ${cause}`}` };

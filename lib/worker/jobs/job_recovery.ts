@@ -1,5 +1,6 @@
 /** Reads the state of the jobs that a worker finds on disk after a restart. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { addMs, type Clock } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
@@ -36,7 +37,7 @@ export async function findStoredJobs(
     try {
       left.push(await leftJobIn(folder, clock, gpus));
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       log.write("warning", `Cannot read a job from before the restart: ${why}`, {
         job_id: folder.jobId,
       });

@@ -1,6 +1,7 @@
 /** Runs one job, from its specification to its verdict. */
 
 import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -154,7 +155,7 @@ export class JobRun {
   #forwardStop(): void {
     if (this.#process === undefined || this.#stopRequest === undefined) return;
     this.#process.end(this.#stopRequest).catch((error: unknown) => {
-      this.#options.handlers.warned(`Cannot stop the trainer: ${messageOf(error)}`);
+      this.#options.handlers.warned(`Cannot stop the trainer: ${errorMessage(error)}`);
     });
   }
 
@@ -177,7 +178,7 @@ export class JobRun {
       const end = await this.#process.ended;
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
-      return failed(null, `Cannot monitor the trainer: ${messageOf(error)}`);
+      return failed(null, `Cannot monitor the trainer: ${errorMessage(error)}`);
     }
   }
 
@@ -251,7 +252,7 @@ export class JobRun {
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
       if (cause instanceof WorkerUnfit) throw cause;
-      throw new Error(`Cannot start the trainer: ${messageOf(cause)}`, { cause });
+      throw new Error(`Cannot start the trainer: ${errorMessage(cause)}`, { cause });
     }
   }
 
@@ -302,7 +303,7 @@ export class JobRun {
     try {
       run.writeMark(isFallback ? "ignored_gpu" : `device_${device}`);
     } catch (error) {
-      handlers.warned(`Cannot record the job's device: ${messageOf(error)}`);
+      handlers.warned(`Cannot record the job's device: ${errorMessage(error)}`);
     }
     if (isFallback) this.end("quit");
   }
@@ -390,7 +391,7 @@ export class JobRun {
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
       const reason = `The trainer finished, but its results cannot be collected: ${
-        messageOf(error)
+        errorMessage(error)
       }`;
       return failed(judged.exitCode, reason);
     }
@@ -408,7 +409,7 @@ export class JobRun {
       if (warning !== undefined) await this.#warnInResults(warning);
     } catch (error) {
       this.#options.handlers.warned(
-        `Cannot check the job's inputs for changes: ${messageOf(error)}`,
+        `Cannot check the job's inputs for changes: ${errorMessage(error)}`,
       );
     }
   }
@@ -417,7 +418,7 @@ export class JobRun {
     const { remarked, warned } = this.#options.handlers;
     remarked(warning);
     await addWarning(this.#folder, warning).catch((cause: unknown) =>
-      warned(`Cannot add a warning to the results: ${messageOf(cause)}`)
+      warned(`Cannot add a warning to the results: ${errorMessage(cause)}`)
     );
   }
 
@@ -427,7 +428,7 @@ export class JobRun {
         await removeIfPresent(join(this.#folder.output, name));
       }
     } catch (error) {
-      this.#options.handlers.warned(`Cannot remove the job's work files: ${messageOf(error)}`);
+      this.#options.handlers.warned(`Cannot remove the job's work files: ${errorMessage(error)}`);
     }
   }
 
@@ -456,7 +457,7 @@ export class JobRun {
       return undefined;
     } catch (error) {
       const warning = "The results still contain the worker's paths, so SLEAP will ask for the " +
-        `videos: ${messageOf(error)}`;
+        `videos: ${errorMessage(error)}`;
       await this.#warnInResults(warning);
       return error instanceof ReaderCrashed ? error : undefined;
     }
@@ -477,12 +478,8 @@ export class JobRun {
 /** Returns the verdict for an error, with its code if it is from reading labels. */
 export function failedToRead(error: unknown): Extract<Verdict, { type: "failed" }> {
   return {
-    ...failed(null, messageOf(error)),
+    ...failed(null, errorMessage(error)),
     ...error instanceof LabelsDamaged && { isUnreadable: true },
     ...error instanceof ReaderCrashed && { isReaderCrash: true },
   };
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,7 @@
 /** Tails a trainer's training logs. */
 
 import { closeSync, existsSync, readSync } from "node:fs";
+import { errorMessage } from "../../base/error_message.ts";
 import {
   type EpochRow,
   type LogEntry,
@@ -137,7 +138,7 @@ class OneLog {
       work();
     } catch (error) {
       this.#broken = true;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#handlers.unreadable(`The trainer's log cannot be read: ${reason}`);
     }
   }

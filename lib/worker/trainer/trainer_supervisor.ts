@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import {
   type PrintedLine,
   type RunEnd,
@@ -140,7 +141,7 @@ async function run(
     return await trainer.end(asked, orphans);
   } catch (error) {
     signalGroup(trainer.pid, "SIGKILL");
-    return { type: "broken", reason: `Cannot monitor the trainer: ${messageOf(error)}` };
+    return { type: "broken", reason: `Cannot monitor the trainer: ${errorMessage(error)}` };
   } finally {
     trainer.close();
   }
@@ -280,8 +281,4 @@ class SupervisedTrainer {
       this.#process.kill();
     }
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -3,6 +3,7 @@
  * owner, and tracks callers that wait for the buffer to drain.
  */
 
+import { errorMessage } from "../../../base/error_message.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import type { LinkHandlers } from "./link.ts";
 
@@ -18,11 +19,6 @@ export interface LifecycleBackend {
 interface DrainWaiter {
   readonly bytes: number;
   readonly resolve: () => void;
-}
-
-/** Returns the message of a thrown value. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /**
@@ -152,7 +148,7 @@ export class LinkLifecycle {
       } catch (error) {
         // `closed` itself threw and no handler is left, so report it to the process.
         if (this.#phase === "closed") reportError(error);
-        else this.end(`Connection handler failed: ${reasonOf(error)}`);
+        else this.end(`Connection handler failed: ${errorMessage(error)}`);
       }
     }
     this.#delivering = false;

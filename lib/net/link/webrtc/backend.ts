@@ -1,8 +1,8 @@
 /** Selects and loads this machine's WebRTC backends. */
 
+import { errorMessage } from "../../../base/error_message.ts";
 import type { Log } from "../../../base/log.ts";
 import type { LinkBackend, WebRtcName } from "../lifecycle/link.ts";
-import { reasonOf } from "../lifecycle/link_lifecycle.ts";
 import { loadNative } from "./native.ts";
 import { loadLibrary } from "./native_library.ts";
 import { loadWerift } from "./werift.ts";
@@ -30,7 +30,7 @@ export async function selectBackend(
         return chosen(await loaders.native(log), "it was requested", log);
       } catch (cause) {
         throw new Error(
-          `Cannot load the native WebRTC library: ${reasonOf(cause)}. ` +
+          `Cannot load the native WebRTC library: ${errorMessage(cause)}. ` +
             "Use --rtc auto or --rtc werift.",
           { cause },
         );
@@ -41,7 +41,7 @@ export async function selectBackend(
       try {
         return chosen(await loaders.native(log), "it is the fastest available", log);
       } catch (error) {
-        const why = `the native library cannot be loaded: ${reasonOf(error)}`;
+        const why = `the native library cannot be loaded: ${errorMessage(error)}`;
         return chosen(await loaders.werift(log), why, log);
       }
     default:

@@ -1,9 +1,10 @@
 /** One link over a libdatachannel peer connection. */
 
+import { errorMessage } from "../../../base/error_message.ts";
 import { isSha256, type LinkId } from "../../../base/id.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 import { type Certificates, type Link, type LinkInfo, pathBetween } from "../lifecycle/link.ts";
-import { LinkLifecycle, reasonOf } from "../lifecycle/link_lifecycle.ts";
+import { LinkLifecycle } from "../lifecycle/link_lifecycle.ts";
 import { candidateType, hostAddresses, isLocalAddress, isOffline } from "./host_address.ts";
 import type { BackendLinkOptions, IceEndpoint } from "./ice_endpoint.ts";
 import type { NativeLibrary } from "./native_library.ts";
@@ -228,7 +229,7 @@ export class NativeLink implements Link {
     try {
       for (const signal of signals()) this.#apply(signal);
     } catch (error) {
-      this.#life.end(`Invalid signal from the peer: ${reasonOf(error)}`);
+      this.#life.end(`Invalid signal from the peer: ${errorMessage(error)}`);
     }
   }
 

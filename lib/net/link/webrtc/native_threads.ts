@@ -5,9 +5,9 @@
 
 import { isIP } from "node:net";
 import { clearTimeout, setTimeout } from "node:timers";
+import { errorMessage } from "../../../base/error_message.ts";
 import type { Log } from "../../../base/log.ts";
 import { MINUTE_MS, SECOND_MS } from "../../../base/time.ts";
-import { reasonOf } from "../lifecycle/link_lifecycle.ts";
 import type { NativeLibrary } from "./native_library.ts";
 
 /**
@@ -61,7 +61,7 @@ export class NativeThreads {
     try {
       this.#library.cleanup();
     } catch (error) {
-      this.#log.write("warning", `The WebRTC threads did not stop: ${reasonOf(error)}`);
+      this.#log.write("warning", `The WebRTC threads did not stop: ${errorMessage(error)}`);
     }
   }
 }

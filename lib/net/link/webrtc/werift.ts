@@ -1,6 +1,7 @@
 /** The werift backend: WebRTC in pure TypeScript. The link handshake seals every frame on it. */
 
 import { Buffer } from "node:buffer";
+import { errorMessage } from "../../../base/error_message.ts";
 import type { LinkId } from "../../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../../base/log.ts";
 import { SECOND_MS } from "../../../base/time.ts";
@@ -12,7 +13,7 @@ import {
   type LinkOptions,
   pathBetween,
 } from "../lifecycle/link.ts";
-import { LinkLifecycle, reasonOf } from "../lifecycle/link_lifecycle.ts";
+import { LinkLifecycle } from "../lifecycle/link_lifecycle.ts";
 import { takeDataOnly } from "./datagram_filter.ts";
 import { hostAddresses } from "./host_address.ts";
 import { type BackendLinkOptions, type IceEndpoint, IceServerFilter } from "./ice_endpoint.ts";
@@ -212,7 +213,7 @@ class WeriftLink implements Link {
       try {
         await step();
       } catch (error) {
-        this.#life.end(`Invalid signal from the peer: ${reasonOf(error)}`);
+        this.#life.end(`Invalid signal from the peer: ${errorMessage(error)}`);
       }
     });
   }
