@@ -117,7 +117,8 @@ class ExactVideo:
 
     def __init__(self, path: str, probe: Any, first_time: float, claimed: int) -> None:
         """`probe` is a decoder that has read the first frame."""
-        self.path, self._open = path, functools.partial(type(probe), path)
+        decoder: Any = type(probe)
+        self.path, self._open = path, functools.partial(decoder, path)
         self._probe, self._first_time = probe, first_time
         # The number of frames according to the header.
         self.claimed = claimed
