@@ -222,7 +222,7 @@ export class JobRun {
         [CHECKPOINTS_VARIABLE]: folder.checkpoints,
         [RESUME_VARIABLE]: folder.resumedCheckpoints,
       };
-      const plan = await pythonPackage.addTo({
+      const unpackaged = {
         ...planned,
         locks: locksOfPrograms(own.map(({ command }) => command.executable)),
         environment: {
@@ -239,7 +239,9 @@ export class JobRun {
         ...(usedMb === undefined ? {} : { gpu_memory_used_mb: usedMb }),
         ...(shared?.pid === undefined ? {} : { warm_pid: shared.pid }),
         ...(hasExports(spec) && { export_revision: EXPORT_REVISION }),
-      }, executables.programs[spec.runner]?.python);
+      };
+      const { python } = executables.programs[spec.runner] ?? {};
+      const plan = await pythonPackage.addTo(unpackaged, python, parentJobId(folder.jobId));
       const programs = [...stages.map(({ command }) => command), ...takeover ? [takeover] : []]
         .map(({ executable }) => executable);
       const { inputs } = folder.visibleFiles;

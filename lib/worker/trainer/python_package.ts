@@ -3,7 +3,7 @@
  *
  * 1. Each version has its own folder, named by a digest of its sources, so an upgrade changes no file
  *    of a running job. A supervisor locks its run's version, and only an unlocked one is removed.
- * 2. The files are compared with their sources before each run. A crash or a full disk can therefore
+ * 2. The files are compared with their sources before each job. A crash or a full disk can therefore
  *    leave nothing that counts as complete, and no write has to be flushed.
  * 3. Each file is replaced atomically, so several writers need no lock. The folder is never replaced,
  *    because running sandboxes have mounted it.
@@ -15,6 +15,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
+import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
@@ -45,6 +46,8 @@ export class PythonPackage {
   /** This version's entry in Python's import path. */
   readonly #root: string;
   readonly #compilations = new Map<string, Promise<void>>();
+  /** The job of the last comparison, and the stamp of the package's folder after it. */
+  #compared: string | undefined;
 
   constructor(options: PythonPackageOptions) {
     const digest = createHash("sha256").update(JSON.stringify(WORKER_MODULES)).digest("hex");
@@ -57,11 +60,16 @@ export class PythonPackage {
    * Gets the package ready, and returns a plan whose programs can import it.
    *
    * @param python Absent for a wrapper script or another runner, which do not use the package.
+   * @param job Names a job whose tasks share one comparison, as long as no file is added or removed.
    * @throws {Error} If the package cannot be written.
    */
-  async addTo(plan: RunPlan, python: string | undefined): Promise<RunPlan> {
+  async addTo(plan: RunPlan, python: string | undefined, job?: string): Promise<RunPlan> {
     if (python === undefined) return plan;
-    this.unpack();
+    const stamp = job && fileStampSync(join(this.#root, PACKAGE_NAME));
+    if (stamp === undefined || this.#compared !== `${job} ${stamp}`) {
+      this.unpack();
+      this.#compared = `${job} ${fileStampSync(join(this.#root, PACKAGE_NAME))}`;
+    }
     await this.#compile(python);
     return {
       ...plan,
