@@ -123,7 +123,7 @@ export function endingReport(
 /** Describes how the tasks of a stopped or cancelled batch ended, and the next step. */
 export function batchEndingReport(
   jobId: JobId,
-  { cancelledBefore, ...tasks }: EndedBatch,
+  { cancelledBefore, missing = 0, ...tasks }: EndedBatch,
   isJson: boolean,
 ): string {
   const { cancelled, stopped, finished } = tasks;
@@ -132,7 +132,9 @@ export function batchEndingReport(
   const ran = finished - cancelledBefore;
   if (cancelled + stopped + ran === 0) return `${jobId} was already cancelled`;
   const before = cancelledBefore === 0 ? "" : `, ${cancelledBefore} already cancelled`;
-  const next = stopped + ran > 0 ? `. To download the results: sleap-rtc results ${jobId}` : "";
+  const next = stopped + ran > missing
+    ? `. To download the results: sleap-rtc results ${jobId}`
+    : "";
   return `Ended ${jobId}: ${count(cancelled, "task")} cancelled, ${stopped} stopped early, ` +
     `${ran} already finished${before}${next}`;
 }

@@ -10,4 +10,6 @@ Deno.test("a second cancellation offers a batch's results only if some tasks ran
     batchEndingReport(id, { cancelled: 0, stopped: 0, finished: 3, cancelledBefore }, false);
   equal(report(3), `${id} was already cancelled`);
   match(report(2), /1 already finished, 2 already cancelled\. To download/);
+  const wiped = { cancelled: 0, stopped: 0, finished: 3, cancelledBefore: 0, missing: 3 };
+  match(batchEndingReport(id, wiped, false), /3 already finished$/);
 });

@@ -8,6 +8,7 @@ import { driveJob } from "../../client/job/job_driver.ts";
 import { eligibleWorkers } from "../../client/job/queue_status.ts";
 import { rejectionBy } from "../../client/job/rejection.ts";
 import { withdrawJob } from "../../client/job/withdrawal.ts";
+import { areResultsMissing } from "../../keeper/core/next_step.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import {
   failureReason,
@@ -66,6 +67,8 @@ export interface EndedBatch {
   readonly finished: number;
   /** Those of the finished tasks that had been cancelled. */
   readonly cancelledBefore: number;
+  /** Those of the finished tasks whose results no worker has any more. */
+  readonly missing?: number;
 }
 
 /** The outcome of stopping or cancelling a job. */
@@ -323,6 +326,10 @@ async function endBatch(
     stopped: stopped.length,
     finished: tasks.length - open.length,
     cancelledBefore,
+    missing:
+      keeper.tasksOf(jobId).filter((task) =>
+        areResultsMissing(task, keeper.scheduler.nextStep(task))
+      ).length,
   };
 }
 
