@@ -80,3 +80,23 @@ Deno.test("records that follow each other closely are all saved while the worker
       await eventually("the saved record", isSaved, HANG_MS);
     }
   }));
+
+Deno.test("a batch's records that wait for the next write are saved when the worker stops", () =>
+  inRecordFolder(async (folder) => {
+    const ledger = emptyLedger();
+    const stored = async () => (await opened(folder)).ledger.size;
+    {
+      await using files = new LedgerFiles(ledger, {
+        folder,
+        clock: { wallMs: () => MONDAY },
+        log: SILENT_LOG,
+      });
+      for (const hour of [1, 2, 3]) {
+        for (const { day } of ledger.merge([genuine(runRecord(hour, 1))], MONDAY)) {
+          files.save(day, { mayWait: true });
+        }
+        await eventually("the first write", async () => await stored() > 0 || undefined, HANG_MS);
+      }
+    }
+    equal(await stored(), 3);
+  }));

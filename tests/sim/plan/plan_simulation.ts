@@ -195,6 +195,7 @@ class PlanWorld implements ReplacedWorld {
     const { room } = this;
     const { work } = host;
     if (work && "host" in work && (isKilled || host.role === "seat")) room.endRun(work, "lost");
+    if (isKilled) this.keepers.get(host)?.loseUnflushed();
     if (!this.keepers.delete(host)) return;
     room.note(`### ${host.name} goes down`);
     room.members.delete(host);

@@ -4,6 +4,7 @@ import type { JobId, Sha256 } from "../../../lib/base/id.ts";
 import { pick } from "../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../lib/files/core/retention.ts";
+import { DEFERRED_FLUSH_MS, isRecoverable } from "../../../lib/keeper/core/deferred_flush.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -31,6 +32,7 @@ import {
 import type { RunState } from "../../../lib/protocol/job/run_claim.ts";
 import {
   compareTaskIds,
+  parentJobId,
   type Run,
   type RunOutcome,
   type TaskInfo,
@@ -78,6 +80,8 @@ export class SimKeeper implements Member {
   /** What each worker claimed about its runs when it was last seen. */
   readonly #claims = new Map<SimHost, ReturnType<typeof claimsOf>>();
   readonly #staleSince = new Map<SimHost, SimTime>();
+  /** The last flushed record of each task whose newer one waits for a flush, and since when. */
+  readonly #unflushed = new Map<JobId, { readonly flushed: Task; readonly since: number }>();
   readonly #works = new Map<number, Work>();
   #sweptAt: SimTime = -Infinity;
   #auditedAt: SimTime = -Infinity;
@@ -157,6 +161,7 @@ export class SimKeeper implements Member {
       this.#perform(effect);
       if (--this.fuse <= 0) return this.#stage.crash(this.#host);
     }
+    if (this.scheduler.isIdle) this.#unflushed.clear();
     const isAudit = room.now - this.#auditedAt >= AUDIT_MS;
     if (isAudit) this.#auditedAt = room.now;
     const changed = effects.flatMap((effect) => effect.type === "save" ? effect.task : []);
@@ -165,6 +170,15 @@ export class SimKeeper implements Member {
       this.scheduler,
       isAudit ? this.scheduler.tasks : changed,
     );
+  }
+
+  /** A power cut takes the records whose flush was deferred. */
+  loseUnflushed(): void {
+    for (const [id, { flushed, since }] of this.#unflushed) {
+      if (this.#room.now - since > DEFERRED_FLUSH_MS) continue;
+      this.#room.note(`### ${this.#host.name} loses the last records of ${id}`);
+      this.#host.journal.set(id, flushed);
+    }
   }
 
   /** Runs once per second. */
@@ -413,6 +427,7 @@ export class SimKeeper implements Member {
     const room = this.#room;
     switch (effect.type) {
       case "save":
+        this.#noteFlush(effect.task);
         host.journal.set(effect.task.info.id, {
           info: effect.task.info,
           record: effect.task.record,
@@ -455,6 +470,18 @@ export class SimKeeper implements Member {
     }
   }
 
+  /** Call it before the journal gets the record. One flush covers all tasks of a job. */
+  #noteFlush(task: Task): void {
+    const [host, { id }, now] = [this.#host, task.info, this.#room.now];
+    const flushed = host.journal.get(id);
+    const isDeferred = flushed && isRecoverable(task, host.id, this.scheduler.isAwaited(id));
+    for (const [other, { since }] of this.#unflushed) {
+      const isShared = !isDeferred && parentJobId(other) === parentJobId(id);
+      if (isShared || now - since > DEFERRED_FLUSH_MS) this.#unflushed.delete(other);
+    }
+    if (isDeferred && !this.#unflushed.has(id)) this.#unflushed.set(id, { flushed, since: now });
+  }
+
   /** Without `can_resend`, the owner changes the inputs as soon as a worker has confirmed its copy. */
   #changeOriginals({ info, record }: Task): void {
     if (info.can_resend || !record.holders.some(({ has }) => has === "inputs")) return;
@@ -466,6 +493,7 @@ export class SimKeeper implements Member {
     this.step({ type: "check_copies", ids });
     const unknown = ids.filter((id) => this.scheduler.get(id) === undefined);
     for (const task of ids.flatMap((id) => this.scheduler.get(id) ?? [])) this.#tell(to, task);
+    if (query > 0) this.#unflushed.clear();
     const { isLeaving } = this.scheduler;
     this.#send(to, { type: "synced", worker: this.#host.id, query, unknown, isLeaving });
   }
