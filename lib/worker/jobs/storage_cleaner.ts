@@ -120,7 +120,7 @@ export class StorageCleaner {
       const items = await this.#review(await recordClock(storage.folder, nowMs, log));
       // A job adds up to two items, and only a surplus of them is due before the hourly sweep.
       const { length } = items;
-      this.#jobsUntilSweep = Math.floor(Math.max((COUNT_MAX - length) / 2, length / 10));
+      this.#jobsUntilSweep = Math.floor(Math.max((COUNT_MAX - length) / 2, length / 3));
       const { due, doubt } = await confirmDue(items, nowMs, checkClock);
       if (doubt !== undefined && msBetween(this.#doubtedAt, clock.now()) >= SWEEP_MS) {
         this.#doubtedAt = clock.now();

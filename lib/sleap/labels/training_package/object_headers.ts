@@ -57,6 +57,7 @@ interface MessageFormat {
 
 export class ObjectHeaders implements Disposable {
   readonly #file: Deno.FsFile;
+  readonly #size: number;
   /** The base address. */
   readonly #start: number;
   /** The sizes of an address and of a length. */
@@ -76,7 +77,7 @@ export class ObjectHeaders implements Disposable {
       this.#start = start;
       this.#offsetBytes = numberAt(superblock, sizesAt, 1);
       this.#lengthBytes = numberAt(superblock, sizesAt + 1, 1);
-      this.#bytesLeft = this.#file.statSync().size;
+      this.#bytesLeft = this.#size = this.#file.statSync().size;
     } catch (error) {
       this.#file.close();
       throw error;
@@ -130,7 +131,7 @@ export class ObjectHeaders implements Disposable {
   }
 
   #begin(address: number): { readonly manner: MessageFormat; readonly first: Block } {
-    const prefix = readAtSync(this.#file, this.#start + address, PREFIX_BYTES);
+    const prefix = readAtSync(this.#file, this.#start + address, PREFIX_BYTES, this.#size);
     if (startsWith(prefix, V2_SIGNATURE)) {
       const flags = numberAt(prefix, 5, 1);
       const sizeAt = 6 + (flags & 0x20 ? 16 : 0) + (flags & 0x10 ? 4 : 0);
@@ -158,6 +159,7 @@ export class ObjectHeaders implements Disposable {
       this.#file,
       this.#start + address,
       V2_CONTINUATION_SIGNATURE.length,
+ this.#size,
     );
     if (!startsWith(signature, V2_CONTINUATION_SIGNATURE)) {
       throw damaged("incomplete header");
@@ -169,7 +171,7 @@ export class ObjectHeaders implements Disposable {
   #read({ at, bytes }: Block): Uint8Array {
     this.#bytesLeft -= bytes;
     if (this.#bytesLeft < 0 || bytes > BLOCK_BYTES_MAX) throw damaged("header too long");
-    const read = readAtSync(this.#file, this.#start + at, bytes);
+    const read = readAtSync(this.#file, this.#start + at, bytes, this.#size);
     if (read.length === bytes) return read;
     throw damaged("header extends past the end of the file");
   }
