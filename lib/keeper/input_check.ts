@@ -99,7 +99,12 @@ export class InputCheck {
   }
 }
 
-async function hasDigest(path: string, entry: FileEntry, signal: AbortSignal): Promise<boolean> {
+/** Returns whether a file has the content that its manifest entry names. */
+export async function hasDigest(
+  path: string,
+  entry: FileEntry,
+  signal: AbortSignal,
+): Promise<boolean> {
   return (await digestFile(path, () => signal.throwIfAborted())).sha256 === entry.sha256;
 }
 

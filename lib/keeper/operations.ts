@@ -55,7 +55,13 @@ import {
 } from "./core/task_record.ts";
 import { originRuns } from "./core/task_results.ts";
 import { syncTree } from "./file_linking.ts";
-import { ChangedInput, type InputCheck, MissingInput, UnreachableInput } from "./input_check.ts";
+import {
+  ChangedInput,
+  hasDigest,
+  type InputCheck,
+  MissingInput,
+  UnreachableInput,
+} from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import type { RunResults } from "./run_results.ts";
 import {
@@ -105,6 +111,13 @@ interface DependencyFiles {
   readonly manifest: Manifest;
   readonly folder: string;
   readonly writer: string | undefined;
+}
+
+/** A file of a dependency that a run receives. */
+interface DependencyInput {
+  readonly task: JobId;
+  readonly entry: FileEntry;
+  readonly local: string;
 }
 
 /** One operation in progress. */
@@ -162,7 +175,7 @@ export class RunningOperation {
     store.write();
     const copy = await this.#usableCopy();
     await this.#salvage(copy);
-    const { files, origins, writer } = await this.#inputs(copy);
+    const { files, added, origins, writer } = await this.#inputs(copy);
     const runId = runIdOf(copy.mandate, number);
     const resumed = copy.resumption;
     const { run: order, ...rest } = copy.info.spec;
@@ -217,7 +230,7 @@ export class RunningOperation {
         refusal: (worker) => self === undefined ? undefined : outdatedWorker(worker),
       });
     } catch (error) {
-      if (!signal.aborted) await this.#verifyAfter(error, copy);
+      if (!signal.aborted) await this.#verifyAfter(error, copy, added);
       throw error;
     }
   }
@@ -261,11 +274,13 @@ export class RunningOperation {
    */
   async #inputs(
     copy: JobCopy,
-  ): Promise<{ files: SentInputs; origins: Sha256[]; writer: string | undefined }> {
+  ): Promise<
+    { files: SentInputs; added: DependencyInput[]; origins: Sha256[]; writer: string | undefined }
+  > {
     const { manifest, pathOf } = copy.files;
     const { isNeeded = () => true, isModel = () => true } =
       runnerCalled(copy.info.spec.runner)?.modelFiles ?? {};
-    const added: { entry: FileEntry; local: string }[] = [];
+    const added: DependencyInput[] = [];
     const origins: Sha256[] = [];
     let writer: string | undefined;
     for (const { task, folders } of copy.mandate.after ?? []) {
@@ -282,6 +297,7 @@ export class RunningOperation {
           if (!file.path.startsWith(from) || name.includes("/") || !isWanted) continue;
           names.push(name);
           added.push({
+            task,
             entry: { ...file, path: to + name },
             local: join(found.folder, file.path),
           });
@@ -302,6 +318,7 @@ export class RunningOperation {
     const isFresh = copy.info.is_fresh === true;
     return {
       files: { manifest: { ...manifest, files }, pathOf: localOf, isFresh },
+      added,
       origins,
       writer,
     };
@@ -342,7 +359,11 @@ export class RunningOperation {
   }
 
   /** Throws the true cause of a failed upload, if that lies with this keeper's files. */
-  async #verifyAfter(error: unknown, copy: JobCopy): Promise<void> {
+  async #verifyAfter(
+    error: unknown,
+    copy: JobCopy,
+    added: readonly DependencyInput[] = [],
+  ): Promise<void> {
     const isUnrelated = [RefusedByWorkers, LastingRefusal, UnsavedRecord]
       .some((kind) => error instanceof kind) ||
       (error instanceof Failure && error.kind !== "job_refused");
@@ -353,6 +374,10 @@ export class RunningOperation {
       : this.#task.info.after.filter(isPublicationId);
     for (const id of models) {
       if (this.#parts.scheduler.get(id)?.hasInputs) await this.#model(id, "content");
+    }
+    for (const { task, entry, local } of added) {
+      if (isPublicationId(task) || await hasDigest(local, entry, this.#signal)) continue;
+      throw this.#loseInputs(`It needs the results of ${task}, but ${local} is damaged`);
     }
   }
 

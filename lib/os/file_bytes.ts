@@ -86,7 +86,12 @@ export async function writeFully(
 }
 
 /** Reads up to `bytes` from offset `offset`, or fewer at the end of the file, whose `size` may be known. */
-export function readAtSync(file: Deno.FsFile, offset: number, bytes: number, size = file.statSync().size): Uint8Array {
+export function readAtSync(
+  file: Deno.FsFile,
+  offset: number,
+  bytes: number,
+  size = file.statSync().size,
+): Uint8Array {
   const buffer = new Uint8Array(Math.max(0, Math.min(bytes, size - offset)));
   if (buffer.length === 0) return buffer;
   file.seekSync(offset, Deno.SeekMode.Start);

@@ -245,6 +245,25 @@ Deno.test("a damaged result is downloaded from the other keeper", () =>
     await backgroundEnded(stage);
   }));
 
+Deno.test("a prediction fails if the only copy of its training's model is damaged", () =>
+  onStage("auto", async (stage) => {
+    const demo = ["--runner", "demo"];
+    const worker = await stage.worker("a", demo);
+    const file = await stage.package(6);
+    const train = onLaptop(stage, "train", file, ...demo, "--epochs", "1", "--output", "model");
+    const trainingId = await jobIdOf(train);
+    // A model that has been downloaded would be uploaded like any other.
+    train.signal("SIGKILL");
+    const folder = runFolder(stage, worker, trainingId);
+    await pathExists(join(folder, "verdict.json"), true);
+    const model = join(folder, "output", "best_model.json");
+    await Deno.writeFile(model, (await Deno.readFile(model)).reverse());
+
+    const track = onLaptop(stage, "track", file, ...demo, "--after", trainingId);
+    const reason = new RegExp(`needs the results of ${trainingId}, but .* is damaged`);
+    assert.match(JSON.stringify(await lastLine(track, 1)), reason);
+  }));
+
 Deno.test("provenance describes a video's worker even if the other keeper serves its results", () =>
   onStage("auto", async (stage) => {
     const scene = await trackerScene(stage, ["t1.mp4", "t2.mp4"], 1);

@@ -159,7 +159,7 @@ export class ObjectHeaders implements Disposable {
       this.#file,
       this.#start + address,
       V2_CONTINUATION_SIGNATURE.length,
- this.#size,
+      this.#size,
     );
     if (!startsWith(signature, V2_CONTINUATION_SIGNATURE)) {
       throw damaged("incomplete header");
