@@ -8,7 +8,7 @@ import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
-import { readRecord, writeRecord } from "../files/jobs/record_file.ts";
+import { readRecordFile, writeRecord } from "../files/jobs/record_file.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
@@ -66,7 +66,7 @@ export class GuardedRun {
    * @throws {Error} If its files cannot be read.
    */
   static async load(self: PeerId, folder: JobFolder): Promise<GuardedRun | undefined> {
-    const stored = readRecord(join(folder.path, STATE_NAME), savedSchema, "worker");
+    const stored = readRecordFile(join(folder.path, STATE_NAME), savedSchema, "worker");
     const saved = stored ?? await rebuiltState(folder);
     const spec = saved && await folder.spec();
     if (saved === undefined || spec?.run === undefined) return undefined;

@@ -20,7 +20,7 @@ import {
   type ReportedOutput,
   type VerdictEvent,
 } from "../core/job_record.ts";
-import { readRecord, recordText, writeRecord } from "./record_file.ts";
+import { readRecordFile, recordText, writeRecord } from "./record_file.ts";
 
 /** The event log's name in a job's folder. */
 export const EVENTS_NAME = "events.jsonl";
@@ -124,7 +124,7 @@ export class EventLog {
     };
     let found: T | undefined;
     try {
-      found = readRecord(path, schema, "worker");
+      found = readRecordFile(path, schema, "worker");
     } catch (error) {
       found = copy();
       if (found === undefined) throw error;

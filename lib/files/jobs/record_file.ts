@@ -54,7 +54,7 @@ export function recordText(path: string): string | undefined {
  * @param kind Precedes the path in an error message.
  * @throws {Error} If the file is unreadable or does not match `schema`.
  */
-export function readRecord<T>(path: string, schema: z.ZodType<T>, kind: string): T | undefined {
+export function readRecordFile<T>(path: string, schema: z.ZodType<T>, kind: string): T | undefined {
   const text = recordText(path);
   if (text === undefined) return undefined;
   const decoded = remembered.get(path)?.decoded;

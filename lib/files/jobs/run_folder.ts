@@ -10,7 +10,7 @@ import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
 import { type ProcessIdentity, processIdentitySchema } from "../../os/process_identity.ts";
-import { readRecord, writeRecord } from "./record_file.ts";
+import { readRecordFile, writeRecord } from "./record_file.ts";
 
 /** The command to run. The worker writes it once. */
 export const runPlanSchema = z.object({
@@ -226,7 +226,7 @@ export class RunFolder {
 
   /** @throws {Error} If the file is invalid. */
   #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
-    return Promise.try(() => readRecord(join(this.path, name), schema, "run"));
+    return Promise.try(() => readRecordFile(join(this.path, name), schema, "run"));
   }
 }
 

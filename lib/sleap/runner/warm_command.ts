@@ -48,7 +48,7 @@ export const LISTENING = "listening";
 /** The line that it prints once a client no longer has to wait. */
 export const IMPORTED = "imported";
 /** Its answer to each request to end the reused forks, once the idle ones have exited. */
-export const UNLOADED = "unloaded";
+export const MODEL_UNLOADED = "unloaded";
 
 /** Returns the server that a prediction with these programs and GPUs would start, if any. */
 export function standbyCommand(

@@ -21,7 +21,7 @@ import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts"
 import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
 import { identifyProcess, isSafeToSignal } from "../../os/process_identity.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
-import { IMPORTED, LISTENING, UNLOADED } from "../../sleap/runner/warm_command.ts";
+import { IMPORTED, LISTENING, MODEL_UNLOADED } from "../../sleap/runner/warm_command.ts";
 import { SIGNAL_EXIT_BASE } from "./planned_process.ts";
 import { TrainerOutput } from "./trainer_output.ts";
 
@@ -159,7 +159,7 @@ export class WarmProcess {
     this.#outputs = [
       new TrainerOutput(this.#child.stdout, ({ text }) => {
         if (text === LISTENING) listening.resolve();
-        if (text === UNLOADED) this.#unanswered.shift()?.();
+        if (text === MODEL_UNLOADED) this.#unanswered.shift()?.();
         if (text !== IMPORTED || this.#hasImported) return;
         this.#hasImported = true;
         imported();
