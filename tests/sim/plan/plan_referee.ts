@@ -43,6 +43,7 @@
  * A wipe counts as the loss of a machine, but leaves nothing to wait for. It may fail a task whose
  * downloaded dependency is then on no disk. A laptop that hears of it a week later repeats nothing.
  * Without `can_resend`, a laptop's inputs change after the handover, so it cannot make up for any loss.
+ * It may then fail a task whose known keepers were all wiped, while it cannot reach their backup.
  */
 
 import type { JobId, PeerId, Sha256 } from "../../../lib/base/id.ts";
@@ -114,6 +115,8 @@ export interface History {
   hasExpiredDependency: boolean;
   /** Whether a worker that had it has denied that to a personal computer, a week or more later. */
   maySeemForgotten: boolean;
+  /** Whether its laptop has failed it while the only usable inputs were on an unknown, unreachable backup. */
+  wasBackupHidden: boolean;
   isReplicated: boolean;
   isCancelled: boolean;
   /** For each eviction of its inputs, the other lasting workers that had them. */
@@ -159,6 +162,7 @@ export class PlanReferee {
       idleSince: new Map(),
       hasExpiredDependency: false,
       maySeemForgotten: false,
+      wasBackupHidden: false,
       isReplicated: false,
       isCancelled: false,
       evictions: [],
@@ -198,6 +202,7 @@ export class PlanReferee {
     if (host.role !== "laptop") return;
     const keepers = this.#lastingKeepers(task);
     for (const keeper of keepers) history.keepers.add(keeper);
+    history.wasBackupHidden ||= taskState(task) === "failed" && this.#isBackupHidden(host, history);
     // A task that must not move is lost with its last keeper, even if that one has replaced another.
     history.isReplicated ||= machinesOf(keepers) > 1 && task.info.runs_max > 1;
   }
@@ -532,7 +537,7 @@ export class PlanReferee {
   /** Returns whether a task has a real reason to fail. */
   mayFail(history: History): boolean {
     const { info, runs, isSpoiled, maySeemForgotten, hasExpiredDependency } = history;
-    if (maySeemForgotten || hasExpiredDependency) return true;
+    if (maySeemForgotten || hasExpiredDependency || history.wasBackupHidden) return true;
     if (this.#wasOverdue(info) || this.#hasLostInputs(history)) return true;
     if (isSpoiled || runs.some(({ end }) => end?.state === "failed")) return true;
     if (info.runs_max === 1) {
@@ -588,6 +593,14 @@ export class PlanReferee {
     if (info.can_resend || this.#isOnWorker(info)) return false;
     return recipients.values().some(({ state, role }) => state === "lost" || role === "seat") ||
       runs.some((run) => run.end?.state === "succeeded" && !this.#isServed(run));
+  }
+
+  /** Returns whether a laptop's inputs have changed, its known keepers were wiped, and it reaches no other. */
+  #isBackupHidden(laptop: SimHost, { info: { id }, keepers }: History): boolean {
+    const room = this.#room;
+    return laptop.spoiled.has(id) && keepers.size > 0 &&
+      keepers.values().every((keeper) => room.host(keeper.id) !== keeper) &&
+      !room.workersAt(laptop).some(({ inputs }) => inputs.has(id));
   }
 
   /** Returns whether a lasting worker has a task's inputs or a valid result of it. */
