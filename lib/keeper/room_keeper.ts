@@ -83,7 +83,10 @@ export interface RoomKeeperOptions extends SessionPoolOptions, PooledRuns {
   readonly inputsBytesMax?: number | undefined;
   /** Called when the keeper's properties or claims may have changed. */
   changed(): void;
-  /** Called after `enter`, when all its tasks of a job have finished. Others may be elsewhere. */
+  /**
+   * Called after `enter`, when all its tasks of a job have finished, and again if a failed one gets a
+   * result after all. Other tasks may be elsewhere.
+   */
   finished(jobId: JobId, isWhole: boolean): void;
 }
 
@@ -102,6 +105,7 @@ export interface KeeperMesh extends QueueNode {
 interface KeptJob {
   readonly all: Set<JobId>;
   readonly unfinished: Set<JobId>;
+  readonly failed: Set<JobId>;
   /** How many tasks the job has, including the `withdrawn` ones that will never arrive. */
   size: number;
   withdrawn: number;
@@ -592,9 +596,11 @@ export class RoomKeeper implements KeptTasks {
     this.exchange.publish(tasks);
     for (const task of tasks) {
       const jobId = parentJobId(task.info.id);
-      const wasFinished = this.#isFinished(jobId);
+      const isLateResult = this.#jobs.get(jobId)?.failed.has(task.info.id) &&
+        taskState(task) === "succeeded";
+      const isNews = isLateResult || !this.#isFinished(jobId);
       this.#index(task);
-      if (this.#mesh !== undefined && !wasFinished && this.#hasOnlyFinished(jobId)) {
+      if (this.#mesh !== undefined && isNews && this.#hasOnlyFinished(jobId)) {
         this.#options.finished(jobId, this.#isFinished(jobId));
       }
       for (const id of [task.info.id, ...task.info.after]) this.#markFetched(id);
@@ -607,14 +613,17 @@ export class RoomKeeper implements KeptTasks {
     const { id, count } = task.info;
     const jobId = parentJobId(id);
     const job = this.#jobs.get(jobId) ??
-      { all: new Set(), unfinished: new Set(), size: count, withdrawn: 0 };
-    const isDone = isFinished(taskState(task));
+      { all: new Set(), unfinished: new Set(), failed: new Set(), size: count, withdrawn: 0 };
+    const state = taskState(task);
+    const isDone = isFinished(state);
     this.#jobs.set(jobId, job);
     job.all.add(id);
     job.size = Math.min(job.size, task.record.job_size ?? count);
     job.withdrawn = Math.max(job.withdrawn, task.record.job_withdrawn ?? 0);
     if (isDone) job.unfinished.delete(id);
     else job.unfinished.add(id);
+    if (state === "failed") job.failed.add(id);
+    else job.failed.delete(id);
     if (!isDone && this.#store.header(id)?.is_claimed) this.#claimed.add(id);
     else this.#claimed.delete(id);
   }

@@ -1,9 +1,9 @@
 /**
  * Posts to the lab's webhook when a job finishes. Keepers notify the worker that has the URL, so no
- * other machine learns it. That worker posts once per job, however many keepers notify it.
+ * other machine learns it. That worker posts once per job, however many keepers notify it, and
+ * once more if a late result turns a failure into a success.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Bucket } from "../base/bucket.ts";
 import type { JobId, PeerId } from "../base/id.ts";
@@ -14,9 +14,10 @@ import { lastEventMs } from "../keeper/core/task_expiry.ts";
 import type { Task } from "../keeper/core/task_record.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
+import { Claims } from "../os/claims.ts";
 import { systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { datedEntries, removeTree } from "../os/folder_content.ts";
+import { datedEntries, infoIfPresent, removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { type JobNotification, postWebhook } from "../os/webhook.ts";
@@ -51,7 +52,8 @@ export class LabWebhook {
   readonly #parts: LabWebhookParts;
   readonly #posting: BackgroundTasks;
   readonly #posts = new Bucket(POSTS, systemClock.now());
-  readonly #underway = new Set<JobId>();
+  readonly #underway = new Set<string>();
+  readonly #turns = new Claims();
   readonly #waiting = new Set<JobId>();
   /** What other keepers have said about jobs that have yet to end, oldest first. */
   readonly #shares = new Map<JobId, JobShare>();
@@ -136,25 +138,41 @@ export class LabWebhook {
   }
 
   #post(notice: JobNotice): void {
-    const { url, home } = this.#parts;
+    const { url } = this.#parts;
     const { job_id } = notice;
-    const posted = join(home, "notified");
-    if (url === undefined || this.#underway.has(job_id) || existsSync(join(posted, job_id))) return;
-    this.#underway.add(job_id);
-    this.#posting.begin("Cannot post to the lab's webhook", job_id, async () => {
-      try {
-        await Deno.mkdir(posted, { recursive: true, mode: 0o700 });
-        using lock = await tryLockFile(join(posted, `${job_id}.lock`), { isOptional: true });
-        if (lock === undefined || existsSync(join(posted, job_id))) return;
-        if (!this.#posts.take(1, systemClock.now())) throw new Error("too many jobs have finished");
-        await postWebhook(url, notificationOf(notice), this.#stopped.signal);
-        await writeWhole(join(posted, job_id), "");
-        await removeOldMarkers(posted, job_id);
-      } finally {
-        this.#underway.delete(job_id);
-      }
-    });
+    const notification = notificationOf(notice);
+    const key = `${job_id} ${notification.status}`;
+    if (url === undefined || this.#underway.has(key)) return;
+    this.#underway.add(key);
+    // A correction must not overtake the post that it corrects.
+    const posting = this.#turns.released([job_id])
+      .then(() => this.#postIfNew(url, job_id, notification))
+      .finally(() => this.#underway.delete(key));
+    this.#turns.claim([job_id], posting);
+    this.#posting.begin("Cannot post to the lab's webhook", job_id, () => posting);
   }
+
+  async #postIfNew(url: URL, jobId: JobId, notification: JobNotification): Promise<void> {
+    const folder = join(this.#parts.home, "notified");
+    const marker = join(folder, jobId);
+    if (!await isNews(marker, notification)) return;
+    await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+    using lock = await tryLockFile(`${marker}.lock`, { isOptional: true });
+    if (lock === undefined || !await isNews(marker, notification)) return;
+    if (!this.#posts.take(1, systemClock.now())) throw new Error("too many jobs have finished");
+    await postWebhook(url, notification, this.#stopped.signal);
+    await writeWhole(marker, notification.status);
+    await removeOldMarkers(folder, jobId);
+  }
+}
+
+/**
+ * A marker contains the status that was posted, or nothing if 0.3.0 or earlier wrote it. A failure after
+ * a success is no news: it comes from a keeper that has not heard of the result yet.
+ */
+async function isNews(marker: string, { status }: JobNotification): Promise<boolean> {
+  if (await infoIfPresent(marker) === undefined) return true;
+  return status === "done" && await Deno.readTextFile(marker) === "failed";
 }
 
 /** Measures ages from the newest post's marker, because a file server has a clock of its own. */

@@ -3,10 +3,11 @@
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { taskState } from "../../lib/keeper/core/task_record.ts";
+import { RoomKeeper } from "../../lib/keeper/room_keeper.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { type FailoverOptions, FailoverService } from "../../lib/worker/failover_service.ts";
 import { selfOf } from "../net/link/hello_self.ts";
-import { withFolder } from "../support/condition.ts";
+import { until, withFolder } from "../support/condition.ts";
 import { WORKER } from "../support/linked_peers.ts";
 import { run } from "./core/tasks.ts";
 import { keeperOptions, KeeperScene, specOf } from "./keeper_scene.ts";
@@ -58,4 +59,21 @@ Deno.test("a worker corrects the loss as soon as the run succeeds", () =>
     } finally {
       await service.stop();
     }
+  }));
+
+Deno.test("a job that failed on its second worker finishes again when the first run succeeds", () =>
+  withFolder(async (folder) => {
+    const endings: string[] = [];
+    const keeper: RoomKeeper = await RoomKeeper.open({
+      ...keeperOptions(folder),
+      finished: (jobId) => void endings.push(...keeper.tasksOf(jobId).map(taskState)),
+    });
+    await using scene = new KeeperScene(keeper);
+    const ann = selfOf("ann", "a", "client");
+    await scene.offer(ann, ID, { record: { ...RECORD, runs: [...RECORD.runs, run(2, "failed")] } });
+    await until("the failure", () => endings.length > 0);
+    await createRunFolder(folder);
+    keeper.correctLoss(specOf(ann, ID), SUCCESS);
+    await until("the success", () => endings.length > 1);
+    deepEqual(endings, ["failed", "succeeded"]);
   }));

@@ -3,19 +3,26 @@
 import { deepEqual } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { JobId } from "../../lib/base/id.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { namesIn } from "../../lib/os/folder_content.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
+import type { JobNotification } from "../../lib/os/webhook.ts";
 import { LabWebhook } from "../../lib/worker/lab_webhook.ts";
 import { until, withFolder } from "../support/condition.ts";
 
+const LOCAL = { hostname: "127.0.0.1", port: 0, onListen() {} };
+
+function finished(job_id: JobId, failed: number) {
+  const counts = { succeeded: 1 - failed, failed, cancelled: 0 };
+  const notice = { job_id, person: "ann", run_name: "mice", ...counts };
+  return { type: "job_finished", notice } as const;
+}
+
 Deno.test("a post is remembered although the worker's clock is days ahead of its disk's", () =>
   withFolder(async (home) => {
-    await using server = Deno.serve(
-      { hostname: "127.0.0.1", port: 0, onListen() {} },
-      () => new Response(),
-    );
+    await using server = Deno.serve(LOCAL, () => new Response());
     const [folder, job_id, now] = [join(home, "notified"), newJobId(), Date.now];
     const [expired, longAgo] = [join(folder, newJobId()), new Date(now() - 3 * DAY_MS)];
     await Deno.mkdir(folder);
@@ -27,16 +34,41 @@ Deno.test("a post is remembered although the worker's clock is days ahead of its
 
     const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
     const webhook = new LabWebhook({ url, home, log: SILENT_LOG, tasksOf: () => [], send() {} });
-    const notice = {
-      job_id,
-      person: "ann",
-      run_name: "mice",
-      succeeded: 1,
-      failed: 0,
-      cancelled: 0,
-    };
-    webhook.hear({ type: "job_finished", notice });
+    webhook.hear(finished(job_id, 0));
     await until("the removal of the expired marker", () => !existsSync(expired));
     await webhook.stop();
     deepEqual((await namesIn(folder)).toSorted(), [job_id, `${job_id}.lock`]);
+  }));
+
+Deno.test("a late result corrects a posted failure once, and nothing else is posted again", () =>
+  withFolder(async (home) => {
+    const posts: JobNotification[] = [];
+    await using server = Deno.serve(LOCAL, async (request) => {
+      posts.push(await request.json());
+      return new Response();
+    });
+    const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
+    const [late, done, upgraded] = [newJobId(), newJobId(), newJobId()];
+    await Deno.mkdir(join(home, "notified"));
+    await Deno.writeTextFile(join(home, "notified", upgraded), "");
+    const failures = [[upgraded, 0], [done, 0], [done, 1], [late, 1], [late, 0], [
+      late,
+      1,
+    ]] as const;
+    const errors: string[] = [];
+    const log = { write: (_level: string, text: string) => void errors.push(text) };
+    for (const _start of ["first", "after a restart"]) {
+      const webhook = new LabWebhook({ url, home, log, tasksOf: () => [], send() {} });
+      for (const [job_id, failed] of failures) webhook.hear(finished(job_id, failed));
+      const isMarked = (id: JobId) => {
+        const marker = join(home, "notified", id);
+        return existsSync(marker) && Deno.readTextFileSync(marker) === "done";
+      };
+      await until("both successes", () => [late, done].every(isMarked));
+      // A further post would be aborted here, and logged.
+      await webhook.stop();
+    }
+    const statuses = (id: JobId) => posts.flatMap((post) => post.job_id === id ? post.status : []);
+    deepEqual([late, done, upgraded].map(statuses), [["failed", "done"], ["done"], []]);
+    deepEqual(errors, []);
   }));

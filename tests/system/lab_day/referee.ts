@@ -227,7 +227,16 @@ function hasLostInput(plan: PlannedJob, { diary }: DayRecord): boolean {
   return savedAt >= 0 && !(isOneRun && isHealthy);
 }
 
-function webhookFaults({ posts, states, tasks }: JobRecord, day: DayRecord): string[] {
+/** Leaves out the failure of a job that moved and was stopped, if its first run's result corrected that. */
+function uncorrectedPosts({ posts, plan }: JobRecord, day: DayRecord): readonly string[] {
+  const mayBeLate = happened(day, `job ${plan}: stop`) &&
+    day.diary.some((line) => RUN_LOSS.test(line));
+  return mayBeLate && posts[0] === "failed" && posts[1] === "done" ? posts.slice(1) : posts;
+}
+
+function webhookFaults(job: JobRecord, day: DayRecord): string[] {
+  const { states, tasks } = job;
+  const posts = uncorrectedPosts(job, day);
   const status = WEBHOOK_STATUS[states.jobs];
   if (posts.some((post) => post !== status)) {
     return [`is ${states.jobs}, but the webhook said ${posts.join(" and ")}`];

@@ -79,6 +79,7 @@ const STOPPED_TOO_SOON = failedWith("The trainer was stopped before it wrote a f
 const WITHDRAWN = failedWith("It needs the model mice-v1, which was withdrawn");
 const GIVEN_UP = failedWith("It could not start for 60 days");
 const PUBLISHED = { isPublished: true };
+const MOVED_AND_STOPPED = [STARTED, "worker w1: pause", STARTED, "job j1: stop"];
 const KILLED = "killed the stage of j1.mp4";
 
 function stageDay(
@@ -117,6 +118,7 @@ Deno.test("lab day: the referee accepts sound days", () => {
       stageDay("tracking", KILLED, ended("failed", "failed")),
       stageDay("export", KILLED, WARNED, { code: 1, message: "The csv export is missing" }),
       watchDay(WATCHED),
+      dayWith({ posts: ["failed", "done"] }, {}, MOVED_AND_STOPPED),
     ]
   ) assert.deepEqual(judgeDay(day), []);
 });
@@ -163,6 +165,8 @@ Deno.test("lab day: the referee notices each planted fault", () => {
     [dayWith({ states: { jobs: "succeeded", api: "failed" } }), /failed in the API/],
     [dayWith({ posts: ["failed"] }), /the webhook said failed/],
     [dayWith({ posts: ["done", "done"] }), /webhook 2 times/],
+    [dayWith({ posts: ["failed"] }, {}, MOVED_AND_STOPPED), /the webhook said failed/],
+    [dayWith({ posts: ["failed", "done"] }), /the webhook said failed and done/],
     [dayWith({ posts: [] }), /not posted/],
     [dayWith({}, { code: 1 }, ["worker w1: pause"]), /exited with 1, but the job is succeeded/],
     [dayWith({}, { code: 7, isAfterRepair: true }, ["worker w1: pause"]), /exited with 7/],
