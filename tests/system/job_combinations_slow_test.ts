@@ -264,6 +264,29 @@ Deno.test("a prediction fails if the only copy of its training's model is damage
     assert.match(JSON.stringify(await lastLine(track, 1)), reason);
   }));
 
+for (const damaged of ["original", "backup"]) {
+  Deno.test(`a prediction uses the other copy if the ${damaged} of its training's model is damaged`, () =>
+    onStage("auto", async (stage) => {
+      const demo = ["--runner", "demo"];
+      const workers = await stage.workers(["a", "b"].map((name) => ({ name, trainer: demo })));
+      const file = await stage.package(6);
+      const train = onLaptop(stage, "train", file, ...demo, "--epochs", "1", "--output", "model");
+      const trainingId = await jobIdOf(train);
+      train.signal("SIGKILL");
+      for (const folder of workers.map((worker) => runFolder(stage, worker, trainingId))) {
+        await pathExists(join(folder, "verdict.json"), true);
+      }
+      const folder = workers.map((worker) => runFolder(stage, worker, trainingId))
+        .find((folder) => existsSync(join(folder, "run")) === (damaged === "original")) ?? "";
+      const model = join(folder, "output", "best_model.json");
+      await Deno.writeFile(model, (await Deno.readFile(model)).reverse());
+
+      const after = ["--after", trainingId, "--output", stage.results];
+      await lastLine(onLaptop(stage, "track", file, ...demo, ...after));
+      assert.ok(existsSync(join(stage.results, "predictions.slp")));
+    }));
+}
+
 Deno.test("provenance describes a video's worker even if the other keeper serves its results", () =>
   onStage("auto", async (stage) => {
     const scene = await trackerScene(stage, ["t1.mp4", "t2.mp4"], 1);
