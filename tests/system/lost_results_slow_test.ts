@@ -1,8 +1,9 @@
 /** Tests finished jobs whose results a worker has lost before their download. */
 
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { join } from "node:path";
+import { DAY_MS } from "../../lib/base/time.ts";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
 import { parentJobId } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
@@ -27,9 +28,12 @@ import {
   pacedModel,
   pythonOutput,
 } from "./harness/paced_sleap_nn.ts";
+import { processesOf } from "./harness/process_table.ts";
+import { trackerScene } from "./harness/slow_tracker.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { assertWhole, trained } from "./harness/training_outcome.ts";
+import { WorkerClocks } from "./lab_day/clocks.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
@@ -126,6 +130,38 @@ Deno.test("e2e: a job whose results were lost can be cancelled, and does not run
     assert.ok(!follow.lines.some(({ event }) => event === "started"));
     assert.equal(await shownState(stage, jobId), "cancelled");
   }));
+
+for (const names of [["a.mp4"], ["a.mp4", "b.mp4"]]) {
+  Deno.test(`e2e: the background download of ${names} fails if the results were lost long ago`, () =>
+    onStage("auto", async (stage) => {
+      const scene = await trackerScene(stage, names, 1);
+      await Deno.writeTextFile(scene.hold, "");
+      const worker = await stage.worker("a", scene.trainer);
+      const notify = ["--notify", 'touch "notified-$SLEAP_RTC_STATUS"'];
+      const track = ["track", ...scene.videos, "--model", scene.model, "--detach", ...notify];
+      const [home, clocks] = [join(stage.folder, "laptop"), new WorkerClocks(stage.folder)];
+      const run = (...args: string[]) =>
+        endsWith(stage.lab.start(args, { SLEAP_RTC_HOME: home, ...clocks.variables }), 0);
+      const jobId = (await run(...track, "--output", stage.results)).stdout.trim();
+      // While they are paused, `why` starts no others.
+      const downloaders = processesOf(home);
+      for (const { pid } of downloaders) Deno.kill(pid, "SIGSTOP");
+      await Deno.remove(scene.hold);
+      await heardOfSuccess(stage, jobId);
+      await erase(stage, worker);
+      await stage.worker("a", scene.trainer);
+      clocks.advance(8 * DAY_MS);
+
+      for (const { pid } of downloaders) Deno.kill(pid, "SIGKILL");
+      const isIdle = () => processesOf(home).length === 0 || undefined;
+      await eventually("the downloader's end", isIdle, HANG_MS);
+      await run("jobs");
+      await eventually("the end of the restarted downloader", isIdle, HANG_MS);
+      assert.deepEqual(globSync("notified-*", { cwd: stage.folder }), ["notified-failed"]);
+      await run("rerun", jobId, "--failed");
+      assert.equal(globSync("**/*predictions.slp", { cwd: stage.results }).length, names.length);
+    }));
+}
 
 Deno.test(
   "e2e: finished shards, a batch and a pair with its prediction run again after all workers are wiped",

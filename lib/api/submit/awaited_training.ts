@@ -111,6 +111,7 @@ export async function findTrainingFault(
     const { state, download } = await room.store.tasks.read(info.id, { keeper: context.keeper });
     if (state === "failed" || state === "cancelled") faults.push(OUTCOME_FAULTS[state]);
     else if (download === "elsewhere") faults.push("its model was downloaded elsewhere");
+    else if (download === "missing") faults.push("its model is no longer on any worker");
     else if (download !== "here") faults.push(undefined);
   }
   const isSweep = tasks[0]?.info.part?.role === "variant";

@@ -67,7 +67,7 @@ export interface EndedBatch {
   readonly finished: number;
   /** Those of the finished tasks that had been cancelled. */
   readonly cancelledBefore: number;
-  /** Those of the finished tasks whose results no worker has any more. */
+  /** The number of finished tasks whose results are no longer on any worker. */
   readonly missing?: number;
 }
 

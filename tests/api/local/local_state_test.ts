@@ -43,7 +43,7 @@ const CASES: [name: string, files: Partial<TaskFiles>, expected: string][] = [
   [
     "results that the workers have forgotten",
     { task: task({ ...DONE.record, holders: [EMPTY_HOLDER], is_acknowledged: true }) },
-    "succeeded elsewhere",
+    "succeeded missing",
   ],
   ["a killed download", { task: DONE, isStaged: true }, "succeeded partial owed"],
   [

@@ -54,9 +54,10 @@ export interface TaskFiles {
  * - `due`: they wait on a worker.
  * - `partial`: a download was interrupted, and the next command must finish it.
  * - `here`: they were saved on this computer.
- * - `elsewhere`: another computer has them, or they were moved away or have expired.
+ * - `elsewhere`: they were downloaded, but to another computer, or have since been moved away.
+ * - `missing`: the workers no longer have them, and no download is known.
  */
-export type Download = "none" | "due" | "partial" | "here" | "elsewhere";
+export type Download = "none" | "due" | "partial" | "here" | "elsewhere" | "missing";
 
 /** The state of a task, as this computer knows it without asking the room. */
 export interface LocalState {
@@ -126,7 +127,7 @@ function downloadOf(files: TaskFiles, state: LocalState["state"]): Download {
   if (record?.home !== undefined && (task === undefined || isCurrent(record, task))) return "here";
   if (task !== undefined && fetchedRun(task.record) !== undefined) return "elsewhere";
   if (state !== "succeeded") return "none";
-  return task !== undefined && isForgottenTask(task) ? "elsewhere" : "due";
+  return task !== undefined && isForgottenTask(task) ? "missing" : "due";
 }
 
 /** Predictions of another job or program are never replaced, so they leave nothing to save. */
