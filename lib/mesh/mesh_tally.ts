@@ -29,6 +29,7 @@ export interface MeshTallyParts {
 export class MeshTally {
   readonly #parts: MeshTallyParts;
   #reportedAt: Instant = FAR_PAST;
+  #problemsReportedAt: Instant = FAR_PAST;
   #failuresReported = 0;
   #conflicts = 0;
   #conflictMs = 0;
@@ -61,11 +62,11 @@ export class MeshTally {
     const { dials, outbox, server } = this.#parts;
     const failures = dials.failures - this.#failuresReported;
     const discoveries = this.#discoveryMs.length;
-    const isEmpty =
-      failures + this.#conflicts + this.#conflictMs + this.#unknown + discoveries === 0;
-    const isDue = now >= addMs(this.#reportedAt, REPORT_EVERY_MS) ||
-      discoveries >= REPORTED_DISCOVERIES_MAX;
-    if (isEmpty || !isDue || !server.reachable) return;
+    const hasProblems = failures + this.#conflicts + this.#conflictMs + this.#unknown > 0;
+    // Discoveries are routine, so a report of them must not delay that of a first problem.
+    const lastAt = hasProblems ? this.#problemsReportedAt : this.#reportedAt;
+    const isDue = now >= addMs(lastAt, REPORT_EVERY_MS) || discoveries >= REPORTED_DISCOVERIES_MAX;
+    if ((!hasProblems && discoveries === 0) || !isDue || !server.reachable) return;
     outbox.add({
       type: "tell_server",
       message: {
@@ -78,6 +79,7 @@ export class MeshTally {
       },
     });
     this.#reportedAt = now;
+    if (hasProblems) this.#problemsReportedAt = now;
     this.#failuresReported = dials.failures;
     this.#conflicts = 0;
     this.#conflictMs = 0;

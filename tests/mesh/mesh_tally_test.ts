@@ -48,6 +48,18 @@ Deno.test("mesh report: the first failure is reported at once, and later ones ev
   assert.deepEqual(told, [1, ...Array.from({ length: 11 }, () => 300)]);
 });
 
+Deno.test("mesh report: a report of discoveries does not delay the first failure", () => {
+  const { dials, tally, reports } = tallied();
+  tally.countDiscovery(1);
+  assert.deepEqual(reports(0), [[0, 0, 0, 0]]);
+  dials.failures++;
+  assert.deepEqual(reports(1_000), [[1, 0, 0, 0]]);
+  dials.failures++;
+  tally.countDiscovery(1);
+  assert.deepEqual(reports(5 * MINUTE_MS), []);
+  assert.deepEqual(reports(5 * MINUTE_MS + 1_000), [[1, 0, 0, 0]]);
+});
+
 Deno.test("mesh report: failures during a server outage are reported afterwards", () => {
   const { dials, server, reports } = tallied();
   server.reachable = false;
