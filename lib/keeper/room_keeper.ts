@@ -84,7 +84,7 @@ export interface RoomKeeperOptions extends SessionPoolOptions, PooledRuns {
   /** Called when the keeper's properties or claims may have changed. */
   changed(): void;
   /**
-   * Called after `enter`, when all its tasks of a job have finished, and again if a failed one gets a
+   * Called after `enter`, when all its tasks of a job have finished, and again if one of them gets a
    * result after all. Other tasks may be elsewhere.
    */
   finished(jobId: JobId, isWhole: boolean): void;
@@ -105,7 +105,7 @@ export interface KeeperMesh extends QueueNode {
 interface KeptJob {
   readonly all: Set<JobId>;
   readonly unfinished: Set<JobId>;
-  readonly failed: Set<JobId>;
+  readonly succeeded: Set<JobId>;
   /** How many tasks the job has, including the `withdrawn` ones that will never arrive. */
   size: number;
   withdrawn: number;
@@ -596,9 +596,9 @@ export class RoomKeeper implements KeptTasks {
     this.exchange.publish(tasks);
     for (const task of tasks) {
       const jobId = parentJobId(task.info.id);
-      const isLateResult = this.#jobs.get(jobId)?.failed.has(task.info.id) &&
-        taskState(task) === "succeeded";
-      const isNews = isLateResult || !this.#isFinished(jobId);
+      const isNewResult = taskState(task) === "succeeded" &&
+        !this.#jobs.get(jobId)?.succeeded.has(task.info.id);
+      const isNews = isNewResult || !this.#isFinished(jobId);
       this.#index(task);
       if (this.#mesh !== undefined && isNews && this.#hasOnlyFinished(jobId)) {
         this.#options.finished(jobId, this.#isFinished(jobId));
@@ -613,7 +613,7 @@ export class RoomKeeper implements KeptTasks {
     const { id, count } = task.info;
     const jobId = parentJobId(id);
     const job = this.#jobs.get(jobId) ??
-      { all: new Set(), unfinished: new Set(), failed: new Set(), size: count, withdrawn: 0 };
+      { all: new Set(), unfinished: new Set(), succeeded: new Set(), size: count, withdrawn: 0 };
     const state = taskState(task);
     const isDone = isFinished(state);
     this.#jobs.set(jobId, job);
@@ -622,8 +622,8 @@ export class RoomKeeper implements KeptTasks {
     job.withdrawn = Math.max(job.withdrawn, task.record.job_withdrawn ?? 0);
     if (isDone) job.unfinished.delete(id);
     else job.unfinished.add(id);
-    if (state === "failed") job.failed.add(id);
-    else job.failed.delete(id);
+    if (state === "succeeded") job.succeeded.add(id);
+    else job.succeeded.delete(id);
     if (!isDone && this.#store.header(id)?.is_claimed) this.#claimed.add(id);
     else this.#claimed.delete(id);
   }

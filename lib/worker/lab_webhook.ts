@@ -1,7 +1,7 @@
 /**
  * Posts to the lab's webhook when a job finishes. Keepers notify the worker that has the URL, so no
  * other machine learns it. That worker posts once per job, however many keepers notify it, and
- * once more if a late result turns a failure into a success.
+ * once more if a late result makes the job succeed after all.
  */
 
 import { join } from "node:path";
@@ -172,7 +172,7 @@ export class LabWebhook {
  */
 async function isNews(marker: string, { status }: JobNotification): Promise<boolean> {
   if (await infoIfPresent(marker) === undefined) return true;
-  return status === "done" && await Deno.readTextFile(marker) === "failed";
+  return status === "done" && ["failed", "cancelled"].includes(await Deno.readTextFile(marker));
 }
 
 /** Measures ages from the newest post's marker, because a file server has a clock of its own. */

@@ -61,19 +61,27 @@ Deno.test("a worker corrects the loss as soon as the run succeeds", () =>
     }
   }));
 
-Deno.test("a job that failed on its second worker finishes again when the first run succeeds", () =>
-  withFolder(async (folder) => {
-    const endings: string[] = [];
-    const keeper: RoomKeeper = await RoomKeeper.open({
-      ...keeperOptions(folder),
-      finished: (jobId) => void endings.push(...keeper.tasksOf(jobId).map(taskState)),
-    });
-    await using scene = new KeeperScene(keeper);
-    const ann = selfOf("ann", "a", "client");
-    await scene.offer(ann, ID, { record: { ...RECORD, runs: [...RECORD.runs, run(2, "failed")] } });
-    await until("the failure", () => endings.length > 0);
-    await createRunFolder(folder);
-    keeper.correctLoss(specOf(ann, ID), SUCCESS);
-    await until("the success", () => endings.length > 1);
-    deepEqual(endings, ["failed", "succeeded"]);
-  }));
+for (const state of ["failed", "cancelled"] as const) {
+  Deno.test(`a ${state} job finishes again when its lost first run succeeds`, () =>
+    withFolder(async (folder) => {
+      const endings: string[] = [];
+      const keeper: RoomKeeper = await RoomKeeper.open({
+        ...keeperOptions(folder),
+        finished: (jobId) => void endings.push(...keeper.tasksOf(jobId).map(taskState)),
+      });
+      await using scene = new KeeperScene(keeper);
+      const ann = selfOf("ann", "a", "client");
+      await scene.offer(ann, ID, {
+        record: {
+          ...RECORD,
+          runs: [...RECORD.runs, run(2, state)],
+          ...(state === "cancelled" && { request: "cancel" }),
+        },
+      });
+      await until("the first ending", () => endings.length > 0);
+      await createRunFolder(folder);
+      keeper.correctLoss(specOf(ann, ID), SUCCESS);
+      await until("the success", () => endings.length > 1);
+      deepEqual(endings, [state, "succeeded"]);
+    }));
+}

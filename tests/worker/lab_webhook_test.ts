@@ -14,8 +14,8 @@ import { until, withFolder } from "../support/condition.ts";
 
 const LOCAL = { hostname: "127.0.0.1", port: 0, onListen() {} };
 
-function finished(job_id: JobId, failed: number) {
-  const counts = { succeeded: 1 - failed, failed, cancelled: 0 };
+function finished(job_id: JobId, state: string) {
+  const counts = { succeeded: 0, failed: 0, cancelled: 0, [state]: 1 };
   const notice = { job_id, person: "ann", run_name: "mice", ...counts };
   return { type: "job_finished", notice } as const;
 }
@@ -34,41 +34,48 @@ Deno.test("a post is remembered although the worker's clock is days ahead of its
 
     const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
     const webhook = new LabWebhook({ url, home, log: SILENT_LOG, tasksOf: () => [], send() {} });
-    webhook.hear(finished(job_id, 0));
+    webhook.hear(finished(job_id, "succeeded"));
     await until("the removal of the expired marker", () => !existsSync(expired));
     await webhook.stop();
     deepEqual((await namesIn(folder)).toSorted(), [job_id, `${job_id}.lock`]);
   }));
 
-Deno.test("a late result corrects a posted failure once, and nothing else is posted again", () =>
-  withFolder(async (home) => {
-    const posts: JobNotification[] = [];
-    await using server = Deno.serve(LOCAL, async (request) => {
-      posts.push(await request.json());
-      return new Response();
-    });
-    const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
-    const [late, done, upgraded] = [newJobId(), newJobId(), newJobId()];
-    await Deno.mkdir(join(home, "notified"));
-    await Deno.writeTextFile(join(home, "notified", upgraded), "");
-    const failures = [[upgraded, 0], [done, 0], [done, 1], [late, 1], [late, 0], [
-      late,
-      1,
-    ]] as const;
-    const errors: string[] = [];
-    const log = { write: (_level: string, text: string) => void errors.push(text) };
-    for (const _start of ["first", "after a restart"]) {
-      const webhook = new LabWebhook({ url, home, log, tasksOf: () => [], send() {} });
-      for (const [job_id, failed] of failures) webhook.hear(finished(job_id, failed));
-      const isMarked = (id: JobId) => {
-        const marker = join(home, "notified", id);
-        return existsSync(marker) && Deno.readTextFileSync(marker) === "done";
-      };
-      await until("both successes", () => [late, done].every(isMarked));
-      // A further post would be aborted here, and logged.
-      await webhook.stop();
-    }
-    const statuses = (id: JobId) => posts.flatMap((post) => post.job_id === id ? post.status : []);
-    deepEqual([late, done, upgraded].map(statuses), [["failed", "done"], ["done"], []]);
-    deepEqual(errors, []);
-  }));
+for (const first of ["failed", "cancelled"]) {
+  Deno.test(`a late result corrects a ${first} post once, and nothing else is posted again`, () =>
+    withFolder(async (home) => {
+      const posts: JobNotification[] = [];
+      await using server = Deno.serve(LOCAL, async (request) => {
+        posts.push(await request.json());
+        return new Response();
+      });
+      const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
+      const [late, done, upgraded] = [newJobId(), newJobId(), newJobId()];
+      await Deno.mkdir(join(home, "notified"));
+      await Deno.writeTextFile(join(home, "notified", upgraded), "");
+      const notices = [
+        [upgraded, "succeeded"],
+        [done, "succeeded"],
+        [done, first],
+        [late, first],
+        [late, "succeeded"],
+        [late, first],
+      ] as const;
+      const errors: string[] = [];
+      const log = { write: (_level: string, text: string) => void errors.push(text) };
+      for (const _start of ["first", "after a restart"]) {
+        const webhook = new LabWebhook({ url, home, log, tasksOf: () => [], send() {} });
+        for (const [job_id, state] of notices) webhook.hear(finished(job_id, state));
+        const isMarked = (id: JobId) => {
+          const marker = join(home, "notified", id);
+          return existsSync(marker) && Deno.readTextFileSync(marker) === "done";
+        };
+        await until("both successes", () => [late, done].every(isMarked));
+        // A further post would be aborted here, and logged.
+        await webhook.stop();
+      }
+      const statuses = (id: JobId) =>
+        posts.flatMap((post) => post.job_id === id ? post.status : []);
+      deepEqual([late, done, upgraded].map(statuses), [[first, "done"], ["done"], []]);
+      deepEqual(errors, []);
+    }));
+}

@@ -227,11 +227,11 @@ function hasLostInput(plan: PlannedJob, { diary }: DayRecord): boolean {
   return savedAt >= 0 && !(isOneRun && isHealthy);
 }
 
-/** Leaves out the failure of a job that moved and was stopped, if its first run's result corrected that. */
+/** Leaves out the first post of a job that was ended without its worker, if a late result corrected it. */
 function uncorrectedPosts({ posts, plan }: JobRecord, day: DayRecord): readonly string[] {
-  const mayBeLate = happened(day, `job ${plan}: stop`) &&
-    day.diary.some((line) => RUN_LOSS.test(line));
-  return mayBeLate && posts[0] === "failed" && posts[1] === "done" ? posts.slice(1) : posts;
+  const wasEnded = happened(day, `job ${plan}: stop`) || happened(day, `job ${plan}: cancel`);
+  const mayBeLate = wasEnded && day.diary.some((line) => RUN_LOSS.test(line));
+  return mayBeLate && posts[0] !== "done" && posts[1] === "done" ? posts.slice(1) : posts;
 }
 
 function webhookFaults(job: JobRecord, day: DayRecord): string[] {

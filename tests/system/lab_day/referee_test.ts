@@ -119,6 +119,7 @@ Deno.test("lab day: the referee accepts sound days", () => {
       stageDay("export", KILLED, WARNED, { code: 1, message: "The csv export is missing" }),
       watchDay(WATCHED),
       dayWith({ posts: ["failed", "done"] }, {}, MOVED_AND_STOPPED),
+      dayWith({ posts: ["cancelled", "done"] }, {}, MOVED_AND_STOPPED),
     ]
   ) assert.deepEqual(judgeDay(day), []);
 });
