@@ -7,6 +7,7 @@ import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { asUsageError, type PreparedJob } from "../requests/input_option.ts";
+import { mispackedModelWarnings } from "../requests/mispacked_model.ts";
 import { checkOptions } from "../requests/option_check.ts";
 import { predictLineSpelling, readPredictLine } from "../requests/predict_line.ts";
 import { prepareTracking, type TrackingOptions } from "../requests/tracking_request.ts";
@@ -73,7 +74,8 @@ async function prepareChecked(
   const { options, warnings } = await asUsageError(file, async () => {
     const models = await selectModels(flags.models, modelFilesOf(runner));
     const inputs = { files: [file], models, training: undefined };
-    return await checkOptions(flags, inputs, predictLineSpelling(only));
+    const checked = await checkOptions(flags, inputs, predictLineSpelling(only));
+    return { ...checked, warnings: [...checked.warnings, ...await mispackedModelWarnings(models)] };
   });
   const job = await prepareTracking({ ...flags, options }, maps);
   return { ...job, notes: [...job.notes, ...warnings] };

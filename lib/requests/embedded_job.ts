@@ -5,7 +5,7 @@ import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
 import { totalBytes } from "../sleap/labels/fingerprint.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
-import { type EmbeddingOptions, embedFrames } from "./frame_embedding.ts";
+import { type EmbeddingOptions, embedFrames, InexactPackage } from "./frame_embedding.ts";
 import { checkedSpec, type SentJob } from "./input_option.ts";
 import type { JobVideo } from "./job_videos.ts";
 
@@ -22,8 +22,7 @@ const configFilesSchema = z.array(z.looseObject({ path: z.string() })).optional(
 /** Why the frames could not be embedded, as a message for the user. */
 export interface EmbeddingFailure {
   readonly reason: string;
-  /** True if embedding failed, and false if no Python with sleap-io was found. */
-  readonly hasFailed: boolean;
+  readonly code: "no_sleap_io" | "inexact" | "failed";
 }
 
 /**
@@ -51,12 +50,13 @@ export async function embeddedJob(
         return {
           reason:
             'To upload only the needed frames, install SLEAP here: `uv tool install "sleap[nn]"`',
-          hasFailed: false,
+          code: "no_sleap_io",
         };
       }
     } catch (error) {
       options.signal.throwIfAborted();
-      return { reason: errorMessage(error), hasFailed: true };
+      const code = error instanceof InexactPackage ? "inexact" : "failed";
+      return { reason: errorMessage(error), code };
     }
     const path = input.path.replace(/(\.pkg)?(\.slp)?$/i, ".pkg.slp");
     packages.set(input.path, { path, local: target });

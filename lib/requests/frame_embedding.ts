@@ -1,13 +1,14 @@
 /**
  * Embeds video frames in a package with the `sleap-io` of the user's SLEAP installation, which
- * reads every video that SLEAP does.
+ * reads every video that SLEAP does. Each packed frame is compared with its source.
  */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { formatDuration } from "../base/time.ts";
 import { explainStartError } from "../os/executable.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { type GroupLeader, signalGroup, startGroup } from "../os/platform/process_group.ts";
+import { relinkVideos } from "../sleap/labels/training_package/video_list.ts";
 import EMBED_FRAMES from "../sleap/python/embed_frames.py" with { type: "text" };
 import { FailureLine } from "../sleap/runner/failure_line.ts";
 import { TrainerOutput } from "../worker/trainer/trainer_output.ts";
@@ -21,9 +22,14 @@ const PYTHON = {
 };
 /** The exit code of `embed_frames.py` if this Python has no sleap-io. */
 const WITHOUT_SLEAP_IO = 3;
+/** Its exit code if a packed frame differs from its source. */
+const INEXACT = 4;
 
 /** Which frames are embedded, as sleap-io names them. */
 export type EmbeddedFrames = "user" | "user+suggestions" | "suggestions" | "all";
+
+/** A package cannot hold the pictures of a video as they are. */
+export class InexactPackage extends Error {}
 
 /** The inputs and output of one embedding. */
 export interface Embedding {
@@ -46,11 +52,12 @@ export interface EmbeddingOptions {
 /**
  * Creates the package. Returns false if no Python with sleap-io is found.
  *
+ * @throws {InexactPackage} If a packed frame differs from its source.
  * @throws {Error} If the script fails, such as on a damaged video, or times out.
  * @throws The signal's reason, if it is aborted.
  */
 export async function embedFrames(
-  embedding: Embedding,
+  { labels, target, frames, videos }: Embedding,
   { env, signal, limitMs }: EmbeddingOptions,
 ): Promise<boolean> {
   await using cleanup = new AsyncDisposableStack();
@@ -58,32 +65,31 @@ export async function embedFrames(
   // With `python -c`, a file in the user's current folder could shadow a module.
   const script = join(folder, "embed_frames.py");
   await Deno.writeTextFile(script, EMBED_FRAMES);
+  const relinked = join(folder, "relinked.slp");
+  const found = new Map(videos.filter(([, files]) => files.length > 0));
+  await relinkVideos({ source: resolve(labels), target: relinked }, found);
   for await (const python of findPrograms(PYTHON, env)) {
-    const { code, complaint } = await run({ python, script }, embedding, { signal, limitMs });
+    const args = [script, labels, relinked, target, frames];
+    const { code, complaint } = await run(python, args, { signal, limitMs });
     signal.throwIfAborted();
     if (code === 0) return true;
+    if (code === INEXACT) throw new InexactPackage(`Cannot pack ${complaint}`);
     if (code !== WITHOUT_SLEAP_IO) {
-      throw new Error(
-        `${python} could not pack the frames: ${complaint}`,
-      );
+      throw new Error(`${python} could not pack the frames: ${complaint}`);
     }
   }
   return false;
 }
 
 async function run(
-  { python, script }: { readonly python: string; readonly script: string },
-  { labels, target, frames, videos }: Embedding,
+  python: string,
+  args: string[],
   { signal, limitMs }: Omit<EmbeddingOptions, "env">,
 ): Promise<{ readonly code: number; readonly complaint: string }> {
   let child: GroupLeader;
   try {
     // Use a new process group, so that its video decoders are killed with it.
-    child = startGroup(python, {
-      args: [script, labels, target, frames],
-      stdin: "piped",
-      stdout: "null",
-    });
+    child = startGroup(python, { args, stdin: "null", stdout: "null" });
   } catch (error) {
     // A missing Deno permission is our bug, and must not be reported as a missing SLEAP.
     if (error instanceof Deno.errors.NotCapable) throw error;
@@ -100,21 +106,11 @@ async function run(
   const complaint = new FailureLine();
   const output = new TrainerOutput(child.stderr, ({ text }) => complaint.push(text));
   try {
-    const input = new Blob([JSON.stringify(videos)]).stream();
-    const [, { code }] = await Promise.all([
-      input.pipeTo(child.stdin).catch(ignoreBrokenPipe),
-      child.status,
-      output.read(),
-    ]);
+    const [{ code }] = await Promise.all([child.status, output.read()]);
     if (isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
     return { code, complaint: complaint.text || `exit code ${code}` };
   } finally {
     clearTimeout(timer);
     signal.removeEventListener("abort", end);
   }
-}
-
-/** Ignores a broken pipe: a Python without sleap-io exits without reading its input. */
-function ignoreBrokenPipe(error: unknown): void {
-  if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
 }

@@ -14,6 +14,7 @@ import { runnerCalled } from "../sleap/runner/registry.ts";
 import { trackerFault } from "../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
+import { mispackedModelWarnings } from "./mispacked_model.ts";
 import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
 import { checkOptions } from "./option_check.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
@@ -175,7 +176,7 @@ async function planTracking(
   const { options, warnings } = readsVideos && (!isOne || existsSync(file))
     ? await asUsageError(file, () => checkOptions(description, { files, models: found, training }))
     : { options: description.options, warnings: [] };
-  warnings.forEach((warning) => context.tell(warning));
+  [...warnings, ...await mispackedModelWarnings(found)].forEach((warning) => context.tell(warning));
   const tracking = { ...description, models, training, options };
   const centroid = await loneCentroidModel(found);
   if (centroid !== undefined && !description.options["centroid_only"]) {

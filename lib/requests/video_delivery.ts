@@ -79,13 +79,10 @@ export async function deliverVideos(
   const canUpload = isComplete && files.size <= VIDEO_FILES_MAX;
   const packed = await packIfSmaller(job, { files: [...files], what, canUpload }, options);
   if (packed !== undefined) return packed;
-  if (files.size > VIDEO_FILES_MAX) {
-    throw new UsageError(
-      `The videos consist of ${files.size} files, but one job can upload ${VIDEO_FILES_MAX}. ` +
-        "Export a package (.pkg.slp) from SLEAP, or put them on a worker's mount.",
-      { kind: "bad_input" },
-    );
-  }
+  requireFewFiles(
+    files.size,
+    "Export a package (.pkg.slp) from SLEAP, or put them on a worker's mount.",
+  );
   const sent = await withUploads(job, uploads);
   if (support === "outdated" && sent.spec.video_sources !== undefined) {
     tell(
@@ -94,6 +91,14 @@ export async function deliverVideos(
     );
   } else if (uploads.length > 0) tell(`Uploading ${what}`);
   return sent;
+}
+
+function requireFewFiles(files: number, advice: string): void {
+  if (files <= VIDEO_FILES_MAX) return;
+  throw new UsageError(
+    `The videos consist of ${files} files, but one job can upload ${VIDEO_FILES_MAX}. ${advice}`,
+    { kind: "bad_input" },
+  );
 }
 
 async function packIfSmaller(
@@ -113,7 +118,10 @@ async function packIfSmaller(
   options.tell(`Packing the needed frames of ${what}, for up to ${formatDuration(limitMs)}`);
   const packed = await embeddedJob(job, videos, { ...options, limitMs });
   if ("reason" in packed) {
-    if (packed.hasFailed || !canUpload || bytes >= LARGE_BYTES) options.tell(packed.reason);
+    const { code, reason } = packed;
+    if (code !== "no_sleap_io" || !canUpload || bytes >= LARGE_BYTES) options.tell(reason);
+    // A package that SLEAP exports would lose the same pixels.
+    if (code === "inexact") requireFewFiles(files.length, "Put them on a worker's mount.");
   } else if (!canUpload || packed.bytes < bytes) {
     options.tell(`Uploading only these frames (${formatBytes(packed.bytes)})`);
     return packed;

@@ -3,6 +3,7 @@
 import { rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { embedFrames } from "../../lib/requests/frame_embedding.ts";
+import { fixture } from "../fixtures/fixture.ts";
 import { withFolder } from "../support/condition.ts";
 
 Deno.test({
@@ -14,7 +15,7 @@ Deno.test({
       await Deno.writeTextFile(join(folder, "python"), python, { mode: 0o755 });
       const target = join(folder, "fly.pkg.slp");
       await rejects(
-        embedFrames({ labels: "fly.slp", target, frames: "user", videos: [] }, {
+        embedFrames({ labels: fixture("flies.slp"), target, frames: "user", videos: [] }, {
           env: (name) => name === "PATH" ? `${folder}:/usr/bin:/bin` : undefined,
           signal: new AbortController().signal,
           limitMs: 20,

@@ -9,8 +9,9 @@ import { withFolder } from "../support/condition.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";
 import { configOf, isUsageError, TRAINING } from "./request_scene.ts";
 
-/** Stand-ins for Python. The first writes what it was asked to pack in place of a package. */
-const PACKS = '{ cat; echo " $4"; } >"$3"';
+/** Stand-ins for Python. The first writes the kind of frames and the relinked labels as a package. */
+const PACKS = '{ echo "$5"; cat "$3"; } >"$4"';
+const INEXACT = "echo 'frame 0 of v.h5: its pixels would change' >&2; exit 4";
 const LACKS_SLEAP_IO = "exit 3";
 
 class Project {
@@ -126,8 +127,8 @@ test("large videos are packed into temporary packages, for every labels file", a
     [],
   ]);
   match(JSON.stringify(spec["config_files"]), /new\.pkg\.slp/);
-  equal(await Deno.readTextFile(packagePath), `[[0,["${project.folder}/v.mp4"]]] user\n`);
-  match(await Deno.readTextFile(others.at(-1)?.local ?? ""), /unseen\.mp4"]]] all/);
+  match(await Deno.readTextFile(packagePath), RegExp(`^user\n.*"${project.folder}/v.mp4"`, "s"));
+  match(await Deno.readTextFile(others.at(-1)?.local ?? ""), /^all\n.*\/unseen\.mp4"/s);
   await project.stack.disposeAsync();
   equal(existsSync(packagePath), false);
 });
@@ -137,19 +138,20 @@ test("predicted frames are packed if the job reads them", async (project) => {
   const configs = await project.config("user_instances_only: false");
   for (const flags of [{ configs }, { predict: true }]) {
     const { packagePath } = await project.deliver({ file, ...flags }, PACKS);
-    match(await Deno.readTextFile(packagePath), / all\n/);
+    match(await Deno.readTextFile(packagePath), /^all\n/);
   }
 });
 
 test("videos are uploaded if a package is larger or cannot be made", async (project) => {
   const cases: [number, string, RegExp][] = [
-    [21e6, 'head -c 22000000 /dev/zero >"$3"', /^Packing.*\nUploading 1 video/],
+    [21e6, 'head -c 22000000 /dev/zero >"$4"', /^Packing.*\nUploading 1 video/],
     [21e6, LACKS_SLEAP_IO, /^Packing.*\nUploading 1 video/],
     [
       21e6,
       "echo 'OSError: no moov atom' >&2; exit 1",
       /could not pack the frames: OSError: no moov/,
     ],
+    [21e6, INEXACT, /\nCannot pack frame 0 of v\.h5: its pixels would change\nUploading 1 video/],
     [2e9, LACKS_SLEAP_IO, /install SLEAP here/],
   ];
   for (const [bytes, python, wanted] of cases) {
@@ -167,5 +169,6 @@ test("more images than one request can list must be packed", async (project) => 
     project.deliver({ file }, LACKS_SLEAP_IO),
     isUsageError(3, /consist of 4001 files/),
   );
+  await rejects(project.deliver({ file }, INEXACT), isUsageError(3, /4000\. Put them on a worker/));
   equal((await project.deliver({ file }, PACKS)).spec.package, "labels.pkg.slp");
 });

@@ -67,6 +67,11 @@ export const requestFactsSchema = z.object({
   /** The most epochs of each model, if a training has several. */
   model_epochs_max: z.array(z.int().nullable()).exactOptional(),
   videos: fileGroupSchema,
+  /**
+   * Whether frames were sent in place of those videos, after a comparison with them. Absent without
+   * videos, and from releases that did not compare.
+   */
+  extracted_frames: z.boolean().exactOptional(),
   /** Videos that only the worker has, as the labels name them. */
   worker_videos: z.array(z.string()),
   options: z.record(z.string(), z.unknown()),

@@ -59,6 +59,7 @@ export async function describeRequest(
     ...(job.models && { labelled_frames: job.models.labelledFrames, ...job.models.split }),
     ...(pair && { model_epochs_max: epochLimits(pair).map((limit) => limit ?? null) }),
     videos: await describeFiles(videos, job, digests),
+    ...(videos.length > 0 && { extracted_frames: request.spec["restore_source_videos"] === true }),
     worker_videos: (job.videos ?? []).filter(({ isNeeded, local }) => isNeeded && !local)
       .flatMap(({ files }) => files.slice(0, 1)).slice(0, LISTED_FILES_MAX),
     options: optionsOf(job.spec),

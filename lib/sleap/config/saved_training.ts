@@ -24,6 +24,7 @@ const dataSchema = z.object({
   use_same_data_for_val: z.boolean().catch(false),
   user_instances_only: z.boolean().catch(true),
   split: z.unknown().optional(),
+  skeletons: z.array(z.object({ nodes: z.array(z.object({ name: z.coerce.string() })) })).catch([]),
 });
 const headSchema = z.object({
   confmaps: z.object({ part_names: z.array(z.coerce.string()) }).optional().catch(undefined),
@@ -54,6 +55,8 @@ export interface SavedTraining {
   readonly seed: number | null;
   /** The checkpoint that it resumed, or else its pretrained weights. */
   readonly startingWeights: readonly string[];
+  /** The body parts of its labels, in order. Empty unless it records exactly one skeleton. */
+  readonly skeleton: readonly string[];
   /** The body parts that the model predicts, in order, if it names them. */
   readonly parts: readonly string[] | undefined;
   /** The edges by which a bottom-up model groups them. */
@@ -68,6 +71,7 @@ export function readSavedTraining(text: string): SavedTraining {
   const model = modelSchema.parse(sectionsSchema.parse(sections["model_config"]));
   const trainer = trainerSchema.parse(sectionsSchema.parse(sections["trainer_config"]));
   const head = Object.values(model.head_configs).find(Boolean);
+  const [skeleton, ...others] = data.skeletons;
   return {
     trainingFiles: data.train_labels_path,
     validationFiles: data.val_labels_path.length > 0 ? data.val_labels_path : heldOutFiles(text),
@@ -79,6 +83,7 @@ export function readSavedTraining(text: string): SavedTraining {
     startingWeights: trainer.resume_ckpt_path.length > 0
       ? trainer.resume_ckpt_path
       : [...new Set([...model.pretrained_backbone_weights, ...model.pretrained_head_weights])],
+    skeleton: others.length > 0 ? [] : skeleton?.nodes.map(({ name }) => name) ?? [],
     parts: head?.confmaps?.part_names,
     edges: head?.pafs?.edges,
   };

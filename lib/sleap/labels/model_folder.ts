@@ -6,6 +6,7 @@ import { pathKind } from "../../os/folder_content.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
 import { isStorageFolder } from "../../os/storage_folder.ts";
 import { areSameStage, bodyPartCountIn, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
+import { readSavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";
 import type { ModelFiles } from "../runner/runner.ts";
 import { type InputFile, InputRefused } from "./input_bundle.ts";
@@ -66,7 +67,7 @@ export async function selectModels(
   );
 }
 
-/** Returns the folder of a centroid model that has no partner among `models`. */
+/** Returns the folder of a centroid model that needs a partner, and has none among `models`. */
 export async function loneCentroidModel(
   [model, ...others]: readonly TrainedModelFolder[],
 ): Promise<string | undefined> {
@@ -76,7 +77,9 @@ export async function loneCentroidModel(
   const config = await readModelConfig(model);
   // Parsing is slow, and the configurations of other types leave this head empty.
   const mayBeCentroid = /\bcentroid["']?\s*:(?!\s*null)/.test(config);
-  return mayBeCentroid && modelTypeIn(config) === "centroid" ? model.folder : undefined;
+  if (!mayBeCentroid || modelTypeIn(config) !== "centroid") return undefined;
+  // With one body part, the centroid is the whole pose.
+  return readSavedTraining(config).skeleton.length === 1 ? undefined : model.folder;
 }
 
 /**
@@ -113,8 +116,12 @@ function isExport({ names }: TrainedModelFolder): boolean {
   return names.some((name) => /\.(onnx|trt)$/.test(name));
 }
 
-/** Checks every configuration file, and returns the training configuration or an empty string. */
-async function readModelConfig({ folder, names }: TrainedModelFolder): Promise<string> {
+/**
+ * Checks every configuration file, and returns the training configuration or an empty string.
+ *
+ * @throws {InputRefused} If one cannot be read.
+ */
+export async function readModelConfig({ folder, names }: TrainedModelFolder): Promise<string> {
   let config = "";
   // Names are sorted, so training_config.yaml is read last.
   for (const name of names.filter((name) => /(_config|metadata)\.(json|ya?ml)$/.test(name))) {

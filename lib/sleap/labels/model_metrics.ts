@@ -10,7 +10,6 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";
-import { readYaml } from "../config/yaml_text.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
 import { distinctSets } from "./core/metrics_overview.ts";
 import type { ErrorFigures, ModelMetrics } from "./core/metrics_row.ts";
@@ -46,12 +45,6 @@ const metricsSchema = z.object({
 });
 
 type SavedMetrics = z.infer<typeof metricsSchema>;
-
-const skeletonsSchema = z.object({
-  data_config: z.object({
-    skeletons: z.array(z.object({ nodes: z.array(z.object({ name: z.coerce.string() })) })),
-  }),
-});
 
 /** Downloaded results. Paths are relative to the folder, with forward slashes. */
 export interface ResultFiles {
@@ -123,7 +116,7 @@ export async function readModelMetrics(
     const distinct = distinctSets(sets).map(({ saved }) => saved);
     const total = distinct.length > 1 && { all_sets: pooledError(distinct) };
     const rows = sets.toSorted((one, other) => one.set - other.set).map((one): ModelMetrics => ({
-      ...{ ...model, validation_set: one.set, ...figuresOf(one.saved, partNames(config)) },
+      ...{ ...model, validation_set: one.set, ...figuresOf(one.saved, training.skeleton) },
       ...{ validation_file: one.validation_file, validation_overlap, ...total },
     }));
     const hasFiles = results.files.some(({ path }) => path.startsWith(`${folder}metrics.val.`));
@@ -202,15 +195,6 @@ function figuresOf(
     unmatched_parts: parts.filter(({ error }) => error === undefined).map(({ name }) => name),
     validation_frames: measuredFrames(metrics),
   };
-}
-
-/** Distances follow the order of the skeleton, which may differ from the head's `part_names`. */
-function partNames(config: string): string[] {
-  const yaml = readYaml(config);
-  if ("reason" in yaml) return [];
-  const [skeleton, ...others] = skeletonsSchema.safeParse(yaml.value).data?.data_config.skeletons ??
-    [];
-  return others.length > 0 ? [] : skeleton?.nodes.map(({ name }) => name) ?? [];
 }
 
 /** Interpolates between neighbours, as NumPy does. */

@@ -1,37 +1,126 @@
-"""Saves labels as a package with their frames embedded. Arguments: SOURCE TARGET FRAMES.
+"""Saves labels as a package with their frames embedded. Arguments: SOURCE RELINKED TARGET FRAMES.
 
-FRAMES is sleap-io's `embed` option. Standard input is a JSON list of pairs: a video's index, and
-its files on this machine. Exits with 3 if this Python has no sleap-io.
+RELINKED is SOURCE with the paths that its videos have on this machine, as a worker would give it to
+sleap-nn. FRAMES is sleap-io's `embed` option. Exits with 3 if this Python has no sleap-io, and with
+4 if the package does not hold exactly the pictures of the videos.
 """
 
+from __future__ import annotations
+
+import hashlib
 import inspect
-import json
 import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any, NamedTuple
 
 try:
     import sleap_io as sio
+    from sleap_io.io import slp
 except ImportError:
     sys.exit(3)
 
-source, target, frames = sys.argv[1:]
-can_be_lazy = "lazy" in inspect.signature(sio.load_slp).parameters
-labels = sio.load_slp(source, open_videos=False, **({"lazy": True} if can_be_lazy else {}))
-if can_be_lazy:
+INEXACT = 4
+# A video's position in the labels, and a frame of it.
+Place = tuple[int, int]
+
+
+class Picture(NamedTuple):
+    pixel_type: str
+    shape: tuple[int, ...]
+    # sleap-nn builds the network for the size and channels that the video states.
+    stated_shape: tuple[int, ...]
+    digest: str
+
+
+def load(source: str, frames: str) -> Any:
+    if "lazy" not in inspect.signature(sio.load_slp).parameters:
+        return sio.load_slp(source, open_videos=False)
+    labels = sio.load_slp(source, open_videos=False, lazy=True)
     drawn = any(getattr(labels, kind, []) for kind in ("masks", "bboxes", "centroids", "rois"))
     if drawn or "user" not in frames:
-        labels = labels.materialize()
-    else:
-        # Frames that only have predictions stay out: a day of them fills the memory.
-        labels = sio.Labels(
-            labeled_frames=labels.user_labeled_frames,
-            videos=labels.videos,
-            tracks=labels.tracks,
-            skeletons=labels.skeletons,
-            suggestions=labels.suggestions,
-            provenance=labels.provenance,
-        )
-for index, files in json.load(sys.stdin):
-    video = labels.videos[index]
-    if files:
-        video.replace_filename(files if isinstance(video.filename, list) else files[0])
-labels.save(target, embed=frames)
+        return labels.materialize()
+    # Frames that only have predictions stay out: a day of them fills the memory.
+    return sio.Labels(
+        labeled_frames=labels.user_labeled_frames,
+        videos=labels.videos,
+        tracks=labels.tracks,
+        skeletons=labels.skeletons,
+        suggestions=labels.suggestions,
+        provenance=labels.provenance,
+    )
+
+
+def open_videos(labels: Any, relinked: str) -> None:
+    """sleap-io chooses how to pack a video by its reader, so each needs one from the start.
+
+    Only a reader that it builds while loading has all the settings that the labels record.
+    """
+    readers = {}
+    for video, found in zip(labels.videos, slp.read_videos(relinked)):
+        if Path(str(found.filename)) == Path(relinked):
+            video.open()
+        else:
+            readers[video] = found
+    labels.replace_videos(video_map=readers)
+
+
+def describe_every_video() -> None:
+    """sleap-io saves a .seq video without its `backend`, and then cannot load the package."""
+    plain = slp.video_to_dict
+
+    def describe(video: Any, *args: Any, **options: Any) -> Any:
+        return {"backend": video.backend_metadata, **plain(video, *args, **options)}
+
+    slp.video_to_dict = describe
+
+
+def needed_places(labels: Any, frames: str) -> list[Place]:
+    labelled = {"all": labels, "suggestions": []}.get(frames, labels.user_labeled_frames)
+    suggested = [] if frames == "user" else labels.suggestions
+    positions = {video: position for position, video in enumerate(labels.videos)}
+    return sorted({(positions[one.video], int(one.frame_idx)) for one in (*labelled, *suggested)})
+
+
+def read_pictures(videos: list[Any], places: list[Place]) -> list[Picture]:
+    pictures = []
+    for position, frame in places:
+        video = videos[position]
+        stated = tuple(int(side) for side in video.shape[1:])
+        image = video[frame]
+        digest = hashlib.sha256(image.tobytes()).hexdigest()
+        pictures.append(Picture(image.dtype.name, image.shape, stated, digest))
+    return pictures
+
+
+def difference(wanted: Picture, packed: Picture) -> str:
+    if wanted.pixel_type != packed.pixel_type:
+        return f"its {wanted.pixel_type} pixels would become {packed.pixel_type}"
+    if (wanted.shape, wanted.stated_shape) != (packed.shape, packed.stated_shape):
+        return "its size or its number of channels would change"
+    return "its pixels would change"
+
+
+def main(source: str, relinked: str, target: str, frames: str) -> None:
+    labels = load(source, frames)
+    open_videos(labels, relinked)
+    describe_every_video()
+    places = needed_places(labels, frames)
+    names = [video.filename for video in labels.videos]
+    # A copy of the labels would open the videos again, without those settings.
+    can_copy = "embed_inplace" in inspect.signature(labels.save).parameters
+    with ThreadPoolExecutor(1) as thread:
+        # Decoding takes most of the time, so the second reading runs beside the first.
+        wanted = thread.submit(read_pictures, slp.read_videos(relinked), places)
+        labels.save(target, embed=frames, **({"embed_inplace": True} if can_copy else {}))
+    packed = read_pictures(slp.read_videos(target), places)
+    for (position, frame), one, other in zip(places, wanted.result(), packed):
+        if one != other:
+            name = names[position]
+            subject = name[frame] if isinstance(name, list) else f"frame {frame} of {name}"
+            print(f"{subject}: {difference(one, other)}", file=sys.stderr)
+            sys.exit(INEXACT)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -10,7 +10,8 @@ const PAGES_MAX = 200_000;
 /** Four days at 30 frames a second. Higher: a damaged index takes more memory. */
 export const TIMED_FRAMES_MAX = 10_000_000;
 const SAMPLE_TABLE = ["mdia", "minf", "stbl"];
-const TIFF_TAGS = { width: 256, height: 257, samples: 277, depth: 32_997 } as const;
+const TIFF_TAGS = { width: 256, height: 257, samples: 277, format: 339, depth: 32_997 } as const;
+const TIFF_UNSIGNED = 1;
 
 /** The bytes from `start` up to `end`. */
 interface Span {
@@ -26,6 +27,8 @@ export interface TiffLayout {
   readonly width: number;
   /** The channels or slices within one page. */
   readonly planes: number;
+  /** Whether the pixels are floats or signed integers. */
+  readonly isSigned: boolean;
 }
 
 /** When a video's frames are shown, and where a seek can land. */
@@ -195,7 +198,14 @@ export async function readTiffLayout(
   const table = await bytesAt(file, Math.min(first + countBytes, size), entries * entryBytes);
   for (let at = 0; at < table.length; at += entryBytes) {
     const valueBytes = { 3: 2, 16: 8 }[numberIn(table, at + 2, 2)] ?? 4;
-    tags.set(numberIn(table, at, 2), numberIn(table, at + 4 + offsetBytes, valueBytes));
+    const [tag, place] = [numberIn(table, at, 2), at + 4 + offsetBytes];
+    // The format has a value for each channel. If they do not fit into the entry, it points to them.
+    const isElsewhere = tag === TIFF_TAGS.format &&
+      numberIn(table, at + 4, offsetBytes) * valueBytes > offsetBytes;
+    const value = isElsewhere
+      ? await numberAt(numberIn(table, place, offsetBytes), valueBytes)
+      : numberIn(table, place, valueBytes);
+    tags.set(tag, value);
   }
   const [height, width] = [tags.get(TIFF_TAGS.height), tags.get(TIFF_TAGS.width)];
   if (height === undefined || width === undefined) return undefined;
@@ -206,7 +216,8 @@ export async function readTiffLayout(
     page = await numberAt(end, offsetBytes);
   }
   const planes = tags.get(TIFF_TAGS.depth) ?? tags.get(TIFF_TAGS.samples) ?? 1;
-  return { pages: pages > pagesMax ? undefined : pages, height, width, planes };
+  const isSigned = (tags.get(TIFF_TAGS.format) ?? TIFF_UNSIGNED) !== TIFF_UNSIGNED;
+  return { pages: pages > pagesMax ? undefined : pages, height, width, planes, isSigned };
 }
 
 /** Bytes beyond the end of the file are zero. */
