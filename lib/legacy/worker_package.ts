@@ -4,11 +4,10 @@ import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { PreparedJob } from "../requests/input_option.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { readTrainingConfig } from "../sleap/config/training_config.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";
 import type { RunnerPaths } from "../sleap/runner/runner_command.ts";
 import { modelsOf } from "../sleap/runner/sleap_nn.ts";
-import { predictionArgs, trainingArgs } from "../sleap/runner/sleap_nn_command.ts";
+import { isLegacy, predictionArgs, trainingArgs } from "../sleap/runner/sleap_nn_command.ts";
 import { trackingSchema, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import type { ZipEntry } from "./zip_file.ts";
 
@@ -51,8 +50,7 @@ export function packageEntries(
 function trainingTexts(spec: unknown): ZipEntry[] {
   const training = trainingSchema.parse(spec);
   const configs = modelsOf(training).map((model) => {
-    const config = readTrainingConfig(model.config.text, model);
-    if (!("message" in config) && config.isLegacy) {
+    if (isLegacy(model)) {
       throw new UsageError(
         "An old worker cannot convert a SLEAP 1.4 configuration. Export it again in SLEAP 1.5 or newer.",
         { kind: "bad_input" },

@@ -2,28 +2,26 @@
  * Selects and validates a training's configurations: named ones, bundled ones, or SLEAP's defaults.
  */
 
-import { existsSync } from "node:fs";
-import { basename, dirname, resolve } from "node:path";
+import { basename, dirname } from "node:path";
 import type { File as LabelsFile } from "h5wasm/node";
-import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { trainedColour, withConversion } from "../sleap/config/colour_config.ts";
-import { SENT_KEYS, type SentKey, type UploadedKey } from "../sleap/config/config_files.ts";
+import { SENT_KEYS, type UploadedKey } from "../sleap/config/config_files.ts";
 import { type DefaultConfig, defaultConfigs } from "../sleap/config/default_config.ts";
 import type { PipelineType } from "../sleap/config/model_pipeline.ts";
 import { withoutHeldOutFiles } from "../sleap/config/saved_training.ts";
 import { compareModels, readTrainingConfig } from "../sleap/config/training_config.ts";
 import { withoutKey } from "../sleap/config/wandb.ts";
-import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
+import { editYaml, readYaml, valueAt } from "../sleap/config/yaml_text.ts";
 import { videoColours } from "../sleap/labels/data_set/video_origin.ts";
 import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
 import { findCrowdedFrame } from "../sleap/labels/training_package/crowded_frame.ts";
 import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
 import { hasTracks, skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
-import { transferName } from "../sleap/labels/transfer_name.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
+import { filesNamedIn, type ListedFile, listedFiles, type NamedFile } from "./config_paths.ts";
 import type { LabelsInfo } from "./further_labels.ts";
 
 /** The weights that sleap-nn, its exports and SLEAP 1.4 leave in a model's folder. */
@@ -49,18 +47,14 @@ export interface ConfigSource {
   readonly epochsMax: number | undefined;
   /** The local files that it refers to. */
   readonly files: readonly NamedFile[];
+  /** The training labels that it lists. The job's own replace them. */
+  readonly listedLabels?: readonly ListedFile[];
   /** The checkpoint on this computer that its model resumes from. */
   readonly checkpoint?: string;
   /** Set if the text was changed to convert all frames. */
   readonly conversion?: "grey" | "colour";
   /** Set if it is one of SLEAP's defaults, and so has no file. */
   readonly isDefault?: true;
-}
-
-/** A file that a configuration refers to, such as pretrained weights. */
-export interface NamedFile {
-  readonly key: SentKey;
-  readonly input: InputFile;
 }
 
 /** The command-line options that affect the configurations. */
@@ -283,53 +277,18 @@ function checkedConfig(
 ): ConfigSource {
   const text = withoutKey(given);
   const files = filesNamedIn(text, dirname(local), index);
+  const listedLabels = listedFiles(text, "data_config.train_labels_path", dirname(local));
   const replaced: UploadedKey[] = files.map(({ key }) => key);
   if (hasValidation) replaced.push("data_config.val_labels_path");
   if (resumed.length > 0) replaced.push("trainer_config.resume_ckpt_path");
   const config = readTrainingConfig(text, { nodes, replaced });
   if (!("message" in config)) {
-    return { file, text, modelType: config.modelType, epochsMax: config.maxEpochs, files };
+    const { modelType, maxEpochs: epochsMax } = config;
+    return { file, text, modelType, epochsMax, files, listedLabels };
   }
   throw new UsageError(`${file}, line ${config.line}: ${config.message}`, {
     kind: "bad_input",
   });
-}
-
-const nameSchema = z.string().min(1);
-/** One path or a list of paths. */
-const namesSchema = z.union([nameSchema.transform((name) => [name]), z.array(nameSchema)]);
-
-/**
- * Returns the local files that `text` refers to, relative to the current folder or else to
- * `folder`.
- */
-function filesNamedIn(text: string, folder: string, index: number): NamedFile[] {
-  // Parsing a long configuration takes a second, and few refer to any file.
-  if (!/(?:pretrained_\w+_weights|test_file_path)(?!: null$)/m.test(text)) return [];
-  const read = readYaml(text);
-  if ("reason" in read) return [];
-  // Number the files: two models' weights are both `best.ckpt`, and one file is often named twice.
-  const sent: string[] = [];
-  return SENT_KEYS.flatMap((key) => {
-    const named = namesSchema.safeParse(valueAt(read.value, key.split("."))).data ?? [];
-    const here = named.flatMap((path) =>
-      [resolve(path), resolve(folder, path)].find(existsSync) ?? []
-    );
-    if (here.length < named.length) return [];
-    return here.map((local) => {
-      if (!sent.includes(local)) sent.push(local);
-      const path = `config/${index + 1}/${sent.indexOf(local) + 1}/${
-        transferName(basename(local))
-      }`;
-      return { key, input: { path, local } };
-    });
-  });
-}
-
-function valueAt(value: unknown, [key, ...rest]: readonly string[]): unknown {
-  if (key === undefined) return value;
-  if (typeof value !== "object" || value === null) return undefined;
-  return valueAt(Object.entries(value).find(([name]) => name === key)?.[1], rest);
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Works out which videos and frames of a labels file sleap-nn reads for a job. */
 
 import { z } from "zod";
+import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
-import { readYaml } from "../sleap/config/yaml_text.ts";
 import { opensWhenEmpty } from "../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../sleap/labels/training_package/video_usage.ts";
 import { rendersVideo } from "../sleap/runner/prediction_export.ts";
@@ -49,8 +49,7 @@ export function trainingSplit(configs: readonly { readonly text: string }[]): Tr
 }
 
 function dataConfigOf(text: string): Record<string, unknown> | undefined {
-  const read = readYaml(text);
-  return dataConfigSchema.safeParse("value" in read ? read.value : {}).data?.data_config;
+  return dataConfigSchema.safeParse(settingsIn(text)).data?.data_config;
 }
 
 /**

@@ -5,12 +5,12 @@ import { errorMessage } from "../base/error_message.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { type JobSpec, runNameSchema } from "../protocol/job/job_spec.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { readLegacyConfig } from "../sleap/config/legacy_config.ts";
+import { readSettings } from "../sleap/config/legacy_config.ts";
 import { DEFAULT_SEED } from "../sleap/config/saved_training.ts";
 import { readTrainingConfig } from "../sleap/config/training_config.ts";
-import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
+import { editYaml } from "../sleap/config/yaml_text.ts";
 import { modelsOf } from "../sleap/runner/sleap_nn.ts";
-import { overriddenKeys } from "../sleap/runner/sleap_nn_command.ts";
+import { isLegacy, overriddenKeys } from "../sleap/runner/sleap_nn_command.ts";
 import { type Training, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { TRAINED_FOLDER } from "../sleap/runner/training_field.ts";
 import { checkedSpec } from "./input_option.ts";
@@ -118,8 +118,8 @@ function singleModels(training: Training): Training[] {
 
 /** Without a seed, each run of a sweep would be validated on different frames. */
 function seeded(training: Training): Training {
-  const yaml = readYaml(training.config_content);
-  if ("reason" in yaml || readLegacyConfig(yaml) !== undefined) return training;
+  const yaml = readSettings(training.config_content);
+  if ("reason" in yaml || yaml.isLegacy) return training;
   if (seededSchema.safeParse(yaml.value).success) return training;
   const edit = { path: ["trainer_config", "seed"], yaml: String(DEFAULT_SEED) };
   return { ...training, config_content: editYaml(training.config_content, [edit]) };
@@ -187,8 +187,7 @@ function withSetting(spec: JobSpec, { key, value }: Setting): JobSpec {
   }
   const edit = overrideOf(`${key}=${value}`);
   if (edit === undefined) throw new Error(`${value} is not a valid value.`);
-  const before = readTrainingConfig(model.config.text, model);
-  if (!("message" in before) && before.isLegacy) {
+  if (isLegacy(model)) {
     throw new Error("The configuration is from SLEAP 1.4 or older. Export it again.");
   }
   const text = editYaml(model.config.text, [edit]);

@@ -1,19 +1,18 @@
 /** Builds the job for `train` from its arguments, and validates its labels and configurations. */
 
 import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { z } from "zod";
+import { join } from "node:path";
 import { count, formatBytes } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import type { PipelineType } from "../sleap/config/model_pipeline.ts";
 import { isReported } from "../sleap/config/wandb.ts";
-import { readYaml } from "../sleap/config/yaml_text.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { inspectPackage, type PackageDetails } from "../sleap/labels/training_package.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { configsOf, readConfig } from "./config_option.ts";
+import { namedValidationLabels, omittedLabelsNotes } from "./config_paths.ts";
 import { buildDataSet } from "./data_set.ts";
 import { predictionSelection, trainingSelection } from "./frame_selection.ts";
 import {
@@ -35,13 +34,6 @@ import { networkWarnings } from "./network_view.ts";
 import { packagePrediction } from "./package_prediction.ts";
 import { requireEpochsLeft, resumedModels } from "./resumed_model.ts";
 import { requirePretrainedSkeleton, requireResumedSkeleton } from "./trained_skeleton.ts";
-
-const pathSchema = z.string().min(1);
-const namingSchema = z.looseObject({
-  data_config: z.looseObject({
-    val_labels_path: z.union([pathSchema.transform((path) => [path]), z.array(pathSchema)]),
-  }),
-});
 
 /** The options of a training. Plain JSON. */
 export interface TrainingOptions {
@@ -272,6 +264,7 @@ export async function prepareTraining(
         packageFact("Package", labelsName(flags.file, bundle), info),
         ...more.map((each) => packageFact("Package", each.input.local, each.details)),
         ...validation.map((each) => packageFact("Validation", each.input.local, each.details)),
+        ...omittedLabelsNotes(configs, Object.values(labels).flat().map(({ local }) => local)),
         ...data?.notes ?? [],
         ...warnings,
         ...configs.map(({ file, modelType, conversion }) =>
@@ -326,28 +319,4 @@ async function validationNamedIn(files: readonly string[]): Promise<readonly str
 
 function pathsOf(labels: readonly InputFile[]): readonly string[] | undefined {
   return labels.length === 0 ? undefined : labels.map(({ path }) => path);
-}
-
-/**
- * Returns the validation labels that all `configs` name, relative to the current folder or else to
- * the configuration. Returns none if they disagree or a file is missing. Validating the
- * configuration then rejects the key, and suggests the right option.
- */
-function namedValidationLabels(
-  configs: readonly { readonly file: string; readonly text: string }[],
-): readonly string[] {
-  const found = new Map<string, readonly string[]>();
-  for (const { file, text } of configs) {
-    const read = readYaml(text);
-    const naming = namingSchema.safeParse("reason" in read ? undefined : read.value);
-    if (!naming.success) return [];
-    const paths = naming.data.data_config.val_labels_path;
-    const here = paths.flatMap((path) =>
-      [resolve(path), resolve(dirname(file), path)].find(existsSync) ?? []
-    );
-    if (here.length < paths.length) return [];
-    found.set(here.join("\0"), here);
-  }
-  const [only = [], ...others] = found.values();
-  return others.length === 0 ? only : [];
 }

@@ -127,7 +127,7 @@ test("a user's configuration converts grey and colour videos, as its model needs
   match(await sentConfig(configOf("centroid")), /ensure_rgb: true/);
   const chosen = configOf("centroid").replace("{}", "{preprocessing: {ensure_grayscale: true}}");
   equal(await sentConfig(chosen), chosen);
-  const legacy = { model: { heads: { centroid: {} } } };
+  const legacy = { model: { backbone: { unet: {} }, heads: { centroid: {} } } };
   deepEqual(
     JSON.parse(await sentConfig(JSON.stringify(legacy))),
     { ...legacy, data: { preprocessing: { ensure_rgb: true } } },

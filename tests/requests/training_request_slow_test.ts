@@ -235,7 +235,11 @@ Deno.test("a job package of SLEAP 1.4 is trained by its own configuration", () =
   withFolder(async (folder) => {
     await samplePackage(folder);
     const heads = { centroid: { sigma: 2.5 }, single_instance: null };
-    const config = { data: {}, model: { heads }, optimization: { epochs: 7 } };
+    const config = {
+      data: {},
+      model: { backbone: { unet: {} }, heads },
+      optimization: { epochs: 7 },
+    };
     await Deno.writeTextFile(join(folder, "centroid.json"), JSON.stringify(config));
     await Deno.writeTextFile(join(folder, "jobs.yaml"), "training: []\n");
     await using job = await prepareTraining({ ...TRAINING, file: folder });

@@ -1,6 +1,6 @@
 /** Describes errors in a training configuration. */
 
-import type { YamlText } from "./yaml_text.ts";
+import type { ConfigSettings } from "./legacy_config.ts";
 
 /** An error in a configuration, with its line. */
 export interface ConfigFault {
@@ -21,7 +21,7 @@ export function describe(value: unknown): string {
 
 /** Returns the error for a section in which none or several of the alternatives are filled in. */
 export function choiceFault(
-  read: YamlText,
+  read: ConfigSettings,
   path: readonly string[],
   filled: readonly string[],
 ): ConfigFault {
@@ -30,5 +30,5 @@ export function choiceFault(
     : `has ${
       filled.join(" and ").slice(0, SHOWN_MAX)
     } filled in. Keep one, and set the others to null.`;
-  return { line: read.lineOf(path), message: `${path.join(".")} ${problem}` };
+  return { line: read.lineOf(path), message: `${read.keyOf(path)} ${problem}` };
 }

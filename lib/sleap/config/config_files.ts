@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { type ConfigFault, describe } from "./config_fault.ts";
-import type { YamlText } from "./yaml_text.ts";
+import type { ConfigSettings } from "./legacy_config.ts";
 
 /**
  * Keys whose files are uploaded unchanged if the client has them. SLEAP's "Resume training" sets
@@ -50,7 +50,7 @@ const HYDRA_SECTIONS = ["defaults", "hydra"] as const;
 
 /** Returns an error for the first file that `read` names and the job does not upload. */
 export function fileFault(
-  read: YamlText,
+  read: ConfigSettings,
   replaced: readonly UploadedKey[],
 ): ConfigFault | undefined {
   const top = z.record(z.string(), z.unknown()).safeParse(read.value).data ?? {};
@@ -68,7 +68,7 @@ export function fileFault(
   const advice = isSent ? SENT_ADVICE : ADVICE.get(name);
   return {
     line: read.lineOf(found.path),
-    message: `${name} is ${describe(found.value)}, which workers cannot read. ${
+    message: `${read.keyOf(found.path)} is ${describe(found.value)}, which workers cannot read. ${
       advice ?? "Set it to null."
     }`,
   };

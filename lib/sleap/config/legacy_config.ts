@@ -1,39 +1,81 @@
 /**
- * Reads the JSON configurations of SLEAP 1.4 and older, which sleap-nn can convert to its format.
+ * Shows a JSON configuration of SLEAP 1.4 or older under sleap-nn's keys, so that one set of checks
+ * serves both formats. The worker's sleap-nn converts the file itself for the training.
  */
 
 import { z } from "zod";
-import { choiceFault, type ConfigFault } from "./config_fault.ts";
-import type { YamlText } from "./yaml_text.ts";
+import { readYaml, valueAt, type YamlFault, type YamlText } from "./yaml_text.ts";
 
-const legacySchema = z.looseObject({
-  model: z.looseObject({ heads: z.record(z.string(), z.unknown()) }),
-  optimization: z.looseObject({
-    epochs: z.int().min(1).nullish(),
-    batch_size: z.unknown().optional(),
-  }).nullish(),
+/** The keys that sleap-rtc reads, each with the key from which sleap-nn converts it. */
+const KEYS = Object.entries({
+  "data_config.train_labels_path": "data.labels.training_labels",
+  "data_config.val_labels_path": "data.labels.validation_labels",
+  "data_config.test_file_path": "data.labels.test_labels",
+  "data_config.validation_fraction": "data.labels.validation_fraction",
+  "data_config.preprocessing.scale": "data.preprocessing.input_scaling",
+  "data_config.preprocessing.max_height": "data.preprocessing.target_height",
+  "data_config.preprocessing.max_width": "data.preprocessing.target_width",
+  "data_config.preprocessing.ensure_rgb": "data.preprocessing.ensure_rgb",
+  "data_config.preprocessing.ensure_grayscale": "data.preprocessing.ensure_grayscale",
+  "data_config.preprocessing.crop_size": "data.instance_cropping.crop_size",
+  "model_config.backbone_config": "model.backbone",
+  "model_config.pretrained_backbone_weights": "model.base_checkpoint",
+  "model_config.pretrained_head_weights": "model.base_checkpoint",
+  "model_config.head_configs.single_instance.confmaps": "model.heads.single_instance",
+  "model_config.head_configs.centroid.confmaps": "model.heads.centroid",
+  "model_config.head_configs.centered_instance.confmaps": "model.heads.centered_instance",
+  "model_config.head_configs.bottomup": "model.heads.multi_instance",
+  "model_config.head_configs.multi_class_bottomup": "model.heads.multi_class_bottomup",
+  "model_config.head_configs.multi_class_topdown": "model.heads.multi_class_topdown",
+  "trainer_config.max_epochs": "optimization.epochs",
+  "trainer_config.train_data_loader.batch_size": "optimization.batch_size",
+  "trainer_config.optimizer.lr": "optimization.initial_learning_rate",
 });
+const HEADS = ["model_config.head_configs", "model.heads"] as const;
 
-/** The settings of a legacy configuration, in sleap-nn's terms. */
-export interface LegacyConfig {
-  readonly modelType: string;
-  readonly maxEpochs: number | undefined;
-  readonly batchSize?: number;
+const legacySchema = z.object({ model: z.object({ heads: z.looseObject({}) }) });
+const sectionSchema = z.looseObject({}).catch({});
+
+/** A configuration under sleap-nn's keys. */
+export interface ConfigSettings extends YamlText {
+  readonly isLegacy: boolean;
+  /** Returns the name that a key has in the file. */
+  keyOf(path: readonly string[]): string;
 }
 
-/** Returns `undefined` if `read` is not a legacy configuration. */
-export function readLegacyConfig(read: YamlText): LegacyConfig | ConfigFault | undefined {
-  const decoded = legacySchema.safeParse(read.value);
-  if (!decoded.success) return undefined;
-  const { model: { heads }, optimization } = decoded.data;
-  const filled = Object.keys(heads).filter((name) => heads[name] !== null);
-  const [head] = filled;
-  if (head === undefined || filled.length > 1) {
-    return choiceFault(read, ["model", "heads"], filled);
+/** Reads a configuration of either format. */
+export function readSettings(text: string): ConfigSettings | YamlFault {
+  const read = readYaml(text);
+  if ("reason" in read) return read;
+  if (!legacySchema.safeParse(read.value).success) {
+    return { ...read, isLegacy: false, keyOf: (path) => path.join(".") };
   }
-  return {
-    modelType: head === "multi_instance" ? "bottomup" : head,
-    maxEpochs: optimization?.epochs ?? undefined,
-    ...(typeof optimization?.batch_size === "number" && { batchSize: optimization.batch_size }),
-  };
+  const value = KEYS.reduce(
+    (settings, [key, legacy]) =>
+      withValue(settings, key.split("."), valueAt(read.value, legacy.split("."))),
+    withValue({}, HEADS[0].split("."), {}),
+  );
+  const lineOf = (path: readonly string[]) => read.lineOf(legacyKey(path).split("."));
+  return { value, isLegacy: true, keyOf: legacyKey, lineOf };
+}
+
+/** Returns the settings of a configuration, or `undefined` if it is not valid YAML. */
+export function settingsIn(text: string): unknown {
+  const read = readSettings(text);
+  return "value" in read ? read.value : undefined;
+}
+
+function legacyKey(path: readonly string[]): string {
+  const name = path.join(".");
+  const [key, legacy] = [...KEYS, HEADS].find(([key]) => `${name}.`.startsWith(`${key}.`)) ??
+    ["", ""];
+  return legacy + name.slice(key.length);
+}
+
+/** sleap-nn's conversion skips a key that is null. */
+function withValue(section: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (value === undefined || value === null) return section;
+  if (key === undefined) return value;
+  const others = sectionSchema.parse(section);
+  return { ...others, [key]: withValue(others[key], rest, value) };
 }

@@ -1,8 +1,7 @@
 /** Decides which trained models can predict together. */
 
 import { z } from "zod";
-import { readLegacyConfig } from "./legacy_config.ts";
-import { readYaml } from "./yaml_text.ts";
+import { settingsIn } from "./legacy_config.ts";
 
 /** The type of an ONNX or TensorRT export, which contains a complete pipeline. */
 export const EXPORTED = "exported";
@@ -52,31 +51,21 @@ const headsSchema = z.object({
 
 /** Returns the type that a trained model's configuration names, such as `centroid`. */
 export function modelTypeIn(config: string): string | undefined {
-  const yaml = readYaml(config);
-  if ("reason" in yaml) return undefined;
-  const legacy = readLegacyConfig(yaml);
-  if (legacy !== undefined && "modelType" in legacy) return legacy.modelType;
-  const heads = headsSchema.safeParse(yaml.value).data?.model_config.head_configs ?? {};
-  return Object.keys(heads).find((name) => heads[name] !== null);
+  return Object.entries(headsIn(config)).find(([, head]) => head !== null)?.[0];
 }
 
-const partsSchema = z.object({ part_names: z.array(z.unknown()).min(1) });
-/** The head with the body parts is `confmaps`. In SLEAP 1.4, some types are that head themselves. */
-const partHeadSchema = z.union([
-  partsSchema,
-  z.object({ confmaps: partsSchema }).transform(({ confmaps }) => confmaps),
-]);
-const anyHeadsSchema = z.union([
-  headsSchema.transform(({ model_config }) => model_config.head_configs),
-  z.object({ model: z.object({ heads: z.record(z.string(), z.unknown()) }) })
-    .transform(({ model }) => model.heads),
-]);
+const partHeadSchema = z.object({
+  confmaps: z.object({ part_names: z.array(z.unknown()).min(1) }),
+});
 
 /** Returns the number of body parts that a trained model finds, if its configuration lists them. */
 export function bodyPartCountIn(config: string): number | undefined {
-  const yaml = readYaml(config);
-  const heads = "reason" in yaml ? undefined : anyHeadsSchema.safeParse(yaml.value).data;
-  return partHeadSchema.safeParse(Object.values(heads ?? {}).find(Boolean)).data?.part_names.length;
+  const head = Object.values(headsIn(config)).find(Boolean);
+  return partHeadSchema.safeParse(head).data?.confmaps.part_names.length;
+}
+
+function headsIn(config: string): Record<string, unknown> {
+  return headsSchema.safeParse(settingsIn(config)).data?.model_config.head_configs ?? {};
 }
 
 /** Whether two model types do the same step. sleap-nn would silently use only one of them. */

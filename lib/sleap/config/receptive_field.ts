@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import type { VideoShape } from "../../protocol/job/video_source.ts";
+import { readSettings } from "./legacy_config.ts";
 import { isSecondStep, PIPELINE_MODELS } from "./model_pipeline.ts";
-import { readYaml } from "./yaml_text.ts";
 
 /** The model types that find body parts or centroids. Masks and boxes have no labelled points. */
 const POSE_MODELS: readonly string[] = Object.values(PIPELINE_MODELS).flat();
@@ -27,34 +27,16 @@ const preprocessingSchema = z.object({
   crop_mode: z.unknown().optional(),
 });
 
-const networkSchema = z.union([
-  z.object({
-    model_config: z.object({
-      backbone_config: z.preprocess(
-        (name) =>
-          PRESETS.has(String(name)) ? { unet: { max_stride: PRESETS.get(String(name)) } } : name,
-        z.object({ unet: unetSchema }),
-      ),
-    }),
-    data_config: z.object({ preprocessing: preprocessingSchema }).optional().catch(undefined),
-  }).transform(({ model_config, data_config }) => ({
-    unet: model_config.backbone_config.unet,
-    input: data_config?.preprocessing ?? {},
-    strideKey: "model_config.backbone_config.unet.max_stride",
-    scaleKey: "data_config.preprocessing.scale",
-  })),
-  // SLEAP 1.4 and older.
-  z.object({
-    model: z.object({ backbone: z.object({ unet: unetSchema }) }),
-    data: z.object({ preprocessing: z.object({ input_scaling: sizeSchema }) }).optional()
-      .catch(undefined),
-  }).transform(({ model, data }) => ({
-    unet: model.backbone.unet,
-    input: preprocessingSchema.parse({ scale: data?.preprocessing.input_scaling }),
-    strideKey: "model.backbone.unet.max_stride",
-    scaleKey: "data.preprocessing.input_scaling",
-  })),
-]);
+const networkSchema = z.object({
+  model_config: z.object({
+    backbone_config: z.preprocess(
+      (name) =>
+        PRESETS.has(String(name)) ? { unet: { max_stride: PRESETS.get(String(name)) } } : name,
+      z.object({ unet: unetSchema }),
+    ),
+  }),
+  data_config: z.object({ preprocessing: preprocessingSchema }).optional().catch(undefined),
+});
 
 /** A labelled animal. */
 export interface AnimalSize {
@@ -86,10 +68,15 @@ export function viewWarnings(
   { text, modelType }: { readonly text: string; readonly modelType: string },
   animals: readonly AnimalSize[],
 ): string[] {
-  const read = readYaml(text);
-  const network = networkSchema.safeParse("value" in read ? read.value : undefined).data;
-  if (network === undefined || !POSE_MODELS.includes(modelType)) return [];
-  const { unet, input, strideKey, scaleKey } = network;
+  const read = readSettings(text);
+  if ("reason" in read || !POSE_MODELS.includes(modelType)) return [];
+  const network = networkSchema.safeParse(read.value).data;
+  if (network === undefined) return [];
+  const { unet } = network.model_config.backbone_config;
+  const input = network.data_config?.preprocessing ?? {};
+  const strideKey = read.keyOf(["model_config", "backbone_config", "unet", "max_stride"]);
+  const scaleKey = read.keyOf(["data_config", "preprocessing", "scale"]);
+  const cropKey = read.keyOf(["data_config", "preprocessing", "crop_size"]);
   const animal = medianAnimal(animals, input);
   // In that mode, each animal's box is resized to the crop.
   if (animal === undefined || input.crop_mode === "bbox") return [];
@@ -111,7 +98,7 @@ export function viewWarnings(
       fieldPx(unet.max_stride),
       `To cover it, train a new model with ${strideKey} set to ${stride}, or with a lower ${scaleKey}.`,
     ),
-    ...warning("crop", cropPx, "Set data_config.preprocessing.crop_size to null to fit it."),
+    ...warning("crop", cropPx, `Set ${cropKey} to null to fit it.`),
   ];
 }
 

@@ -2,8 +2,9 @@
 
 import { z } from "zod";
 import { decodeJson } from "../../protocol/name/decode.ts";
+import { settingsIn } from "./legacy_config.ts";
 import { writerVersion } from "./writer_version.ts";
-import { editYaml, readYaml } from "./yaml_text.ts";
+import { editYaml } from "./yaml_text.ts";
 
 /** sleap-nn's default. */
 export const VALIDATION_FRACTION = 0.1;
@@ -65,8 +66,7 @@ export interface SavedTraining {
 
 /** Reads a configuration, usually one that sleap-nn has saved with a model. */
 export function readSavedTraining(text: string): SavedTraining {
-  const read = readYaml(text);
-  const sections = sectionsSchema.parse("value" in read ? read.value : {});
+  const sections = sectionsSchema.parse(settingsIn(text));
   const data = dataSchema.parse(sectionsSchema.parse(sections["data_config"]));
   const model = modelSchema.parse(sectionsSchema.parse(sections["model_config"]));
   const trainer = trainerSchema.parse(sectionsSchema.parse(sections["trainer_config"]));

@@ -4,13 +4,14 @@
  */
 
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import { pasteProblem, quote } from "../../base/text.ts";
 import { schemaProblem } from "../../protocol/name/schema_problem.ts";
 import { choiceFault, type ConfigFault, describe } from "./config_fault.ts";
 import { fileFault, type UploadedKey } from "./config_files.ts";
-import { readLegacyConfig } from "./legacy_config.ts";
+import { type ConfigSettings, readSettings } from "./legacy_config.ts";
 import { keyFault } from "./wandb.ts";
-import { readYaml, type YamlText } from "./yaml_text.ts";
+import { valueAt } from "./yaml_text.ts";
 
 /** Training order. In a pipeline, each model's output is the next one's input. */
 const FIRST_MODELS: readonly string[] = ["single_instance", "centroid", "centered_instance"];
@@ -68,7 +69,7 @@ export function readTrainingConfig(
   text: string,
   { nodes, replaced = [] }: ConfigContext = {},
 ): TrainingConfig | ConfigFault {
-  const read = readYaml(text);
+  const read = readSettings(text);
   if ("reason" in read) {
     const { line, reason } = pasteProblem(text) ?? read;
     return {
@@ -76,11 +77,8 @@ export function readTrainingConfig(
       message: `Cannot read the configuration as YAML or JSON. ${reason}.`,
     };
   }
-  const legacy = readLegacyConfig(read);
-  if (legacy !== undefined) {
-    if ("message" in legacy) return legacy;
-    return { ...legacy, isLegacy: true, modelsKept: undefined };
-  }
+  const syntax = read.isLegacy ? jsonFault(text) : undefined;
+  if (syntax !== undefined) return syntax;
   const decoded = configSchema.safeParse(read.value);
   if (!decoded.success) return faultOf(read, decoded.error.issues[0]);
   const stray = keyFault(read) ?? fileFault(read, replaced);
@@ -102,7 +100,7 @@ export function readTrainingConfig(
     const path = ["model_config", "head_configs", modelType, "confmaps", unknownPart.key];
     return {
       line: read.lineOf(path),
-      message: `${path.join(".")} names ${
+      message: `${read.keyOf(path)} names ${
         quote(unknownPart.part)
       }, which is not in the skeleton. Use one of: ${nodes?.join(", ")}.`,
     };
@@ -113,21 +111,21 @@ export function readTrainingConfig(
     const path = ["model_config", "head_configs", modelType, "confmaps", "part_names"];
     return {
       line: read.lineOf(path),
-      message: `${path.join(".")} must name all body parts in the skeleton's order: ` +
+      message: `${read.keyOf(path)} must name all body parts in the skeleton's order: ` +
         `${nodes.join(", ")}. Set it to null to use the skeleton.`,
     };
   }
   const batchSize = trainer?.train_data_loader?.batch_size;
   return {
     modelType,
-    isLegacy: false,
+    isLegacy: read.isLegacy,
     maxEpochs: trainer?.max_epochs ?? undefined,
     ...(batchSize && { batchSize }),
     modelsKept: trainer?.model_ckpt?.save_top_k ?? undefined,
   };
 }
 
-function faultOf(read: YamlText, issue: z.core.$ZodIssue | undefined): ConfigFault {
+function faultOf(read: ConfigSettings, issue: z.core.$ZodIssue | undefined): ConfigFault {
   const path = (issue?.path ?? []).map(String);
   const line = read.lineOf(path);
   if (path.length === 0) {
@@ -135,7 +133,7 @@ function faultOf(read: YamlText, issue: z.core.$ZodIssue | undefined): ConfigFau
       "This is not a sleap-nn configuration. It needs the sections data_config, model_config and trainer_config.";
     return { line, message };
   }
-  const [key, value] = [path.join("."), valueAt(read.value, path)];
+  const [key, value] = [read.keyOf(path), valueAt(read.value, path)];
   if (value === undefined) return { line, message: `${key} is missing. Add it.` };
   const advice = typeof value === "string" && /^[\d.]+$/.test(value) ? " Remove the quotes." : "";
   return { line, message: `${schemaProblem(key, issue)} It is ${describe(value)}.${advice}` };
@@ -143,13 +141,33 @@ function faultOf(read: YamlText, issue: z.core.$ZodIssue | undefined): ConfigFau
 
 /** A backbone is either a preset, such as `unet_large_rf`, or exactly one filled-in section. */
 function backboneFault(
-  read: YamlText,
+  read: ConfigSettings,
   backbone: string | Readonly<Record<string, unknown>>,
 ): ConfigFault | undefined {
   if (typeof backbone === "string") return undefined;
   const names = Object.keys(backbone).filter((name) => backbone[name] !== null);
-  if (names.length === 1) return undefined;
-  return choiceFault(read, ["model_config", "backbone_config"], names);
+  const [name, ...others] = names;
+  const path = ["model_config", "backbone_config"];
+  if (name === undefined || others.length > 0) return choiceFault(read, path, names);
+  if (!read.isLegacy || name === "unet") return undefined;
+  return {
+    line: read.lineOf([...path, name]),
+    message: `sleap-nn cannot train the backbone ${quote(name)} of SLEAP 1.4. ` +
+      "Use unet, or choose another backbone in SLEAP 1.5 or newer.",
+  };
+}
+
+/** sleap-nn reads a configuration of SLEAP 1.4 only as JSON, which is stricter than YAML. */
+function jsonFault(text: string): ConfigFault | undefined {
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch (error) {
+    return {
+      line: Number(/\(line (\d+) /.exec(errorMessage(error))?.[1] ?? 1),
+      message: "A configuration of SLEAP 1.4 must be valid JSON. Check its commas and quotes.",
+    };
+  }
 }
 
 /** Sorts model types into training order: those that locate animals come first. */
@@ -173,14 +191,4 @@ function findUnknownPart(
   const anchor = confmaps.anchor_part;
   if (anchor === undefined || anchor === null || nodes.includes(anchor)) return undefined;
   return { key: "anchor_part", part: anchor };
-}
-
-function valueAt(value: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>(
-    (inner, key) =>
-      Array.isArray(inner)
-        ? inner[Number(key)]
-        : z.record(z.string(), z.unknown()).safeParse(inner).data?.[key],
-    value,
-  );
 }

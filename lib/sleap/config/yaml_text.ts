@@ -175,6 +175,13 @@ function repeatedKey({ items }: YAMLMap): unknown {
   return undefined;
 }
 
+/** Returns the value at `path` within parsed YAML, or `undefined` if there is none. */
+export function valueAt(value: unknown, [key, ...rest]: readonly string[]): unknown {
+  if (key === undefined) return value;
+  if (typeof value !== "object" || value === null) return undefined;
+  return valueAt(Object.entries(value).find(([name]) => name === key)?.[1], rest);
+}
+
 /**
  * Applies `change` to every string value. Returns `undefined` if none changes or `text` is invalid.
  */

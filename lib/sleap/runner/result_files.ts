@@ -46,6 +46,11 @@ export const OUTCOMES_NAME = ".stage-outcomes";
 /** What `output_transit.py` leaves in the output if it is killed. */
 export const PARTIAL_COPY_NAME = ".partial-copy";
 
+/** Returns the name in the output of a converted configuration of SLEAP 1.4. It is not a result. */
+export function convertedName(config: string): string {
+  return `.converted-${config}`;
+}
+
 /** Returns the results that programs are told about. Records of a job are not among them. */
 export function listedFiles<File extends { readonly path: string }>(
   files: readonly File[],

@@ -22,10 +22,11 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
-import { PARTIAL_COPY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
+import { convertedName, PARTIAL_COPY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
 import { shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
+  isLegacy,
   type ModelRun,
   numberedName,
   predictionArgs,
@@ -229,7 +230,7 @@ function trainingJob(spec: Training): RunnerJob {
       return [...trainings, ...predictions, ...after];
     },
     deviceIn,
-    workFiles: [TRACKER_INPUT_NAME],
+    workFiles: [TRACKER_INPUT_NAME, ...models.map(({ config }) => convertedName(config.name))],
     // A stopped training keeps its models, but not a prediction that was cut short, or its exports.
     mayBeUnfinished: (name) => name.startsWith(PREDICTIONS_NAME.replace(/slp$/, "")),
     lacking: (files) => {
@@ -239,17 +240,17 @@ function trainingJob(spec: Training): RunnerJob {
   };
 }
 
-/** Converts a SLEAP 1.4 configuration to sleap-nn's format in place. */
+/** Converts a configuration of SLEAP 1.4 into the output, because its own folder is read-only. */
 function conversionStages(
-  { config: { name, text }, replaced }: ModelRun,
-  { texts }: RunnerPaths,
+  model: ModelRun,
+  { texts, output }: RunnerPaths,
   executables: Executables,
 ): Stage[] {
-  const config = readTrainingConfig(text, { replaced });
   const python = pythonOf(executables);
-  if ("message" in config || !config.isLegacy || python === undefined) return [];
-  const path = `${texts}/${name}`;
-  const command = pythonCommand(python, orderArgs("convert_legacy_config", { config: path }));
+  if (!isLegacy(model) || python === undefined) return [];
+  const { name } = model.config;
+  const order = { config: `${texts}/${name}`, converted: `${output}/${convertedName(name)}` };
+  const command = pythonCommand(python, orderArgs("convert_legacy_config", order));
   return [{ title: "Converting the configuration of SLEAP 1.4", command }];
 }
 

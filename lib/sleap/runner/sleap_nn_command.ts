@@ -2,8 +2,9 @@
 
 import type { SentKey, UploadedKey } from "../config/config_files.ts";
 import { hydraText } from "../config/hydra_text.ts";
+import { readSettings } from "../config/legacy_config.ts";
 import { BATCH_SIZE_SLOT, type BatchRetry } from "./out_of_memory.ts";
-import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
+import { convertedName, OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { RunnerPaths } from "./runner_command.ts";
 import type { Tracking, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
@@ -46,14 +47,19 @@ type Override = readonly [key: string, value: string];
  */
 export function trainingArgs(spec: Training, paths: RunnerPaths, model: ModelRun): string[] {
   const overrides = [...jobOverrides(spec, paths, model), ...workerOverrides(spec, paths, model)];
+  const [name, folder] = isLegacy(model)
+    ? [convertedName(model.config.name), paths.output]
+    : [model.config.name, paths.texts];
   return [
-    "train",
-    "--config-name",
-    model.config.name,
-    "--config-dir",
-    paths.texts,
+    ...["train", "--config-name", name, "--config-dir", folder],
     ...overrides.map(([key, value]) => `++${key}=${value}`),
   ];
+}
+
+/** Returns whether a model's configuration is from SLEAP 1.4 or older. */
+export function isLegacy({ config: { text } }: ModelRun): boolean {
+  const read = readSettings(text);
+  return "isLegacy" in read && read.isLegacy;
 }
 
 /** Returns how a training that starts at batch size `size` is repeated, as `--batch-size` would. */

@@ -62,7 +62,7 @@ export interface ProgramOrders {
     /** All but `rerun` continue a stage's `loss`. In `failed`, `{end}` stands for how it ended. */
     readonly notices: Readonly<Record<"rerun" | "killed" | "failed" | "stopped", string>>;
   };
-  readonly convert_legacy_config: { readonly config: string };
+  readonly convert_legacy_config: { readonly config: string; readonly converted: string };
   readonly tracking_entry: { readonly allows_blocks: boolean };
   readonly predict_shard: ShardFiles & {
     readonly index: number;

@@ -16,7 +16,7 @@ Deno.test("receptive fields equal those that sleap-nn computes", () => {
 const config = (backbone: string, input = "") =>
   `model_config: { backbone_config: ${backbone} }\ndata_config: { preprocessing: { ${input} } }`;
 const LEGACY =
-  '{"model": {"backbone": {"unet": {"max_stride": 8}}}, "data": {"preprocessing": {"input_scaling": 0.5}}}';
+  '{"model": {"backbone": {"unet": {"max_stride": 8}}, "heads": {}}, "data": {"preprocessing": {"input_scaling": 0.5}}}';
 
 /** The model type, its configuration, the median animal's length, and the warning. */
 const cases: [string, string, number, RegExp][] = [

@@ -99,7 +99,8 @@ for (const [what, text, modelType] of younger) {
 
 Deno.test("a configuration of SLEAP 1.4 is read", () => {
   const heads = { single_instance: null, multi_instance: { sigma: 2.5 } };
-  const text = JSON.stringify({ data: {}, model: { heads }, optimization: { epochs: 200 } });
+  const model = { backbone: { leap: null, unet: {} }, heads };
+  const text = JSON.stringify({ data: {}, model, optimization: { epochs: 200 } });
   deepEqual(readTrainingConfig(text), {
     modelType: "bottomup",
     isLegacy: true,
@@ -107,6 +108,14 @@ Deno.test("a configuration of SLEAP 1.4 is read", () => {
     modelsKept: undefined,
   });
 });
+
+/** Returns a valid configuration of SLEAP 1.4 with one change. */
+function legacy(before: string, after: string): string {
+  return `{"data": {"labels": {}},
+    "model": {"backbone": {"unet": {}},
+      "heads": {"centroid": {}}},
+    "optimization": {"epochs": 1}}`.replace(before, after);
+}
 
 const faults: [string, string, number, RegExp][] = [
   ["no YAML", "a: [1\nb: 2\n", 2, /^Cannot read the configuration as YAML or JSON/],
@@ -239,10 +248,37 @@ const faults: [string, string, number, RegExp][] = [
   ["a text that is long", config(["0.1", "x".repeat(5_000)]), 2, /^.{1,400}$/],
   [
     "two models of SLEAP 1.4",
-    '{"data": {},\n "model": {"heads": {"centroid": {}, "single_instance": {}}}}',
-    2,
-    /model\.heads has centroid and single_instance/,
+    legacy('"centroid": {}', '"centroid": {}, "single_instance": {}'),
+    3,
+    /^model\.heads has single_instance and centroid/,
   ],
+  ["a ResNet of SLEAP 1.4", legacy('"unet"', '"unet": null, "resnet"'), 2, /backbone "resnet"/],
+  [
+    "an unknown anchor of SLEAP 1.4",
+    legacy('"centroid": {}', '"centroid": {\n"anchor_part": "tail"}'),
+    4,
+    /^model\.heads\.centroid\.anchor_part names "tail"/,
+  ],
+  [
+    "body parts of SLEAP 1.4 in another order",
+    legacy('"centroid": {}', '"multi_instance": {"confmaps": {"part_names": ["thorax", "head"]}}'),
+    3,
+    /^model\.heads\.multi_instance\.confmaps\.part_names must name all/,
+  ],
+  ...["validation_labels", "test_labels"].map((key): [string, string, number, RegExp] => [
+    `${key} of SLEAP 1.4 that are not uploaded`,
+    legacy('"labels": {}', `"labels": {"${key}": "/data/a.slp"}`),
+    1,
+    new RegExp(`^data\\.labels\\.${key} is "/data/a\\.slp", which workers cannot read`),
+  ]),
+  [
+    "a starting model of SLEAP 1.4 that is not uploaded",
+    legacy('"heads"', '"base_checkpoint": "models/a", "heads"'),
+    3,
+    /^model\.base_checkpoint is "models\/a"/,
+  ],
+  ["no epochs in SLEAP 1.4", legacy('"epochs": 1', '"epochs": 0'), 4, /optimization\.epochs/],
+  ["a comma that only YAML allows", legacy('"epochs": 1', '"epochs": 1,'), 4, /valid JSON/],
 ];
 for (const [what, text, line, message] of faults) {
   Deno.test(`a configuration error is reported with its line: ${what}`, () => {

@@ -156,14 +156,23 @@ Deno.test("files that a configuration names are taken from the inputs, each for 
 });
 
 Deno.test("a configuration of SLEAP 1.4 is converted by the worker's own sleap-nn first", () => {
-  const spec = { ...SLEAP_NN, config_content: '{"model": {"heads": {"centroid": {}}}}' };
+  const config_content = '{"model": {"backbone": {"unet": {}}, "heads": {"centroid": {}}}}';
+  const spec = { ...SLEAP_NN, config_content };
   match(runnerJobOf(spec).refusal(EXECUTABLES) ?? "", /SLEAP 1\.4 or older/);
   const program = { path: "/opt/sleap/bin/sleap-nn", python: "/opt/sleap/bin/python" };
   const able = { ...EXECUTABLES, programs: { "sleap-nn": program } };
   equal(runnerJobOf(spec).refusal(able), undefined);
   const stages = stagesOf(runnerJobOf(spec), PATHS, able);
   deepEqual(stages.map(({ command }) => command.executable), [program.python, program.python]);
-  deepEqual(stages[0]?.command.args.slice(2), ['{"config":"/jobs/1/config.yaml"}']);
+  const converted = `${PATHS.output}/.converted-config.yaml`;
+  deepEqual(JSON.parse(stages[0]?.command.args[2] ?? ""), {
+    config: "/jobs/1/config.yaml",
+    converted,
+  });
+  deepEqual(stages[1]?.command.args.slice(3, 7), [
+    ...["--config-name", ".converted-config.yaml", "--config-dir", PATHS.output],
+  ]);
+  deepEqual(runnerJobOf(spec).workFiles?.at(-1), ".converted-config.yaml");
 });
 
 Deno.test("a training predicts with the requested options", () => {

@@ -48,6 +48,7 @@ class TaskOrder(TypedDict):
 @dataclass(frozen=True)
 class ConversionOrder:
     config: str
+    converted: str
 
 
 @dataclass(frozen=True)
