@@ -50,6 +50,7 @@ export type {
   JobStatus,
   PossibleSwap,
   Proofreading,
+  PublicAccuracy as Accuracy,
   PublicHandOver as HandOver,
   PublicJob as Job,
   PublicJobEvent as JobEvent,

@@ -66,7 +66,7 @@ export const resultsCommand = defineCommand({
 
 /** Describes results that were downloaded, now or earlier, and their folder. */
 export function fetchedReport(
-  { jobId, worker, folder, files, metrics, missing, warnings, quality }:
+  { jobId, worker, folder, files, metrics, accuracy, missing, warnings, quality }:
     & Pick<FinishedRun, "jobId" | "worker" | "folder" | "files">
     & Measured,
   isJson: boolean,
@@ -82,6 +82,7 @@ export function fetchedReport(
       folder,
       ...found && foundJson(found),
       metrics,
+      accuracy,
       warnings,
       quality: quality?.map(qualityJson),
       files: listedFiles(files),

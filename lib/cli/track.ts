@@ -67,7 +67,8 @@ export const trackParser = merge(
     ),
     only: optional(
       option("--only", wordValue(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
-        description: message`Only suggested, user-labelled or previously predicted frames`,
+        description:
+          message`Only suggested, user-labelled or previously predicted frames. user also measures the accuracy`,
       }),
     ),
     excludeUserLabeled: toggle("--exclude-user-labeled", message`Skip user-labelled frames`),

@@ -15,7 +15,7 @@ import { modelFilesOf } from "../requests/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
-import { QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
+import { ACCURACY_NAME, QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import { AnalysisNames } from "./analysis_names.ts";
 import type { TrainerCall } from "./trainer_call.ts";
@@ -41,7 +41,7 @@ export async function predictCall(command: string, args: readonly string[]): Pro
   const analysis = new AnalysisNames(stem, flags.exports.length > 0 ? await videoNames(flags) : []);
   const replaced = [
     name,
-    ...[WARNINGS_NAME, QUALITY_NAME].map((file) => `${name}.${file}`),
+    ...[WARNINGS_NAME, QUALITY_NAME, ACCURACY_NAME].map((file) => `${name}.${file}`),
     ...analysis.possible,
   ];
   return {

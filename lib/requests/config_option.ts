@@ -21,7 +21,12 @@ import { findCrowdedFrame } from "../sleap/labels/training_package/crowded_frame
 import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
 import { hasTracks, skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
-import { filesNamedIn, type ListedFile, listedFiles, type NamedFile } from "./config_paths.ts";
+import {
+  type ConfiguredFile,
+  configuredFiles,
+  filesNamedIn,
+  type NamedFile,
+} from "./config_paths.ts";
 import type { LabelsInfo } from "./further_labels.ts";
 
 /** The weights that sleap-nn, its exports and SLEAP 1.4 leave in a model's folder. */
@@ -48,7 +53,7 @@ export interface ConfigSource {
   /** The local files that it refers to. */
   readonly files: readonly NamedFile[];
   /** The training labels that it lists. The job's own replace them. */
-  readonly listedLabels?: readonly ListedFile[];
+  readonly listedLabels?: readonly ConfiguredFile[];
   /** The checkpoint on this computer that its model resumes from. */
   readonly checkpoint?: string;
   /** Set if the text was changed to convert all frames. */
@@ -277,7 +282,7 @@ function checkedConfig(
 ): ConfigSource {
   const text = withoutKey(given);
   const files = filesNamedIn(text, dirname(local), index);
-  const listedLabels = listedFiles(text, "data_config.train_labels_path", dirname(local));
+  const listedLabels = configuredFiles(text, "data_config.train_labels_path", dirname(local));
   const replaced: UploadedKey[] = files.map(({ key }) => key);
   if (hasValidation) replaced.push("data_config.val_labels_path");
   if (resumed.length > 0) replaced.push("trainer_config.resume_ckpt_path");

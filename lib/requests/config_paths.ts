@@ -18,7 +18,7 @@ export interface NamedFile {
 }
 
 /** A path in a configuration. */
-export interface ListedFile {
+export interface ConfiguredFile {
   readonly path: string;
   /** The absolute path, if this computer has the file. */
   readonly local: string | undefined;
@@ -30,7 +30,7 @@ const pathsSchema = z.union([z.string().transform((path) => [path]), z.array(z.s
 );
 
 /** Returns the files under `key`, relative to the current folder or else to `folder`. */
-export function listedFiles(text: string, key: string, folder: string): ListedFile[] {
+export function configuredFiles(text: string, key: string, folder: string): ConfiguredFile[] {
   const read = readSettings(text);
   if ("reason" in read) return [];
   return pathsSchema.parse(valueAt(read.value, key.split("."))).filter(Boolean).map((path) => {
@@ -47,7 +47,7 @@ export function filesNamedIn(text: string, folder: string, index: number): Named
   // Number the files: two models' weights are both `best.ckpt`, and one file is often named twice.
   const sent: string[] = [];
   return SENT_KEYS.flatMap((key) =>
-    allFound(listedFiles(text, key, folder)).map((local) => {
+    allFound(configuredFiles(text, key, folder)).map((local) => {
       if (!sent.includes(local)) sent.push(local);
       const name = transferName(basename(local));
       return {
@@ -66,14 +66,14 @@ export function namedValidationLabels(
   configs: readonly { readonly file: string; readonly text: string }[],
 ): readonly string[] {
   const [only = [], ...others] = configs.map(({ file, text }) =>
-    allFound(listedFiles(text, "data_config.val_labels_path", dirname(file)))
+    allFound(configuredFiles(text, "data_config.val_labels_path", dirname(file)))
   );
   return others.every((paths) => paths.join("\0") === only.join("\0")) ? only : [];
 }
 
 /** Returns a note for each training labels file that `configs` list, but that is not among `used`. */
 export function omittedLabelsNotes(
-  configs: readonly { readonly file: string; readonly listedLabels?: readonly ListedFile[] }[],
+  configs: readonly { readonly file: string; readonly listedLabels?: readonly ConfiguredFile[] }[],
   used: readonly string[],
 ): string[] {
   const files = new FileSet(used);
@@ -95,7 +95,7 @@ export function omittedLabelsNotes(
   return [...notes.values()];
 }
 
-function allFound(files: readonly ListedFile[]): string[] {
+function allFound(files: readonly ConfiguredFile[]): string[] {
   const found = files.flatMap(({ local }) => local ?? []);
   return found.length === files.length ? found : [];
 }

@@ -6,7 +6,12 @@ import { UsageError } from "../base/usage_error.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
-import { isExportedFile, isQualityFile, isWarningsFile } from "../sleap/runner/result_files.ts";
+import {
+  isAccuracyFile,
+  isExportedFile,
+  isQualityFile,
+  isWarningsFile,
+} from "../sleap/runner/result_files.ts";
 import { readFolderContents } from "./folder_contents.ts";
 import type { JobDescription } from "./job_description.ts";
 import { LIST_FILE, type NamedFiles, RESUMED_FILES_MAX } from "./named_files.ts";
@@ -91,7 +96,7 @@ async function slpFilesIn(folder: string, notes: string[]): Promise<string[]> {
 function isResult(path: string): boolean {
   const name = basename(path);
   if (/^quality(\..+)?\.csv$|(^|\.)provenance(\..+)?\.json$/.test(name)) return true;
-  if (isQualityFile(name) || isWarningsFile(name)) return true;
+  if (isAccuracyFile(name) || isQualityFile(name) || isWarningsFile(name)) return true;
   const isOfSibling = () =>
     [...name.matchAll(/\./g)].some(({ index }) =>
       existsSync(join(dirname(path), `${name.slice(0, index)}.slp`))

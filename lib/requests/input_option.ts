@@ -3,6 +3,7 @@
 import { relative } from "node:path";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
+import type { SeenFrames } from "../client/job/provenance.ts";
 import { type JobSpec, jobSpecSchema } from "../protocol/job/job_spec.ts";
 import type { Publication } from "../protocol/job/publication.ts";
 import type { Dependency } from "../protocol/job/run.ts";
@@ -44,6 +45,8 @@ export interface PreparedJob extends SentJob, Partial<JobVideos>, AsyncDisposabl
   readonly modelJob?: JobId | undefined;
   /** Set if `modelJob` is a publication. */
   readonly published?: Publication | undefined;
+  /** Set for a prediction on labelled frames. */
+  readonly seenFrames?: SeenFrames | undefined;
   /** Results of other tasks that are among its inputs. */
   readonly after?: readonly Dependency[] | undefined;
   /** The archive that these files were extracted from, if any. */

@@ -5,16 +5,18 @@ import { errorMessage } from "../base/error_message.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { type JobSpec, runNameSchema } from "../protocol/job/job_spec.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { readSettings } from "../sleap/config/legacy_config.ts";
+import { readSettings, settingsIn } from "../sleap/config/legacy_config.ts";
+import { isSecondStep, modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { DEFAULT_SEED } from "../sleap/config/saved_training.ts";
 import { readTrainingConfig } from "../sleap/config/training_config.ts";
-import { editYaml } from "../sleap/config/yaml_text.ts";
+import { editYaml, valueAt } from "../sleap/config/yaml_text.ts";
 import { modelsOf } from "../sleap/runner/sleap_nn.ts";
 import { isLegacy, overriddenKeys } from "../sleap/runner/sleap_nn_command.ts";
 import { type Training, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { TRAINED_FOLDER } from "../sleap/runner/training_field.ts";
 import { checkedSpec } from "./input_option.ts";
 import type { JobPart } from "./job_part.ts";
+import type { TrainedModels } from "./result_place.ts";
 
 /** Maximum number of trainings in a sweep. A result layout must be able to name them all. */
 export const SWEEP_RUNS_MAX = 24;
@@ -25,6 +27,11 @@ const OPTION_FIELDS = new Map([
   ["epochs", "max_epochs"],
 ]);
 const CONFIG_KEY = /^(data|model|trainer)_config(\.\w+)+$/;
+/** A configuration fills in one head and one backbone. */
+const CHOSEN_SECTION = /^model_config\.(head_configs|backbone_config)\.\w+(?=\.)/;
+const CROP_KEY = /^data_config\.preprocessing\.(min_)?crop_(size|padding)$/;
+/** The setting of a model that no swept key applies to. */
+const UNCHANGED = "as configured";
 const seededSchema = z.object({ trainer_config: z.object({ seed: z.int() }) });
 
 /** One value of one swept key. */
@@ -48,7 +55,8 @@ export function modelParts(spec: JobSpec): JobPart[] | undefined {
 }
 
 /**
- * Returns a part for each model with each combination of the swept values.
+ * Returns a part for each model with each combination of the swept values. A key that only some of
+ * the models use applies to those.
  *
  * @param sweeps Each as `KEY=A,B`.
  * @throws {UsageError} If a key or value cannot be used, or there are too many runs.
@@ -70,20 +78,26 @@ export function sweepParts(spec: JobSpec, sweeps: readonly string[]): JobPart[] 
   const axes = sweeps.map(parseSweep).toSorted((one, other) => isOption(other) - isOption(one));
   const repeated = axes.find(([one], at) => axes.findIndex(([to]) => to?.key === one?.key) < at);
   if (repeated) throw new UsageError(`--sweep names ${repeated[0]?.key} twice. Join its values.`);
-  const runs = axes.reduce((product, { length }) => product * length, models.length);
+  const axesOf = (model: JobSpec) =>
+    axes.filter(([{ key } = { key: "" }]) =>
+      usesKey(model, key) || !models.some((other) => usesKey(other, key))
+    );
+  const runs = models.map((model) => axesOf(model).reduce((all, { length }) => all * length, 1))
+    .reduce((sum, own) => sum + own);
   if (runs > SWEEP_RUNS_MAX) {
     throw new UsageError(`A sweep can have ${SWEEP_RUNS_MAX} runs, not ${runs}. Try fewer values.`);
   }
   if (!runNameSchema.safeParse(`${spec.run_name}.${runs}`).success) {
     throw new UsageError("A sweep numbers its runs after their name. Give a shorter --run-name.");
   }
-  const combinations = axes.reduce<Setting[][]>(
-    (all, axis) => all.flatMap((settings) => axis.map((one) => [...settings, one])),
-    [[]],
-  );
-  return models.flatMap((model) => combinations.map((settings) => ({ model, settings })))
+  const combinations = (model: JobSpec) =>
+    axesOf(model).reduce<Setting[][]>(
+      (all, axis) => all.flatMap((settings) => axis.map((one) => [...settings, one])),
+      [[]],
+    );
+  return models.flatMap((model) => combinations(model).map((settings) => ({ model, settings })))
     .map(({ model, settings }, index) => {
-      const name = settings.map(({ key, value }) => `${key}=${value}`).join(" ");
+      const name = settings.map(({ key, value }) => `${key}=${value}`).join(" ") || UNCHANGED;
       const run_name = `${spec.run_name}.${index + 1}`;
       try {
         return {
@@ -95,6 +109,28 @@ export function sweepParts(spec: JobSpec, sweeps: readonly string[]): JobPart[] 
         throw new UsageError(`--sweep ${name}: ${errorMessage(cause)}`, { cause });
       }
     });
+}
+
+/**
+ * Returns the run name and the model type of each part of a sweep.
+ *
+ * @throws {UsageError} As {@linkcode sweepParts}.
+ */
+export function sweptRuns(
+  spec: JobSpec,
+  sweeps: readonly string[],
+): NonNullable<TrainedModels["sweptRuns"]> {
+  return sweepParts(spec, sweeps).map(({ spec }) => (
+    { name: spec.run_name, type: trainingSchema.safeParse(spec).data?.model_types?.[0] }
+  ));
+}
+
+/** Returns false for a key of another kind of model: its head, its backbone, or the size of its crops. */
+function usesKey(model: JobSpec, key: string): boolean {
+  const text = trainingSchema.safeParse(model).data?.config_content ?? "";
+  if (CROP_KEY.test(key)) return isSecondStep(modelTypeIn(text) ?? "");
+  const [section] = CHOSEN_SECTION.exec(key) ?? [];
+  return section === undefined || Boolean(valueAt(settingsIn(text), section.split(".")));
 }
 
 function singleModels(training: Training): Training[] {

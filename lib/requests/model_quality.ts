@@ -1,5 +1,6 @@
 /** Reads the metrics of trained models together with their jobs' records. Every front end uses it. */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isJobId } from "../base/id.ts";
 import { type Provenance, readModelProvenance } from "../client/job/provenance.ts";
@@ -17,9 +18,17 @@ export function readModelQuality(
   results: ResultFiles,
   unread: (reason: string) => void,
 ): Promise<ModelMetrics[]> {
-  return readModelMetrics(results, unread, async (model, type) => {
-    if (results.readText !== undefined) return {};
-    return splitRecordOf(await readModelProvenance(join(results.folder, model)), type);
+  const isHere = results.readText === undefined;
+  return readModelMetrics(results, {
+    unread,
+    recordOf: async (model, type) =>
+      isHere ? splitRecordOf(await readModelProvenance(join(results.folder, model)), type) : {},
+    async countAnimals(labels) {
+      const path = join(results.folder, labels);
+      if (!isHere || !existsSync(path)) return undefined;
+      const { readSavedFrames } = await import("../sleap/labels/data_set/saved_split.ts");
+      return (await readSavedFrames(path))?.reduce((sum, { animals }) => sum + animals, 0);
+    },
   });
 }
 

@@ -1,24 +1,19 @@
 /** Finds the checkpoints that a training's models start from, and reads which frames those have seen. */
 
-import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { readModelProvenance, type RequestInfo } from "../client/job/provenance.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
-import { namesIn } from "../os/folder_content.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../sleap/config/saved_training.ts";
 import { overlapOf, wasSplitAgain } from "../sleap/labels/core/validation_overlap.ts";
-import type { FrameHistory, KnownFrame } from "../sleap/labels/data_set/core/learnt_frames.ts";
-import { labelledFrames } from "../sleap/labels/data_set/labelled_frames.ts";
+import type { FrameHistory } from "../sleap/labels/data_set/core/learnt_frames.ts";
+import type { FileFrames } from "../sleap/labels/data_set/frame_pictures.ts";
+import type { LabelledFrame } from "../sleap/labels/data_set/labelled_frames.ts";
+import { readSavedSplit } from "../sleap/labels/data_set/saved_split.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
-import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import type { ConfigSource } from "./config_option.ts";
 import { splitRecordOf } from "./model_quality.ts";
-
-/** The split that is saved with a model, as SLEAP 1.4 and each version of sleap-nn name it. */
-const SPLIT_FILE = /^labels_(?:gt\.)?(train|val)(?:_gt)?(?:[._]\d+)?\.slp$/;
 
 /** A model of a training that starts from a checkpoint or from pretrained weights. */
 export interface ModelStart {
@@ -29,7 +24,9 @@ export interface ModelStart {
 }
 
 /** A trained model's folder, without the trainings before it. */
-interface EarlierTraining extends FrameHistory {
+interface EarlierTraining extends Pick<FrameHistory, "isComplete" | "isValidationClean"> {
+  readonly learntFiles: readonly FileFrames<LabelledFrame>[];
+  readonly validatedFiles: readonly FileFrames<LabelledFrame>[];
   readonly type: string | undefined;
   readonly settings: SavedTraining;
   readonly request: RequestInfo | undefined;
@@ -50,7 +47,9 @@ export async function modelStarts(
   for (const { modelType, text, checkpoint, files } of configs) {
     const pretrained = files.filter(({ key }) => key.endsWith("_weights"));
     const weights = checkpoint ? [checkpoint] : pretrained.map(({ input }) => input.local);
-    const { own: [first, ...others], all } = await readLineage(weights);
+    const { own: [first, ...others], all } = await readLineage(
+      weights.map((path) => dirname(path)),
+    );
     if (first === undefined) continue;
     const own = [first, ...others];
     const isSameDraw = !isSwept && others.length === 0 && first.isValidationClean &&
@@ -60,9 +59,11 @@ export async function modelStarts(
     starts.push({
       modelType,
       history: {
-        learnt: all.flatMap(({ learnt }) => learnt),
+        learnt: all.flatMap(({ learntFiles }) => learntFiles).flatMap(({ frames }) => frames),
         isComplete: all.every(({ isComplete }) => isComplete),
-        validated: own.flatMap(({ validated }) => validated),
+        validated: own.flatMap(({ validatedFiles }) => validatedFiles).flatMap(({ frames }) =>
+          frames
+        ),
         isValidationClean: others.length === 0 && first.isValidationClean,
       },
       repeatsSplit: (order) => isSameDraw && (order === earlierOrder || hasSameFiles),
@@ -71,11 +72,11 @@ export async function modelStarts(
   return starts;
 }
 
-/** Returns the trainings that made `weights`, and in `all` also every training before them. */
-async function readLineage(
-  weights: readonly string[],
+/** Returns the trainings in the folders `models`, and in `all` also every training before them. */
+export async function readLineage(
+  models: readonly string[],
 ): Promise<Record<"own" | "all", EarlierTraining[]>> {
-  const folders = new Set(weights.map((path) => dirname(resolve(path))));
+  const folders = new Set(models.map((path) => resolve(path)));
   const { size } = folders;
   const all: EarlierTraining[] = [];
   // A set also yields the entries that are added while it is read.
@@ -99,35 +100,16 @@ async function readEarlierTraining(folder: string): Promise<EarlierTraining> {
   const [type, settings] = [modelTypeIn(config), readSavedTraining(config)];
   const provenance = await readModelProvenance(folder);
   const record = splitRecordOf(provenance, type);
-  const learnt = await savedFrames(folder, "train");
+  const learnt = await readSavedSplit(folder, "train");
   return {
     type,
     settings,
     request: provenance?.request,
-    learnt: learnt ?? [],
+    learntFiles: learnt ?? [],
     isComplete: learnt !== undefined && !wasSplitAgain(settings, record),
-    validated: await savedFrames(folder, "val") ?? [],
+    validatedFiles: await readSavedSplit(folder, "val") ?? [],
     isValidationClean: overlapOf(settings, record) === "none",
   };
-}
-
-/** Returns `undefined` if the files are missing or damaged. The user is then warned of the figures. */
-async function savedFrames(
-  folder: string,
-  part: "train" | "val",
-): Promise<KnownFrame[] | undefined> {
-  const names = existsSync(folder) ? await namesIn(folder) : [];
-  const files: KnownFrame[][] = [];
-  for (const name of names.filter((name) => SPLIT_FILE.exec(name)?.[1] === part)) {
-    const path = join(folder, name);
-    try {
-      files.push(await withLabelsFile(path, "r", (file) => labelledFrames(file, path, true)));
-    } catch (error) {
-      if (error instanceof LabelsRefused) return undefined;
-      throw error;
-    }
-  }
-  return files.length === 0 ? undefined : files.flat();
 }
 
 function isSameRandomSplit(earlier: SavedTraining, now: SavedTraining): boolean {

@@ -31,8 +31,8 @@ export interface TrainedModels {
   readonly labelledFrames: number;
   /** Absent if the runner takes no configurations. */
   readonly split?: SplitInfo | undefined;
-  /** The run names of a sweep: equally many for each type, in the order of the types. */
-  readonly sweptRuns?: readonly string[];
+  /** The runs of a sweep. */
+  readonly sweptRuns?: readonly { readonly name: string; readonly type: string | undefined }[];
 }
 
 /** The facts that results are named after. */
@@ -72,10 +72,9 @@ export function projectLayout({ spec, models, runName, nowMs }: ResultNaming): R
   if (models === undefined) return [{ from: "", to: predictions }];
   const { types, labelledFrames, sweptRuns } = models;
   if (sweptRuns !== undefined) {
-    const runs = sweptRuns.map((run, index) => {
-      const type = types[Math.floor(index * types.length / sweptRuns.length)];
-      return { from: `${run}/`, to: `models/${name}.${index + 1}.${type}.n=${labelledFrames}/` };
-    });
+    const runs = sweptRuns.map(({ name: run, type = types[0] }, index) => (
+      { from: `${run}/`, to: `models/${name}.${index + 1}.${type}.n=${labelledFrames}/` }
+    ));
     return [...runs, { from: "", to: `models/${name}.` }];
   }
   const folders = types.map((type) => `models/${name}.${type}.n=${labelledFrames}/`);

@@ -3,10 +3,13 @@
 import { join } from "node:path";
 import { csvCell } from "../base/text/csv.ts";
 import type { SweepRow } from "../client/job/sweep_row.ts";
-import { readText, TextFileError } from "../os/disk/text_file.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import { readText, TextFileError, type TextKind } from "../os/disk/text_file.ts";
+import { splitSettings } from "../sleap/config/saved_training.ts";
+import { overallFigures } from "../sleap/labels/core/metrics_overview.ts";
+import { CONFIG_TEXT, type ResultFiles, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import { TrainingLogParser } from "../sleap/runner/training_log.ts";
 import { readModelQuality } from "./model_quality.ts";
+import { FILE_SEPARATOR, withoutSeed } from "./sweep_cells.ts";
 
 /** The table's name among a sweep's results. */
 export const SWEEP_TABLE = "sweep.csv";
@@ -15,7 +18,10 @@ const COLUMNS = [
   ...["rank", "setting", "type", "map", "precision", "recall", "error_median_px", "error_p95_px"],
   ...["val_loss", "folder", "job_id", "failure"],
   ...["validation_frames", "validation_file", "validation_overlap"],
+  ...["test_map", "test_error_median_px", "warning"],
 ] as const;
+const OTHER_FRAMES = "The runs were validated on different frames, so their figures also differ " +
+  "by chance. To compare them on the same frames, add --val-labels.";
 
 /** One run of a sweep. */
 export interface SweepRun extends Pick<SweepRow, "setting" | "job_id" | "failure"> {
@@ -23,8 +29,18 @@ export interface SweepRun extends Pick<SweepRow, "setting" | "job_id" | "failure
   readonly results: ResultFiles | undefined;
 }
 
+/** A run before its rank is known. */
+interface MeasuredRun {
+  readonly row: SweepRow;
+  /** The figures that rank it, each lower if better. */
+  readonly order: readonly number[];
+  /** Equal for runs with the same validation frames. */
+  readonly split: string;
+}
+
 /**
- * Returns a row for each run. Each model type is ranked by itself, and failed runs come last.
+ * Returns a row for each run. Each model type is ranked by itself, and failed runs come last. Repeats
+ * over seeds are ranked together, by their means.
  *
  * @param onUnreadable Called for each unreadable file.
  */
@@ -32,31 +48,62 @@ export async function rankSweep(
   runs: readonly SweepRun[],
   onUnreadable: (reason: string) => void,
 ): Promise<SweepRow[]> {
-  const rows: (SweepRow & { readonly order: readonly number[] })[] = [];
-  for (const { results, ...run } of runs) {
-    const [metrics] = results === undefined ? [] : await readModelQuality(results, onUnreadable);
-    const { type = null, map = null, precision = null, recall = null, counted } = metrics ?? {};
-    const { error_median_px = null, error_p95_px = null } = metrics ?? {};
-    const { validation_frames = null, validation_file = null, validation_overlap = null } =
-      metrics ?? {};
-    const val_loss = results === undefined ? null : await leastLoss(results, onUnreadable);
-    // For body parts, precision and recall only measure visibility, so they are not ranked.
-    const f1 = counted === "animals" && precision && recall ? 2 / (1 / precision + 1 / recall) : 0;
-    rows.push({
+  const measured: MeasuredRun[] = [];
+  for (const run of runs) measured.push(await measure(run, onUnreadable));
+  const trained = measured.filter(({ row }) => row.failure === null);
+  const ranked = [...Map.groupBy(trained, ({ row }) => row.type).values()].flatMap((rivals) => {
+    const warning = new Set(rivals.map(({ split }) => split)).size > 1 ? OTHER_FRAMES : null;
+    return [...Map.groupBy(rivals, ({ row }) => withoutSeed(row.setting)).values()]
+      .map((repeats) => ({ repeats, order: meanOrder(repeats) })).toSorted(compareOrders)
+      .flatMap(({ repeats }, at) =>
+        repeats.toSorted(compareOrders).map(({ row }) => ({ ...row, rank: at + 1, warning }))
+      );
+  });
+  return [...ranked, ...measured.map(({ row }) => row).filter(({ failure }) => failure !== null)];
+}
+
+async function measure(
+  { results, ...run }: SweepRun,
+  onUnreadable: (reason: string) => void,
+): Promise<MeasuredRun> {
+  const sets = results === undefined ? [] : await readModelQuality(results, onUnreadable);
+  const { type = null, validation_overlap = null, test } = sets[0] ?? {};
+  const total = overallFigures(sets);
+  const { map = null, precision = null, recall = null, validation_frames = null } = total ?? {};
+  const { error_median_px = null, error_p95_px = null, validation_files = [] } = total ?? {};
+  const validation_file = validation_files.join(FILE_SEPARATOR) || sets[0]?.validation_file || null;
+  const read = (name: string, kind: TextKind) =>
+    results && readRunFile(results, name, kind, onUnreadable);
+  const val_loss = leastLoss(await read("training_log.csv", LOG_TEXT) ?? "");
+  // For body parts, precision and recall only measure visibility, so they are not ranked.
+  const countsAnimals = sets.some(({ counted }) => counted === "animals");
+  const f1 = countsAnimals && precision && recall ? 2 / (1 / precision + 1 / recall) : 0;
+  return {
+    row: {
       ...{ rank: null, ...run, type, map, precision, recall, error_median_px, error_p95_px },
       ...{ validation_frames, validation_file, validation_overlap, val_loss },
       folder: results?.folder ?? null,
-      order: [-(map ?? 0), -f1, error_median_px ?? Number.MAX_VALUE, val_loss ?? Number.MAX_VALUE],
-    });
-  }
-  const trained = Map.groupBy(rows.filter(({ failure }) => failure === null), ({ type }) => type);
-  const ranked = [...trained.values()].flatMap((group) =>
-    group.toSorted((one, other) =>
-      one.order.map((value, at) => value - (other.order[at] ?? 0)).find(Boolean) ?? 0
-    ).map((row, at) => ({ ...row, rank: at + 1 }))
+      test_map: test?.map ?? null,
+      test_error_median_px: test?.error_median_px ?? null,
+      warning: null,
+    },
+    order: [-(map ?? 0), -f1, error_median_px ?? Infinity, val_loss ?? Infinity],
+    split: splitSettings(await read(TRAINING_CONFIG, CONFIG_TEXT) ?? "") ?? run.job_id,
+  };
+}
+
+function meanOrder(runs: readonly MeasuredRun[]): number[] {
+  return (runs[0]?.order ?? []).map((_, at) =>
+    runs.reduce((sum, { order }) => sum + (order[at] ?? 0), 0) / runs.length
   );
-  return [...ranked, ...rows.filter(({ failure }) => failure !== null)]
-    .map(({ order: _order, ...row }) => row);
+}
+
+/** Two unknown figures are infinite, and their difference is NaN, which counts as equal. */
+function compareOrders(
+  one: Pick<MeasuredRun, "order">,
+  other: Pick<MeasuredRun, "order">,
+): number {
+  return one.order.map((value, at) => value - (other.order[at] ?? 0)).find(Boolean) ?? 0;
 }
 
 /** Returns the table as CSV, with text escaped against formula injection. */
@@ -65,19 +112,23 @@ export function sweepCsv(rows: readonly SweepRow[]): string {
     .map((cells) => `${cells.map(csvCell).join(",")}\r\n`).join("");
 }
 
-async function leastLoss(
+function leastLoss(log: string): number | null {
+  const losses = new TrainingLogParser().push(log)
+    .flatMap((entry) => entry.kind === "row" && entry.row.isOver ? entry.row.valLoss ?? [] : []);
+  return losses.length === 0 ? null : losses.reduce((one, other) => Math.min(one, other));
+}
+
+async function readRunFile(
   { folder, files }: ResultFiles,
+  name: string,
+  kind: TextKind,
   onUnreadable: (reason: string) => void,
-): Promise<number | null> {
-  const log = files.find(({ path }) => path.split("/").at(-1) === "training_log.csv");
-  if (log === undefined) return null;
+): Promise<string | undefined> {
+  const file = files.find(({ path }) => path.split("/").at(-1) === name);
   try {
-    const losses = new TrainingLogParser().push(await readText(join(folder, log.path), LOG_TEXT))
-      .flatMap((entry) => entry.kind === "row" && entry.row.isOver ? entry.row.valLoss ?? [] : []);
-    return losses.length === 0 ? null : losses.reduce((one, other) => Math.min(one, other));
+    return file && await readText(join(folder, file.path), kind);
   } catch (error) {
     if (!(error instanceof TextFileError)) throw error;
-    onUnreadable(error.message);
-    return null;
+    return void onUnreadable(error.message);
   }
 }

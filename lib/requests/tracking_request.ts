@@ -1,22 +1,27 @@
 /** Builds the job for `track` from its arguments, and validates its inputs and models. */
 
 import { open } from "node:fs/promises";
+import { dirname } from "node:path";
 import { frameRanges } from "../base/frames.ts";
 import { count } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
+import type { SeenFrames } from "../client/job/provenance.ts";
 import { runNameOf } from "../protocol/given_name.ts";
+import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { type InputBundle, InputRefused } from "../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { indexedFrames } from "../sleap/labels/videos/frame_index.ts";
+import { predictsOnLabels } from "../sleap/runner/accuracy_stage.ts";
 import { demo } from "../sleap/runner/demo.ts";
 import { frameFields } from "../sleap/runner/frame_selection.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
 import type { ExportFormat } from "../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
+import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { OPTION_KINDS } from "../sleap/runner/tracking_option.ts";
 import { predictionSelection } from "./frame_selection.ts";
 import {
@@ -26,7 +31,7 @@ import {
   sourceVideoRestoration,
   withBundle,
 } from "./input_option.ts";
-import { findJobVideos } from "./job_videos.ts";
+import { findJobVideos, searchIn } from "./job_videos.ts";
 import { namedOptions, type PredictionOptions } from "./option_check.ts";
 import {
   modelFilesOf,
@@ -137,6 +142,7 @@ export async function prepareTracking(
       modelJob: training?.jobId,
       published: training?.published,
       after: models.after,
+      seenFrames: await seenFramesOf(spec, bundle, models),
       notes: [
         isExportOnly
           ? `Exporting ${subject}, with all poses and tracks unchanged`
@@ -148,6 +154,19 @@ export async function prepareTracking(
       ],
     };
   });
+}
+
+async function seenFramesOf(
+  job: JobSpec,
+  bundle: InputBundle,
+  { files, after }: ModelInputs,
+): Promise<SeenFrames | undefined> {
+  const spec = job["frame_filter"] === "user" ? trackingSchema.safeParse(job).data : undefined;
+  if (spec === undefined || !predictsOnLabels(spec)) return undefined;
+  const { countSeenFrames } = await import("./seen_frames.ts");
+  const folders = after === undefined ? files.map(({ local }) => dirname(local)) : undefined;
+  const search = searchIn(bundle, { maps: spec.maps ?? [] });
+  return await countSeenFrames(bundle.labels.local, folders, { spec, search });
 }
 
 /** @throws {InputRefused} If sleap-nn would refuse the input for its name. */

@@ -232,7 +232,7 @@ export async function prepareTraining(
     });
     const runs = sweep.length === 0
       ? undefined
-      : (await import("./model_parts.ts")).sweepParts(spec, sweep).map((part) => part.spec);
+      : (await import("./model_parts.ts")).sweptRuns(spec, sweep);
     const types = hasConfigurations ? configs.map(({ modelType }) => modelType) : [flags.runner];
     return {
       ...external,
@@ -250,7 +250,7 @@ export async function prepareTraining(
       }),
       models: {
         types,
-        ...(runs && { sweptRuns: runs.map(({ run_name }) => run_name) }),
+        ...(runs && { sweptRuns: runs }),
         labelledFrames: data?.labelledFrames ?? info.labelledFrames,
         split: data?.split,
       },

@@ -308,7 +308,10 @@ function pageTrainedModelsOf(models: readonly PublicModel[]): PageTrainedModel[]
     type: cleanText(model.type),
     trainedAtMs: model.trainedAtMs,
     frames: String(model.labelledFrames ?? ""),
-    error: formatPixels(model.errorMedianPx ?? null),
+    error: formatPixels(model.errorMedianPx ?? null) +
+      (model.testErrorMedianPx === undefined
+        ? ""
+        : ` (test: ${formatPixels(model.testErrorMedianPx)})`),
     measuredOn: cleanText(validationText(model.validationFrames, model.validationFiles)),
     warning: cleanText(model.warnings.join(" ")),
     place: cleanText(placeOf(model)),

@@ -4,57 +4,60 @@ import { formatPixels, formatRate } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import {
   distinctSets,
-  overallError,
+  overallFigures,
   setName,
   validationText,
+  withoutParts,
 } from "../sleap/labels/core/metrics_overview.ts";
-import type { ErrorFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
-import { overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
+import type { Figures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
+import { type Overlap, overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
 import type { PageMetrics } from "./page/job_model.ts";
 
 /** Follows the error itself, because a wide table may show the warning's column only after scrolling. */
 const REMARKS = { none: "", unknown: " (may be too good)", some: " (too good)" } as const;
 
-/** Returns the figures of each of one model's validation sets, after their total if there are several. */
+/**
+ * Returns the figures of each of one model's validation sets, after their total if there are several,
+ * and then those on its test labels.
+ */
 export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
   const sets = distinctSets(rows);
   const [first, second] = sets;
-  const total = overallError(rows);
+  const total = overallFigures(rows);
   if (first === undefined || total === undefined) return [];
-  if (first.validation_set === null) return [{ setName: "", figures: [] }];
-  const warning = overlapWarning(first.validation_overlap) ?? "";
-  const shown = (
-    name: string,
-    error: ErrorFigures,
-    files: readonly string[],
-    others: PageMetrics["figures"],
-  ): PageMetrics => {
-    const figures: PageMetrics["figures"] = [
-      ["Median error", formatPixels(error.error_median_px) + REMARKS[first.validation_overlap]],
-      ["95th percentile", formatPixels(error.error_p95_px)],
-      ...others,
-      ["Error measured on", validationText(error.validation_frames, files)],
-      ["Warning", warning],
-    ];
-    return {
-      setName: cleanText(name),
-      figures: figures.filter(([, value]) => value !== "")
-        .map(([name, value]) => [name, cleanText(value)]),
-    };
-  };
+  const { test, validation_overlap: overlap } = first;
+  const tested = test ? [shown("test labels", test, test.files, "none")] : [];
+  if (first.validation_set === null) return [{ setName: "", figures: [] }, ...tested];
   const each = sets.map((row) => {
     const name = second ? setName(row, sets) ?? `validation set ${row.validation_set}` : "";
-    return shown(
-      name,
-      row,
-      row.validation_file === null ? [] : [row.validation_file],
-      otherFigures(row),
-    );
+    const files = row.validation_file === null ? [] : [row.validation_file];
+    return shown(name, { ...row, frames: row.validation_frames }, files, overlap);
   });
-  return second ? [shown("all files", total, total.validation_files, []), ...each] : each;
+  const all = shown("all files", withoutParts(total, sets), total.validation_files, overlap);
+  return [...second ? [all] : [], ...each, ...tested];
 }
 
-function otherFigures(metrics: ModelMetrics): PageMetrics["figures"] {
+function shown(
+  name: string,
+  measured: Figures,
+  files: readonly string[],
+  overlap: Overlap,
+): PageMetrics {
+  const figures: PageMetrics["figures"] = [
+    ["Median error", formatPixels(measured.error_median_px) + REMARKS[overlap]],
+    ["95th percentile", formatPixels(measured.error_p95_px)],
+    ...otherFigures(measured),
+    ["Error measured on", validationText(measured.frames, files)],
+    ["Warning", overlapWarning(overlap) ?? ""],
+  ];
+  return {
+    setName: cleanText(name),
+    figures: figures.filter(([, value]) => value !== "")
+      .map(([name, value]) => [name, cleanText(value)]),
+  };
+}
+
+function otherFigures(metrics: Figures): PageMetrics["figures"] {
   const counted = metrics.counted === "animals" ? "animals" : "body parts";
   const weakest = metrics.weakest_parts
     .map((part) => `${part.name} ${formatPixels(part.error_median_px)}`);

@@ -4,9 +4,8 @@ import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { resolve } from "node:path";
 import { partTarget } from "../../lib/api/follow/part_results.ts";
 import { placeOfResult } from "../../lib/client/job/result_layout.ts";
-import { modelParts, sweepParts } from "../../lib/requests/model_parts.ts";
+import { modelParts, sweepParts, sweptRuns } from "../../lib/requests/model_parts.ts";
 import { projectLayout } from "../../lib/requests/result_place.ts";
-import { rankSweep, sweepCsv } from "../../lib/requests/sweep_table.ts";
 import { shardCount } from "../../lib/requests/video_shards.ts";
 import { configFor } from "../system/harness/models.ts";
 
@@ -130,8 +129,29 @@ Deno.test("sweep: duplicate or empty combinations are refused", () => {
   }
 });
 
-Deno.test("sweep: text in the table cannot become a formula", async () => {
-  const run = { setting: '=A1,"x"', job_id: "job-1", failure: "-1", results: undefined };
-  const [, row] = sweepCsv(await rankSweep([run], () => {})).split("\r\n");
-  equal(row, `,"'=A1,""x""",,,,,,,,,"job-1","'-1",,,`);
+Deno.test("sweep: a key applies to the model of a pair that has it", () => {
+  const sigma = "model_config.head_configs.centered_instance.confmaps.sigma";
+  const runsOf = (...sweeps: string[]) =>
+    sweepParts(PAIR, sweeps).map(({ name, spec }) => `${spec["model_types"]} ${name}`);
+  for (const key of [sigma, "data_config.preprocessing.crop_size"]) {
+    deepEqual(runsOf(`${key}=16,32`), [
+      "centroid as configured",
+      `centered_instance ${key}=16`,
+      `centered_instance ${key}=32`,
+    ]);
+  }
+  deepEqual(runsOf(`${sigma}=1,2`, "epochs=1,2").slice(0, 3), [
+    "centroid epochs=1",
+    "centroid epochs=2",
+    `centered_instance epochs=1 ${sigma}=1`,
+  ]);
+  throws(() => runsOf("model_config.head_configs.bottomup.confmaps.sigma=1,2"), /filled in/);
+  const runs = sweptRuns(PAIR, [`${sigma}=1,2`]);
+  const models = { types: PAIR.model_types, labelledFrames: 7, sweptRuns: runs };
+  const layout = projectLayout({ spec: PAIR, models, runName: "day", nowMs: 0 });
+  deepEqual(runs.map(({ name }) => placeOfResult(`${name}/`, layout)), [
+    "models/day.1.centroid.n=7/",
+    "models/day.2.centered_instance.n=7/",
+    "models/day.3.centered_instance.n=7/",
+  ]);
 });

@@ -14,7 +14,6 @@ import { parentJobId, taskNumber } from "../../protocol/job/task.ts";
 import { studyOf } from "../../requests/study.ts";
 import { joinCounts, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, Observer } from "../connection/job_context.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
@@ -25,6 +24,7 @@ import { batchVideos, type VideoEntry } from "../tasks/batch_videos.ts";
 import { batchRole, localJobOf } from "../tasks/study_videos.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { advanceVideo, type BatchVideoView, type VideoEvent } from "../view/job_event.ts";
+import { readFindings } from "../view/prediction_accuracy.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";
@@ -229,9 +229,10 @@ export class BatchDelivery implements Delivery {
     const placed = await readPlacedVideos(this.#videos, this.#places);
     const warned = await mapInGroups([...this.#videos.entries()], async ([index, video]) => {
       const results = placed[index]?.results;
-      const warnings = results ? await readWarnings(results) : [];
+      const { warnings = [], accuracy } = results ? await readFindings(results) : {};
       const outcomes = results?.record?.stage_outcomes;
-      return warnings.length === 0 ? video : { ...video, warnings, ...outcomes && { outcomes } };
+      const warned = warnings.length > 0 && { warnings, ...outcomes && { outcomes } };
+      return { ...video, ...warned, ...accuracy && { accuracy } };
     });
     const { options: { log }, store } = this.#context;
     const isKnown = this.#description !== undefined && !this.#joinsStudy;
@@ -312,7 +313,7 @@ export class BatchDelivery implements Delivery {
             type: "predicted",
             result,
             found,
-            warnings: await readWarnings(result),
+            ...await readFindings(result),
           });
         } catch (error) {
           this.reject(video, error);

@@ -10,7 +10,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import { readModelQuality } from "../../requests/model_quality.ts";
-import { overallError } from "../../sleap/labels/core/metrics_overview.ts";
+import { overallFigures } from "../../sleap/labels/core/metrics_overview.ts";
 import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
@@ -44,7 +44,7 @@ export async function describeStep(
   const given = request?.options["run_name"];
   const runName = typeof given === "string" ? decodeNames(given) : undefined;
   const [, stem, frames] = /^(.+?)(?:\.[a-z_]+)?\.n=(\d+)/.exec(basename(folder)) ?? [];
-  const error = overallError(metrics);
+  const error = overallFigures(metrics);
   const errorMedianPx = error?.error_median_px ?? undefined;
   const ended = provenance && await runOutcome(provenance, tasks);
   const isTrained = ended === "failed" && errorMedianPx !== undefined && provenance !== undefined &&
@@ -68,6 +68,7 @@ export async function describeStep(
     errorMedianPx,
     validationFrames: error?.validation_frames || undefined,
     validationFiles: error?.validation_files ?? [],
+    testErrorMedianPx: metrics[0]?.test?.error_median_px ?? undefined,
     overlap: metrics[0]?.validation_overlap ?? "none",
     isUnmeasured: !isDownload && metrics.length > 0 &&
       metrics.every((set) => foundNothing(set, jobId !== undefined)),

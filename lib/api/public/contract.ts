@@ -257,6 +257,8 @@ export interface PublicModel {
   readonly validationFrames: number | undefined;
   /** The labels files that those frames are from. A published model has only their names. */
   readonly validationFiles: readonly string[];
+  /** Its median error on the test labels of its configuration. A published model has none. */
+  readonly testErrorMedianPx?: number | undefined;
   /** Sentences that say why its error is too good or missing. */
   readonly warnings: readonly string[];
   /** Its folders on this computer. A published model has none. */
@@ -567,6 +569,17 @@ export interface PublicPredictionSummary {
   readonly missingParts: readonly string[];
   /** Likely mistakes, such as several animals without identities. */
   readonly warnings: readonly string[];
+  /** With `only: "user"`, how well the predictions agree with the labels. */
+  readonly accuracy?: PublicAccuracy & {
+    /** The number of frames that were compared. */
+    readonly labelledFrames: number;
+    /** How many of them the model was trained on, which makes the figures too good. Null if unknown. */
+    readonly learntFrames: number | null;
+    /** How many of the others it was validated on. Null if unknown. */
+    readonly validatedFrames: number | null;
+    /** The absolute path of the file with all of sleap-nn's metrics. */
+    readonly savedIn: string;
+  };
 }
 
 /** A model's quality on its validation frames. A figure is null if the trainer did not save it. */
@@ -583,10 +596,15 @@ export interface PublicModelMetrics {
   readonly validationFrames: number | null;
   /** Whether the model was trained on any of its validation frames, which makes its figures too good. */
   readonly validationOverlap: "none" | "unknown" | "some";
-  /** The error on all the model's validation sets together. Null unless it has several. */
+  /** The figures on all the model's validation sets together. Null unless it has several. */
   readonly allSets:
-    | Pick<PublicModelMetrics, "validationFrames" | "errorMedianPx" | "errorP95Px">
+    | Pick<
+      PublicModelMetrics,
+      "validationFrames" | "errorMedianPx" | "errorP95Px" | "map" | "precision" | "recall"
+    >
     | null;
+  /** The model's figures on the test labels of its configuration, if it has any. */
+  readonly test?: PublicAccuracy;
   /** The median distance between predicted and labelled points. */
   readonly errorMedianPx: number | null;
   /** The 95th percentile of that distance. */
@@ -603,6 +621,25 @@ export interface PublicModelMetrics {
   readonly weakestParts: readonly { readonly name: string; readonly errorMedianPx: number }[];
   /** The body parts that were never both labelled and predicted. */
   readonly unmatchedParts: readonly string[];
+}
+
+/** How well predictions agree with labels. The figures are those of {@linkcode PublicModelMetrics}. */
+export interface PublicAccuracy extends
+  Pick<
+    PublicModelMetrics,
+    | "errorMedianPx"
+    | "errorP95Px"
+    | "map"
+    | "precision"
+    | "recall"
+    | "counted"
+    | "weakestParts"
+    | "unmatchedParts"
+  > {
+  /** The labels files. */
+  readonly files: readonly string[];
+  /** The number of frames that the error was measured on. */
+  readonly frames: number | null;
 }
 
 /** How a log is read. */

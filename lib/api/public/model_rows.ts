@@ -18,6 +18,7 @@ export function localRow(model: LocalModel): PublicModel {
     errorMedianPx,
     validationFrames: model.validationFrames,
     validationFiles: model.validationFiles,
+    testErrorMedianPx: model.testErrorMedianPx,
     warnings: modelWarnings(model),
     folders: steps.map(({ folder }) => folder),
     problem: modelFault(model),

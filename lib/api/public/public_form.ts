@@ -10,17 +10,23 @@ import { recordedOutcomes } from "../../client/job/provenance.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
-import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
+import type {
+  Accuracy,
+  Figures,
+  ModelMetrics,
+  PredictionAccuracy,
+} from "../../sleap/labels/core/metrics_row.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
-import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isPredictionsFile, listedFiles } from "../../sleap/runner/result_files.ts";
 import { requireBatchExports, requireExports } from "../view/export_failure.ts";
 import { type FollowResult, resultOf } from "../view/follow_result.ts";
 import { type BatchVideoView, isProgress, type ObservedEvent } from "../view/job_event.ts";
+import { readFindings } from "../view/prediction_accuracy.ts";
 import type { JobView, TaskView } from "../view/task_view.ts";
 import type {
   JobStatus,
+  PublicAccuracy,
   PublicJobEvent,
   PublicLogLine,
   PublicModelMetrics,
@@ -121,8 +127,8 @@ export async function publicResults(
     const [first] = failed;
     if (first === undefined) {
       requireBatchExports(end.videos);
-      const predictions = end.videos.flatMap(({ predictions: file, found }) =>
-        found ? publicSummary(file, found) : []
+      const predictions = end.videos.flatMap(({ predictions: file, found, accuracy }) =>
+        found ? publicSummary(file, found, accuracy) : []
       );
       const warnings = end.videos.flatMap(({ name, warnings = [] }) =>
         warnings.map((warning) => `${name}: ${warning}`)
@@ -145,7 +151,7 @@ export async function publicResults(
   const result = resultOf(end);
   const files = listedFiles(result.files).map(({ path }) => join(result.folder, path));
   emit?.({ type: "saved", input: undefined, files });
-  const warnings = await readWarnings(result);
+  const { warnings, accuracy } = await readFindings(result);
   requireExports(result.folder, warnings, await recordedOutcomes(result));
   const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => log.write("warning", reason));
@@ -155,18 +161,22 @@ export async function publicResults(
     files,
     metrics: metrics.map(publicMetrics),
     missingModels,
-    predictions: await summarize(files, log),
+    predictions: await summarize(files, accuracy, log),
     warnings,
   };
 }
 
 /** An unreadable file is only logged, because the results are already saved. */
-async function summarize(files: readonly string[], log: Log): Promise<PublicPredictionSummary[]> {
+async function summarize(
+  files: readonly string[],
+  accuracy: PredictionAccuracy | undefined,
+  log: Log,
+): Promise<PublicPredictionSummary[]> {
   await using reader = borrowResultReader();
   const summaries: PublicPredictionSummary[] = [];
   for (const file of files.filter((path) => isPredictionsFile(basename(path)))) {
     try {
-      summaries.push(publicSummary(file, await reader.labels.countPredictions(file)));
+      summaries.push(publicSummary(file, await reader.labels.countPredictions(file), accuracy));
     } catch (error) {
       log.write("warning", `Cannot count the animals in ${file}: ${errorMessage(error)}`);
     }
@@ -174,14 +184,36 @@ async function summarize(files: readonly string[], log: Log): Promise<PublicPred
   return summaries;
 }
 
-function publicSummary(file: string, found: PredictionCount): PublicPredictionSummary {
+function publicSummary(
+  file: string,
+  found: PredictionCount,
+  accuracy: PredictionAccuracy | undefined,
+): PublicPredictionSummary {
   const { frames, perFrame, perFrameMax, tracks, missingParts } = found;
   const animals = { animalsPerFrame: perFrame, animalsPerFrameMax: perFrameMax };
-  return { file, frames, ...animals, tracks, missingParts, warnings: foundWarnings(found) };
+  const summary = {
+    file,
+    frames,
+    ...animals,
+    tracks,
+    missingParts,
+    warnings: foundWarnings(found),
+  };
+  if (accuracy === undefined) return summary;
+  return {
+    ...summary,
+    accuracy: {
+      ...publicAccuracy(accuracy),
+      labelledFrames: accuracy.labelled_frames,
+      learntFrames: accuracy.learnt_frames,
+      validatedFrames: accuracy.validated_frames,
+      savedIn: accuracy.saved_in,
+    },
+  };
 }
 
 function publicMetrics(metrics: ModelMetrics): PublicModelMetrics {
-  const { model, type, map, precision, recall, counted, all_sets: total } = metrics;
+  const { model, type, all_sets: total, test } = metrics;
   return {
     model,
     type,
@@ -193,16 +225,28 @@ function publicMetrics(metrics: ModelMetrics): PublicModelMetrics {
       validationFrames: total.validation_frames,
       errorMedianPx: total.error_median_px,
       errorP95Px: total.error_p95_px,
+      map: total.map,
+      precision: total.precision,
+      recall: total.recall,
     },
-    errorMedianPx: metrics.error_median_px,
-    errorP95Px: metrics.error_p95_px,
-    map,
-    precision,
-    recall,
-    counted,
-    weakestParts: metrics.weakest_parts
+    ...publicFigures(metrics),
+    ...test && { test: publicAccuracy(test) },
+  };
+}
+
+function publicAccuracy(accuracy: Accuracy): PublicAccuracy {
+  return { files: accuracy.files, frames: accuracy.frames, ...publicFigures(accuracy) };
+}
+
+function publicFigures(figures: Omit<Figures, "frames">): Omit<PublicAccuracy, "files" | "frames"> {
+  const { map, precision, recall, counted } = figures;
+  return {
+    errorMedianPx: figures.error_median_px,
+    errorP95Px: figures.error_p95_px,
+    ...{ map, precision, recall, counted },
+    weakestParts: figures.weakest_parts
       .map(({ name, error_median_px }) => ({ name, errorMedianPx: error_median_px })),
-    unmatchedParts: metrics.unmatched_parts,
+    unmatchedParts: figures.unmatched_parts,
   };
 }
 

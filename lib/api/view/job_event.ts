@@ -4,6 +4,7 @@ import type { JobId, PeerId } from "../../base/id.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
+import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import type { ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 
@@ -24,6 +25,8 @@ export interface BatchVideoView {
   readonly exports?: readonly string[];
   /** A summary of its predictions. */
   readonly found?: PredictionCount;
+  /** Set if it was compared with its labels. */
+  readonly accuracy?: PredictionAccuracy;
   /** The warnings among its results, such as a missing export or a smaller batch. */
   readonly warnings?: readonly string[];
   /** The one of them that says which of its files and exports no longer count. */
@@ -69,6 +72,7 @@ export type VideoEvent =
     readonly result: FinishedRun;
     readonly found: PredictionCount;
     readonly warnings: readonly string[];
+    readonly accuracy?: PredictionAccuracy;
   }
   /** Its worker is lost, and it will run on another. */
   | { readonly type: "again"; readonly reason: string }
@@ -100,9 +104,17 @@ export function advanceVideo(video: BatchVideoView, event: VideoEvent): BatchVid
     case "note":
       return video;
     case "predicted": {
-      const { result: { worker, jobId }, found, warnings } = event;
+      const { result: { worker, jobId }, found, warnings, accuracy } = event;
       const warned = warnings.length > 0 && { warnings };
-      return { ...video, state: "succeeded", worker, jobId, found, ...warned };
+      return {
+        ...video,
+        state: "succeeded",
+        worker,
+        jobId,
+        found,
+        ...warned,
+        ...accuracy && { accuracy },
+      };
     }
     case "again":
     case "paused":

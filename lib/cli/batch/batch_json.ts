@@ -30,7 +30,7 @@ export function batchEventJson(
 
 /** Returns the `predicted` event: the path of a video's predictions and a summary of them. */
 export function predictedJson(
-  { name, predictions, found, jobId, worker, warnings: saved = [] }: BatchVideoView,
+  { name, predictions, found, accuracy, jobId, worker, warnings: saved = [] }: BatchVideoView,
 ): Readonly<Record<string, unknown>> {
   const warnings = [...saved, ...found === undefined ? [] : foundWarnings(found)];
   return {
@@ -41,6 +41,7 @@ export function predictedJson(
     frames: found?.frames ?? null,
     ...found && foundJson(found),
     ...warnings.length > 0 && { warnings },
+    ...accuracy && { accuracy },
     job_id: jobId ?? null,
     worker: worker ?? null,
   };

@@ -19,6 +19,7 @@ import { isAnyMeasured, qualityJson } from "../../sleap/quality/quality_table.ts
 import { flagKinds } from "../../sleap/quality/video_quality.ts";
 import { missingExports } from "../../sleap/runner/warning_outcome.ts";
 import type { Io } from "../terminal/io.ts";
+import { accuracyLines } from "../view/metrics_text.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
 import type { VideoProgress } from "./batch_progress.ts";
@@ -80,6 +81,9 @@ export function printBatchSummary(
   const columns = io.isTerminal ? io.columns : Infinity;
   for (const line of tableLines(videos, table, { columns, isColored: io.isColored })) {
     io.out(line);
+  }
+  for (const { accuracy } of videos) {
+    for (const line of accuracy ? accuracyLines(accuracy) : []) io.err(cleanText(line));
   }
   const empty = videos.filter(({ found }) => found?.animals === 0);
   if (empty.length > 0 && !isExport(videos)) {

@@ -26,9 +26,12 @@ import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { printBatchQuality } from "../batch/batch_summary.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { jobReport, type Measured, trainingLine } from "../view/job_report.ts";
-import { metricsLines } from "../view/metrics_text.ts";
+import { accuracyLines, metricsLines } from "../view/metrics_text.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { viewingHints } from "./sleap_label.ts";
+
+const NO_ACCURACY = "The accuracy was not measured. That needs a worker newer than 0.4.0 and " +
+  "without a wrapper script. If you have one, see `sleap-rtc logs`.";
 
 /** Downloaded results. */
 export interface LocalResults extends SavedResults, Pick<Measured, "missing"> {
@@ -61,16 +64,17 @@ export async function printResults<Result extends LocalResults>(
   const found = await countResultPredictions(result, io);
   const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
-  const { readWarnings } = await import("../../sleap/labels/result_warnings.ts");
+  const { lacksAccuracy, readFindings } = await import("../../api/view/prediction_accuracy.ts");
+  const { warnings: saved, accuracy } = await readFindings(result);
   const predictionWarnings = found === undefined
     ? []
     : foundWarnings(found).map((text) => cleanText(text));
-  const warnings = [
-    ...await readWarnings(result),
-    ...predictionWarnings,
-    ...result.state?.warnings ?? [],
-  ];
-  const measured = { ...metrics.length > 0 && { metrics }, ...warnings.length > 0 && { warnings } };
+  const warnings = [...saved, ...predictionWarnings, ...result.state?.warnings ?? []];
+  const measured = {
+    ...metrics.length > 0 && { metrics },
+    ...warnings.length > 0 && { warnings },
+    ...accuracy && { accuracy },
+  };
   const pair = isJson ? [] : await pairTrainings(result, io);
   const study = studyOf(result.description);
   const quality = found === undefined ? [] : await resultQuality(result, study);
@@ -88,6 +92,8 @@ export async function printResults<Result extends LocalResults>(
     const line of [
       ...pair.map(trainingLine),
       ...metricsLines(metrics),
+      ...accuracy ? accuracyLines(accuracy) : [],
+      ...await lacksAccuracy(result) ? [NO_ACCURACY] : [],
       ...qualityLines(quality, { jobId: result.jobId }),
       ...advice ? [advice] : [],
       ...adviceLines(result, found),

@@ -3,27 +3,15 @@
  * prints them.
  */
 
-import { basename } from "node:path";
-import {
-  bar,
-  count,
-  formatBytes,
-  formatLoss,
-  formatMemory,
-  formatPixels,
-  formatRate,
-} from "../../base/text/amount.ts";
+import { bar, count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { SweepRow } from "../../client/job/sweep_row.ts";
 import { resumptionText } from "../../keeper/core/resumption_text.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
-import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
-import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";
 import { hasLosses, type JobProgress } from "./job_progress.ts";
 import { linkingText, linkText, stallText } from "./link_text.ts";
@@ -41,7 +29,7 @@ import {
   transferText,
 } from "./progress_text.ts";
 import { waitingText } from "./queue_text.ts";
-import { type Column, tableLines } from "./table.ts";
+import { sweepLines } from "./sweep_text.ts";
 
 /** The terminal's size and colour support. */
 export interface LiveScreen {
@@ -342,39 +330,4 @@ function failoverLines(event: SubmissionEvent): string[] {
     ? "keep this command running to restart the job on the next free worker"
     : `${workerName(event.keeper)} has a backup and will restart the job on the next free worker`;
   return [`Lost the run on ${workerName(event.from)}; ${next}`];
-}
-
-/** Returns a sweep's table, then the reason for each failed run. Empty columns are omitted. */
-function sweepLines(rows: readonly SweepRow[]): string[] {
-  const column = <Key extends keyof SweepRow>(
-    head: string,
-    key: Key,
-    format: (value: NonNullable<SweepRow[Key]>) => string = String,
-  ): Column<SweepRow>[] => {
-    const cell = ({ [key]: value }: SweepRow) => value === null ? "-" : format(value);
-    return rows.some((row) => row[key] !== null) ? [{ head, droppedAt: 0, cell }] : [];
-  };
-  const files = [...new Set(rows.flatMap(({ validation_file }) => validation_file ?? []))];
-  const columns = [
-    column("RANK", "rank"),
-    column("SETTING", "setting"),
-    column("MODEL", "type"),
-    column("mAP", "map", formatRate),
-    column("PRECISION", "precision", formatRate),
-    column("RECALL", "recall", formatRate),
-    column("MEDIAN ERROR", "error_median_px", formatPixels),
-    column("MEASURED ON", "validation_frames", (frames) => validationText(frames, files) || "-"),
-    column("VAL LOSS", "val_loss", formatLoss),
-    column("FOLDER", "folder", basename),
-  ];
-  return [
-    ...tableLines(rows, columns.flat(), { columns: Infinity, isColored: false }),
-    ...rows.flatMap(({ setting, validation_overlap: overlap }) => {
-      const warning = overlapWarning(overlap ?? "none");
-      return warning === undefined ? [] : cleanText(`Warning for ${setting}: ${warning}`);
-    }),
-    ...rows.flatMap(({ setting, job_id, failure }) =>
-      failure === null ? [] : cleanText(`${setting} (${job_id}): ${failure}`)
-    ),
-  ];
 }

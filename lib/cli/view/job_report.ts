@@ -6,7 +6,7 @@ import type { FinishedRun } from "../../client/job/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
-import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
+import type { ModelMetrics, PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import {
   foundJson,
   foundText,
@@ -20,6 +20,7 @@ import { listedFiles } from "../../sleap/runner/result_files.ts";
 /** The metrics of a job's models, its missing models, and its warnings. */
 export interface Measured {
   readonly metrics?: readonly ModelMetrics[];
+  readonly accuracy?: PredictionAccuracy;
   readonly missing?: MissingModels | undefined;
   /** Reasons for missing output files, and likely mistakes in the predictions. */
   readonly warnings?: readonly string[];
@@ -70,6 +71,7 @@ export function jobReport(
         ...early,
         ...found && foundJson(found),
         metrics,
+        accuracy: result.accuracy,
         warnings,
         quality: result.quality?.map(qualityJson),
         files: listedFiles(files),

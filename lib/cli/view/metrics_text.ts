@@ -5,8 +5,14 @@ import {
   distinctSets,
   setName,
   UNMEASURED_REASON,
+  validationText,
+  withoutParts,
 } from "../../sleap/labels/core/metrics_overview.ts";
-import type { ErrorFigures, ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
+import type {
+  Figures,
+  ModelMetrics,
+  PredictionAccuracy,
+} from "../../sleap/labels/core/metrics_row.ts";
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 
 const MISSING = {
@@ -20,23 +26,38 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
   return [...Map.groupBy(distinctSets(all), ({ model }) => model).values()].flatMap((sets) => {
     const [first] = sets;
     if (first === undefined) return [];
-    const { model, type, all_sets: total } = first;
+    const { model, type, all_sets: total, test } = first;
     const isAmbiguous = all.some((other) => other.type === type && other.model !== model);
     const name = type === null || isAmbiguous ? `the model in ${model}` : `the ${type} model`;
-    if (first.validation_set === null) {
-      return [`No metrics for ${name}. ${MISSING[first.missing_reason ?? "unknown"]}`];
-    }
-    const block = (frames: string, lines: readonly string[]) => [
+    const block = (frames: string, figures: Figures) => [
       `Quality of ${name} on ${frames}:`,
-      ...lines.map((line) => `  ${line}`),
+      ...figureLines(figures).map((line) => `  ${line}`),
     ];
+    const tested = test
+      ? block(`the test labels ${validationText(undefined, test.files)}`, test)
+      : [];
+    if (first.validation_set === null) {
+      return [`No metrics for ${name}. ${MISSING[first.missing_reason ?? "unknown"]}`, ...tested];
+    }
     const warning = overlapWarning(first.validation_overlap);
     return [
-      ...sets.flatMap((metrics) => block(framesText(metrics, sets), figureLines(metrics))),
-      ...total ? block("all its validation frames", [errorLine(total)]) : [],
+      ...sets.flatMap((set) =>
+        block(framesText(set, sets), { ...set, frames: set.validation_frames })
+      ),
+      ...total ? block("all its validation frames", withoutParts(total, sets)) : [],
       ...warning === undefined ? [] : [`  Warning: ${warning}`],
+      ...tested,
     ];
   });
+}
+
+/** Returns the figures of a prediction on labelled frames, and where they are saved. */
+export function accuracyLines(accuracy: PredictionAccuracy): string[] {
+  const { labelled_frames: frames, files, saved_in: file } = accuracy;
+  return [
+    `Accuracy on the labels, in ${validationText(frames, files)}:`,
+    ...[...figureLines(accuracy), `Saved in ${file}`].map((line) => `  ${line}`),
+  ];
 }
 
 function framesText(metrics: ModelMetrics, sets: readonly ModelMetrics[]): string {
@@ -45,15 +66,13 @@ function framesText(metrics: ModelMetrics, sets: readonly ModelMetrics[]): strin
   return sets.length > 1 ? `validation set ${metrics.validation_set}` : "the validation frames";
 }
 
-function errorLine(
-  { error_median_px: median, error_p95_px: p95, validation_frames: frames }: ErrorFigures,
-): string {
+function errorLine({ error_median_px: median, error_p95_px: p95, frames }: Figures): string {
   if (median === null) return "Error: unknown, because no predicted point matches a label";
   const basis = frames ? `, measured on ${count(frames, "frame")}` : "";
   return `Error: median ${formatPixels(median)}, 95th percentile ${formatPixels(p95)}${basis}`;
 }
 
-function figureLines(metrics: ModelMetrics): string[] {
+function figureLines(metrics: Figures): string[] {
   const { map, precision, recall, counted } = metrics;
   const weakest = metrics.weakest_parts
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);

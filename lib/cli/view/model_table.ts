@@ -42,6 +42,13 @@ const VALIDATION_COLUMN: Omit<Column<PublicModel>, "droppedAt"> = {
   },
 };
 
+const TEST_COLUMN: Column<PublicModel> = {
+  head: "TEST ERROR",
+  droppedAt: 1,
+  align: "right",
+  cell: ({ testErrorMedianPx: error }) => formatPixels(error ?? null),
+};
+
 const LOCAL_COLUMNS: readonly Column<PublicModel>[] = [
   ...COLUMNS,
   { ...VALIDATION_COLUMN, droppedAt: 2 },
@@ -85,9 +92,11 @@ export function modelTableLines(
   const warnings = local.flatMap(({ name, warnings }) =>
     warnings.map((warning) => cleanText(`* Warning for ${name}: ${warning}`))
   );
+  const isTested = local.some(({ testErrorMedianPx }) => testErrorMedianPx !== undefined);
+  const columns = LOCAL_COLUMNS.toSpliced(COLUMNS.length + 1, 0, ...isTested ? [TEST_COLUMN] : []);
   const own = local.length === 0
     ? ["This project has no trained models."]
-    : ["In this project:", ...tableLines(local, LOCAL_COLUMNS, screen), ...warnings, ...problems];
+    : ["In this project:", ...tableLines(local, columns, screen), ...warnings, ...problems];
   if (shared.length === 0) return own;
   const table = tableLines(shared, PUBLISHED_COLUMNS, screen);
   const single = shared.flatMap(({ name, published }) => published?.copies === 1 ? name : []);
@@ -125,6 +134,7 @@ export function modelJson(model: PublicModel): Record<string, unknown> {
     error_median_px: errorMedianPx ?? null,
     validation_frames: model.validationFrames ?? null,
     validation_files: model.validationFiles,
+    test_error_median_px: model.testErrorMedianPx,
     warnings: model.warnings,
     folders,
     problem: problem ?? null,

@@ -19,7 +19,7 @@ import type { InputFile, UnpackedArchive } from "../../sleap/labels/input_bundle
 import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import { findNamedWorker } from "../room/named_worker.ts";
 import type { Session } from "../room/session.ts";
-import type { SplitInfo } from "./provenance.ts";
+import type { SeenFrames, SplitInfo } from "./provenance.ts";
 import type { FileGroup } from "./provenance.ts";
 import type { ResultLayout } from "./result_layout.ts";
 import type { WorkerConstraints } from "./worker_choice.ts";
@@ -38,6 +38,8 @@ export interface OriginalJob
   readonly published?: Publication | undefined;
   /** Set for a training. */
   readonly models?: { readonly labelledFrames: number; readonly split?: SplitInfo | undefined };
+  /** Set for a prediction on labelled frames. */
+  readonly seenFrames?: SeenFrames | undefined;
   /** The video files on this computer that it reads. */
   readonly sources?: readonly string[];
   readonly videos?: readonly {

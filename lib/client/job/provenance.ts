@@ -48,6 +48,16 @@ const fileGroupSchema = z.object({
 /** Files that a job read, identified by content. */
 export type FileGroup = z.infer<typeof fileGroupSchema>;
 
+const seenFramesSchema = z.object({
+  learnt: z.int(),
+  /** Without those that were learnt too. */
+  validated: z.int(),
+  /** False if the models may have learnt more of the frames. */
+  is_complete: z.boolean(),
+});
+/** How many of a prediction's labelled frames its models have seen in their training. */
+export type SeenFrames = z.infer<typeof seenFramesSchema>;
+
 /** The part of the record that is known at submission. */
 export const requestFactsSchema = z.object({
   submitted_at: z.string(),
@@ -64,6 +74,8 @@ export const requestFactsSchema = z.object({
   frame_order: z.string().exactOptional(),
   /** By model type. Absent for a model that starts anew and has validation frames of its own. */
   validation_overlap: z.record(z.string(), overlapSchema).exactOptional(),
+  /** Set for a prediction on labelled frames. */
+  seen_frames: seenFramesSchema.exactOptional(),
   /** The most epochs of each model, if a training has several. */
   model_epochs_max: z.array(z.int().nullable()).exactOptional(),
   videos: fileGroupSchema,
@@ -309,4 +321,12 @@ export async function recordedOutcomes({ folder, files }: ResultFiles): Promise<
     return undefined;
   }
   return (await trackingRecord(join(folder, predictions.path)))?.stage_outcomes;
+}
+
+/** Returns what was recorded about a prediction when it was submitted. */
+export async function recordedRequest(
+  { folder, files }: ResultFiles,
+): Promise<RequestInfo | undefined> {
+  const predictions = files.find(({ path }) => isPredictionsFile(path));
+  return predictions && (await trackingRecord(join(folder, predictions.path)))?.request;
 }

@@ -57,6 +57,7 @@ export async function describeRequest(
     ...(job.modelJob && { model_job: job.modelJob }),
     ...(job.published && { model_name: job.published.name }),
     ...(job.models && { labelled_frames: job.models.labelledFrames, ...job.models.split }),
+    ...(job.seenFrames && { seen_frames: job.seenFrames }),
     ...(pair && { model_epochs_max: epochLimits(pair).map((limit) => limit ?? null) }),
     videos: await describeFiles(videos, job, digests),
     ...(videos.length > 0 && { extracted_frames: request.spec["restore_source_videos"] === true }),

@@ -6,6 +6,7 @@
 >>> predictions = room.track("day1.mp4", model=model).result()
 """
 
+from .accuracy import Accuracy
 from .error import SleapRtcError
 from .job import Job
 from .model import Epoch, ModelProgress
@@ -18,6 +19,7 @@ from .trained_model import ModelTable, Publication, TrainedModel
 from .worker import Worker, WorkerTable
 
 __all__ = [
+    "Accuracy",
     "Epoch",
     "Explanation",
     "Job",

@@ -10,6 +10,8 @@ from pathlib import Path
 from typing import Any, List, Optional
 from warnings import warn
 
+from .accuracy import Accuracy, accuracy_of
+
 
 @dataclass(frozen=True)
 class Metrics:
@@ -32,7 +34,8 @@ class Metrics:
         validation_overlap: Whether the model was trained on its validation frames, which makes
             its figures too good: ``none``, ``unknown`` or ``some``.
         all_sets: If the model has several sets, their joint ``validation_frames``,
-            ``error_median_px`` and ``error_p95_px``.
+            ``error_median_px``, ``error_p95_px``, ``map``, ``precision`` and ``recall``.
+        test: Its figures on the test labels of its configuration.
     """
 
     model: Path
@@ -50,6 +53,7 @@ class Metrics:
     validation_frames: int | None = None
     validation_overlap: str | None = None
     all_sets: dict[str, float | None] | None = None
+    test: Accuracy | None = None
 
 
 def metrics_of(row: dict[str, Any], folder: Path) -> Metrics:
@@ -57,13 +61,15 @@ def metrics_of(row: dict[str, Any], folder: Path) -> Metrics:
     values = {each.name: row[each.name] for each in fields(Metrics) if each.name in row}
     values["model"] = folder / row["model"]
     values["weakest_parts"] = {part["name"]: part["error_median_px"] for part in row["weakest_parts"]}
+    values["test"] = accuracy_of(row.get("test"))
     return Metrics(**values)
 
 
 def summary_of(event: dict[str, Any]) -> dict[str, Any]:
     """Returns the fields of a result that describe its predictions, as far as ``event`` has them."""
     names = ("animals_per_frame", "tracks", "missing_parts", "warnings")
-    return {name: event[name] for name in names if name in event}
+    summary = {name: event[name] for name in names if name in event}
+    return {**summary, "accuracy": accuracy_of(event.get("accuracy"))}
 
 
 def missing_html(names: list[str], command: str | None) -> str:
@@ -92,6 +98,7 @@ class Result(os.PathLike):  # type: ignore[type-arg]
         tracks: The number of tracks in the predictions.
         missing_parts: The body parts that were never found.
         warnings: Missing files and likely mistakes, such as several animals without identities.
+        accuracy: With ``only="user"``, how well the predictions agree with the labels.
     """
 
     job_id: str
@@ -107,6 +114,7 @@ class Result(os.PathLike):  # type: ignore[type-arg]
     tracks: int | None = None
     missing_parts: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
+    accuracy: Accuracy | None = None
 
     def __fspath__(self) -> str:
         return str(self.folder)

@@ -41,6 +41,7 @@ class TrainedModel:
         validation_frames: The number of frames that its error was measured on.
         validation_files: The labels files that those frames are from.
         warnings: Sentences that say why its error is too good or missing.
+        test_error_median_px: Its median error on the test labels of its configuration.
     """
 
     name: str
@@ -56,6 +57,7 @@ class TrainedModel:
     validation_frames: int | None = None
     validation_files: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    test_error_median_px: float | None = None
 
     @property
     def arguments(self) -> list[str]:
@@ -104,6 +106,7 @@ def trained_model(row: Event) -> TrainedModel:
         validation_frames=row.get("validation_frames"),
         validation_files=tuple(row.get("validation_files", ())),
         warnings=tuple(row.get("warnings", ())),
+        test_error_median_px=row.get("test_error_median_px"),
     )
 
 

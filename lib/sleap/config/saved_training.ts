@@ -4,7 +4,7 @@ import { z } from "zod";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { settingsIn } from "./legacy_config.ts";
 import { writerVersion } from "./writer_version.ts";
-import { editYaml } from "./yaml_text.ts";
+import { editYaml, valueAt } from "./yaml_text.ts";
 
 /** sleap-nn's default. */
 export const VALIDATION_FRACTION = 0.1;
@@ -21,6 +21,7 @@ const pathsSchema = z.union([z.string().min(1).transform((path) => [path]), z.ar
 const dataSchema = z.object({
   train_labels_path: pathsSchema,
   val_labels_path: pathsSchema,
+  test_file_path: pathsSchema,
   validation_fraction: z.number().catch(VALIDATION_FRACTION),
   use_same_data_for_val: z.boolean().catch(false),
   user_instances_only: z.boolean().catch(true),
@@ -47,6 +48,7 @@ export interface SavedTraining {
   readonly trainingFiles: readonly string[];
   /** The files that its validation frames are from. Empty if sleap-nn draws them itself. */
   readonly validationFiles: readonly string[];
+  readonly testFiles: readonly string[];
   readonly validationFraction: number;
   readonly validatesOnTraining: boolean;
   /** Whether the frames are split by video or identity instead of at random. */
@@ -75,6 +77,7 @@ export function readSavedTraining(text: string): SavedTraining {
   return {
     trainingFiles: data.train_labels_path,
     validationFiles: data.val_labels_path.length > 0 ? data.val_labels_path : heldOutFiles(text),
+    testFiles: data.test_file_path,
     validationFraction: data.validation_fraction,
     validatesOnTraining: data.use_same_data_for_val,
     isGrouped: Boolean(data.split),
@@ -87,6 +90,17 @@ export function readSavedTraining(text: string): SavedTraining {
     parts: head?.confmaps?.part_names,
     edges: head?.pafs?.edges,
   };
+}
+
+/** Returns the settings that choose the validation frames among given labels, or null if chance does. */
+export function splitSettings(text: string): string | null {
+  const { validationFiles, validatesOnTraining, validationFraction, seed } = readSavedTraining(
+    text,
+  );
+  if (validatesOnTraining || validationFiles.length > 0) return String(validatesOnTraining);
+  const groups = valueAt(settingsIn(text), ["data_config", "split"]);
+  if (groups) return JSON.stringify(groups);
+  return seed === null ? null : JSON.stringify([seed, validationFraction]);
 }
 
 function heldOutFiles(text: string): readonly string[] {

@@ -4,7 +4,6 @@
  */
 
 import { join } from "node:path";
-import { z } from "zod";
 import { readTextInline, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
@@ -12,7 +11,15 @@ import { readSavedTraining, type SavedTraining } from "../config/saved_training.
 import { writerVersion } from "../config/writer_version.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
 import { distinctSets } from "./core/metrics_overview.ts";
-import type { ErrorFigures, ModelMetrics } from "./core/metrics_row.ts";
+import type { Figures, ModelMetrics, ValidationFigures } from "./core/metrics_row.ts";
+import {
+  type EvaluatedSet,
+  figuresOf,
+  labelledAnimals,
+  metricsSchema,
+  pooledFigures,
+  type SavedMetrics,
+} from "./core/saved_metrics.ts";
 import { overlapOf, type SplitRecord } from "./core/validation_overlap.ts";
 
 /** The file in which sleap-nn saves a model's complete configuration. */
@@ -20,31 +27,9 @@ export const TRAINING_CONFIG = "training_config.yaml";
 /** How that file is read. */
 export const CONFIG_TEXT = { what: "model configuration", bytesMax: 1024 ** 2 };
 /** They hold one distance for each labelled point. Higher: a worker's file takes more memory. */
-const METRICS_TEXT = { what: "metrics file", bytesMax: 64 * 1024 ** 2 };
+export const METRICS_TEXT = { what: "metrics file", bytesMax: 64 * 1024 ** 2 };
 /** The first sleap-nn that saves metrics as JSON. It saves none if it finds no animal. */
 const METRICS_SINCE = "0.3.2";
-const WEAKEST_MAX = 3;
-
-/** sleap-nn writes null for NaN, and omits what does not apply to a model type. */
-const figure = z.number().nullable().default(null);
-const ratesSchema = z.object({ precision: figure, recall: figure });
-
-const metricsSchema = z.object({
-  distance_metrics: z.object({
-    p50: figure,
-    p95: figure,
-    /** A row of body parts for each matched animal, or one distance for each centroid. */
-    dists: z.array(z.union([z.array(z.number().nullable()), z.number().nullable()])).default([]),
-    /** The place of each row. */
-    frame_idxs: z.array(z.unknown()).catch([]),
-    video_paths: z.array(z.unknown()).catch([]),
-  }).optional(),
-  voc_metrics: z.object({ "oks_voc.mAP": figure }).optional(),
-  detection_metrics: ratesSchema.optional(),
-  visibility_metrics: ratesSchema.optional(),
-});
-
-type SavedMetrics = z.infer<typeof metricsSchema>;
 
 /** Downloaded results. Paths are relative to the folder, with forward slashes. */
 export interface ResultFiles {
@@ -75,59 +60,122 @@ export function modelFoldersIn({ files }: ResultFiles): string[] {
     .filter((folder) => paths.has(`${folder}best.ckpt`));
 }
 
-/**
- * Returns the metrics of each model and validation set. A model without any has one row of nulls.
- *
- * @param unread Called with the error for each file that cannot be read.
- * @param recordOf Gets a model's folder within the results, and its type.
- */
+/** What is known about models besides their metrics. Paths are relative to the results. */
+export interface ModelContext {
+  /** Gets a model's folder, and its type. */
+  recordOf(model: string, type: string | undefined): Promise<SplitRecord>;
+  /** Counts the labelled animals in a labels file, if it can be read. */
+  countAnimals(labels: string): Promise<number | undefined>;
+  /** Called with the error for each file that cannot be read. */
+  unread(reason: string): void;
+}
+
+/** Returns the metrics of each model and validation set. A model without any has one row of nulls. */
 export async function readModelMetrics(
   results: ResultFiles,
-  unread: (reason: string) => void,
-  recordOf: (model: string, type: string | undefined) => Promise<SplitRecord>,
+  context: ModelContext,
 ): Promise<ModelMetrics[]> {
-  const read = (path: string, kind: typeof CONFIG_TEXT) =>
-    readResultText(results, path, kind).catch((error: unknown) => {
-      if (!(error instanceof TextFileError)) throw error;
-      return void unread(error.message);
-    });
   const all: ModelMetrics[] = [];
   for (const folder of modelFoldersIn(results)) {
-    const config = await read(`${folder}${TRAINING_CONFIG}`, CONFIG_TEXT) ?? "";
-    const [name, type] = [folder.slice(0, -1) || ".", modelTypeIn(config)];
-    const training = readSavedTraining(config);
-    const model = { model: name, type: type ?? null };
-    const validation_overlap = overlapOf(training, await recordOf(name, type));
-    const sets:
-      (Pick<ModelMetrics, "model" | "validation_file"> & { set: number; saved: SavedMetrics })[] =
-        [];
-    for (const { path } of results.files.filter(({ path }) => path.startsWith(folder))) {
-      const [, set] = /^metrics\.val\.(\d+)\.json$/.exec(path.slice(folder.length)) ?? [];
-      const text = set === undefined ? undefined : await read(path, METRICS_TEXT);
-      if (text === undefined) continue;
-      const decoded = decodeJson(text, metricsSchema);
-      if (!decoded.ok) {
-        unread(`Invalid metrics in ${join(results.folder, path)}: ${decoded.reason}`);
-      } else {
-        const validation_file = validationFiles(training)[Number(set)] ?? null;
-        sets.push({ model: name, validation_file, set: Number(set), saved: decoded.value });
-      }
-    }
-    const distinct = distinctSets(sets).map(({ saved }) => saved);
-    const total = distinct.length > 1 && { all_sets: pooledError(distinct) };
-    const rows = sets.toSorted((one, other) => one.set - other.set).map((one): ModelMetrics => ({
-      ...{ ...model, validation_set: one.set, ...figuresOf(one.saved, training.skeleton) },
-      ...{ validation_file: one.validation_file, validation_overlap, ...total },
-    }));
-    const hasFiles = results.files.some(({ path }) => path.startsWith(`${folder}metrics.val.`));
-    const none = { validation_set: null, ...figuresOf({}, []), ...missingReason(config, hasFiles) };
-    all.push(
-      ...rows.length > 0
-        ? rows
-        : [{ ...model, ...none, validation_file: null, validation_overlap }],
-    );
+    all.push(...await new ModelReader(results, folder, context).rows());
   }
   return all;
+}
+
+/** Reads the metrics in one model's folder. */
+class ModelReader {
+  readonly #results: ResultFiles;
+  readonly #folder: string;
+  readonly #context: ModelContext;
+
+  constructor(results: ResultFiles, folder: string, context: ModelContext) {
+    this.#results = results;
+    this.#folder = folder;
+    this.#context = context;
+  }
+
+  async rows(): Promise<ModelMetrics[]> {
+    const config = await this.#read(TRAINING_CONFIG, CONFIG_TEXT) ?? "";
+    const [name, type] = [this.#folder.slice(0, -1) || ".", modelTypeIn(config)];
+    const training = readSavedTraining(config);
+    const { skeleton, testFiles: files } = training;
+    const model = { model: name, type: type ?? null };
+    const validation_overlap = overlapOf(training, await this.#context.recordOf(name, type));
+    const tests = await this.#sets("test", [...files.keys()]);
+    const test = tests.length > 0 && { test: { files, ...pooledFigures(tests, skeleton) } };
+    const sets = (await this.#sets("val", this.#numbers(/^labels_gt\.val\.(\d+)\.slp$/))).map((
+      set,
+    ) => ({ ...set, model: name, validation_file: validationFiles(training)[set.number] ?? null }));
+    if (sets.length === 0) {
+      const reason = missingReason(config, this.#numbers(/^metrics\.val\.(\d+)\./).length > 0);
+      const none = { validation_set: null, ...onValidation(figuresOf({}, [])), ...reason };
+      return [{ ...model, ...none, validation_file: null, validation_overlap, ...test }];
+    }
+    const distinct = distinctSets(sets);
+    const { counted: _, weakest_parts: _weakest, unmatched_parts: _unmatched, ...all_sets } =
+      onValidation(pooledFigures(distinct, skeleton));
+    return sets.map(({ number, saved, validation_file }) => ({
+      ...{ ...model, validation_set: number, ...onValidation(figuresOf(saved, skeleton)) },
+      ...{ validation_file, validation_overlap, ...distinct.length > 1 && { all_sets }, ...test },
+    }));
+  }
+
+  /**
+   * Returns the sets of a split, or none if no metrics can be read. Each of the `expected` ones counts
+   * even without metrics, or a model would be judged only where it has found animals.
+   */
+  async #sets(
+    split: "val" | "test",
+    expected: readonly number[],
+  ): Promise<(EvaluatedSet & { readonly number: number })[]> {
+    const saved = new Map<number, SavedMetrics>();
+    const present = this.#numbers(new RegExp(`^metrics\\.${split}\\.(\\d+)\\.json$`));
+    for (const number of present) {
+      const metrics = await this.#metrics(`metrics.${split}.${number}.json`);
+      if (metrics !== undefined) saved.set(number, metrics);
+    }
+    if (saved.size === 0) return [];
+    const numbers = [...new Set([...present, ...expected])].toSorted((one, other) => one - other);
+    const sets = [];
+    for (const number of numbers) {
+      const metrics = saved.get(number) ?? {};
+      const labels = `${this.#folder}labels_gt.${split}.${number}.slp`;
+      // The count only weighs a set against others. The matched animals are its lower bound.
+      const animals = numbers.length === 1 ? undefined : labelledAnimals(metrics) ??
+        await this.#context.countAnimals(labels) ??
+        (metrics.distance_metrics?.dists.length || undefined);
+      sets.push({ number, saved: metrics, animals });
+    }
+    return sets;
+  }
+
+  /** Returns the number that `pattern` captures in each of the model's files. */
+  #numbers(pattern: RegExp): number[] {
+    return this.#results.files.filter(({ path }) => path.startsWith(this.#folder))
+      .flatMap(({ path }) => pattern.exec(path.slice(this.#folder.length))?.[1] ?? []).map(Number);
+  }
+
+  async #metrics(name: string): Promise<SavedMetrics | undefined> {
+    const text = await this.#read(name, METRICS_TEXT);
+    if (text === undefined) return undefined;
+    const decoded = decodeJson(text, metricsSchema);
+    if (decoded.ok) return decoded.value;
+    const path = join(this.#results.folder, this.#folder, name);
+    return void this.#context.unread(`Invalid metrics in ${path}: ${decoded.reason}`);
+  }
+
+  async #read(name: string, kind: TextKind): Promise<string | undefined> {
+    try {
+      return await readResultText(this.#results, this.#folder + name, kind);
+    } catch (error) {
+      if (!(error instanceof TextFileError)) throw error;
+      return void this.#context.unread(error.message);
+    }
+  }
+}
+
+function onValidation({ frames, ...figures }: Figures): ValidationFigures {
+  return { ...figures, validation_frames: frames };
 }
 
 function validationFiles(training: SavedTraining): readonly string[] {
@@ -135,73 +183,9 @@ function validationFiles(training: SavedTraining): readonly string[] {
   return validationFiles.length === 0 || validatesOnTraining ? trainingFiles : validationFiles;
 }
 
-/** Returns the error of all points of several sets, as sleap-nn computes it for one. */
-function pooledError(sets: readonly SavedMetrics[]): ErrorFigures {
-  const distances = sets.flatMap(({ distance_metrics }) => distance_metrics?.dists.flat() ?? [])
-    .filter((distance) => distance !== null);
-  const frames = sets.map(measuredFrames);
-  return {
-    validation_frames: frames.reduce(
-      (sum, own) => sum === null || own === null ? null : sum + own,
-      0,
-    ),
-    error_median_px: percentile(distances, 50) ?? null,
-    error_p95_px: percentile(distances, 95) ?? null,
-  };
-}
-
-function measuredFrames({ distance_metrics: distances }: SavedMetrics): number | null {
-  if (distances === undefined || distances.frame_idxs.length !== distances.dists.length) {
-    return null;
-  }
-  const { dists, frame_idxs: frames, video_paths: videos } = distances;
-  const places = dists.flatMap((row, at) =>
-    [row].flat().some((distance) => distance !== null)
-      ? JSON.stringify([videos[at], frames[at]])
-      : []
-  );
-  return new Set(places).size;
-}
-
 function missingReason(config: string, hasFiles: boolean): Pick<ModelMetrics, "missing_reason"> {
   const version = writerVersion(config);
   if (version === undefined) return {};
   if (compareVersions(version, METRICS_SINCE) < 0) return { missing_reason: "old_sleap_nn" };
   return hasFiles ? {} : { missing_reason: "not_evaluated" };
-}
-
-function figuresOf(
-  metrics: SavedMetrics,
-  names: readonly string[],
-): Omit<ModelMetrics, "model" | "type" | `validation_${"set" | "file" | "overlap"}`> {
-  const { distance_metrics: distances, detection_metrics: animals, visibility_metrics } = metrics;
-  const rates = animals ?? visibility_metrics;
-  const rows = distances?.dists.filter((row) => Array.isArray(row)) ?? [];
-  const isNamed = rows.length > 0 && rows.every(({ length }) => length === names.length);
-  const parts = (isNamed ? names : []).map((name, column) => ({
-    name,
-    error: percentile(rows.flatMap((row) => row[column] ?? []), 50),
-  }));
-  return {
-    error_median_px: distances?.p50 ?? null,
-    error_p95_px: distances?.p95 ?? null,
-    map: metrics.voc_metrics?.["oks_voc.mAP"] ?? null,
-    precision: rates?.precision ?? null,
-    recall: rates?.recall ?? null,
-    counted: animals ? "animals" : rates ? "body_parts" : null,
-    weakest_parts: parts
-      .flatMap(({ name, error }) => error === undefined ? [] : { name, error_median_px: error })
-      .toSorted((one, other) => other.error_median_px - one.error_median_px).slice(0, WEAKEST_MAX),
-    unmatched_parts: parts.filter(({ error }) => error === undefined).map(({ name }) => name),
-    validation_frames: measuredFrames(metrics),
-  };
-}
-
-/** Interpolates between neighbours, as NumPy does. */
-function percentile(values: readonly number[], percent: number): number | undefined {
-  const sorted = values.toSorted((one, other) => one - other);
-  const place = (sorted.length - 1) * percent / 100;
-  const [low, high] = [sorted[Math.floor(place)], sorted[Math.ceil(place)]];
-  const weight = place % 1;
-  return low === undefined || high === undefined ? undefined : low * (1 - weight) + high * weight;
 }

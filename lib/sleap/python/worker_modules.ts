@@ -19,6 +19,7 @@ import GPU_UNNEEDED from "./sleap_rtc_worker/gpu_unneeded.py" with { type: "text
 import KEPT_LABELS from "./sleap_rtc_worker/kept_labels.py" with { type: "text" };
 import KEPT_MODEL from "./sleap_rtc_worker/kept_model.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "text" };
+import MEASURE_ACCURACY from "./sleap_rtc_worker/measure_accuracy.py" with { type: "text" };
 import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
 import MERGE_SHARDS from "./sleap_rtc_worker/merge_shards.py" with { type: "text" };
@@ -78,6 +79,7 @@ export const WORKER_MODULES = {
   kept_labels: KEPT_LABELS,
   kept_model: KEPT_MODEL,
   live_progress: LIVE_PROGRESS,
+  measure_accuracy: MEASURE_ACCURACY,
   measure_quality: MEASURE_QUALITY,
   memory_request: MEMORY_REQUEST,
   merge_shards: MERGE_SHARDS,

@@ -11,7 +11,7 @@ import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 
 /** Returns whether a job's results are to be measured. */
-function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
+export function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
   // The client of a training would take the record for one of the model's files. Only SLEAP's
   // window asks for several predictions at once, and it shows them itself.
   return models[0] !== `${TRAINED_FOLDER}/1` && shard === undefined && next.length === 0;

@@ -39,6 +39,14 @@ export function isQualityFile(path: string): boolean {
   return /(?:^|[/.])sleap-rtc-quality(?:\.job-[a-z0-9]+)?\.json$/.test(path);
 }
 
+/** sleap-nn's metrics of a prediction on labelled frames. It sorts after the predictions too. */
+export const ACCURACY_NAME = "sleap-rtc-accuracy.json";
+
+/** Returns whether the file is a job's {@linkcode ACCURACY_NAME}, under the name that it was saved as. */
+export function isAccuracyFile(path: string): boolean {
+  return /(?:^|[/.])sleap-rtc-accuracy(?:\.job-[a-z0-9]+)?\.json$/.test(path);
+}
+
 /** What `tracker_input.py` leaves in the output for the measurements. It is not one of the results. */
 export const TRACKER_INPUT_NAME = ".tracker-input";
 /** The codes of the warnings, which the worker takes out of the output and reports. */
@@ -55,5 +63,5 @@ export function convertedName(config: string): string {
 export function listedFiles<File extends { readonly path: string }>(
   files: readonly File[],
 ): File[] {
-  return files.filter(({ path }) => !isQualityFile(path));
+  return files.filter(({ path }) => !isQualityFile(path) && !isAccuracyFile(path));
 }

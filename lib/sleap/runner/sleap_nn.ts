@@ -5,6 +5,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { UploadedKey } from "../config/config_files.ts";
 import { NEWEST_LISTED, unknownKeyFault } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
+import { accuracyStages } from "./accuracy_stage.ts";
 import { withCpuDevice } from "./cpu_device.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import { withFrameCache } from "./frame_cache.ts";
@@ -274,6 +275,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     stages: (paths, executables) => {
       const python = pythonOf(executables);
       const after = [
+        ...accuracyStages(spec, paths, python),
         ...resultStages(spec, paths, python),
         ...qualityStages(spec, paths, executables.programs[PROGRAM.name]),
       ];

@@ -85,6 +85,17 @@ export interface ProgramOrders {
     /** The tracker's arguments, if the job tracks. */
     readonly tracking: readonly string[] | null;
   };
+  readonly measure_accuracy: {
+    /** The job's input. */
+    readonly source: string;
+    readonly predictions: string;
+    /** The file to write, and its name until it is complete. */
+    readonly record: string;
+    readonly scratch: string;
+    readonly video_index: number | null;
+    /** The first and last frame of each selected range. */
+    readonly ranges: readonly (readonly number[])[] | null;
+  };
   readonly restore_videos: { readonly folder: string };
   readonly export_predictions: {
     readonly file_format: ExportFormat;

@@ -27,8 +27,11 @@ async function read(contents: Readonly<Record<string, string>>, record: SplitRec
     rows.push(
       ...await readModelMetrics(
         { folder, files },
-        (reason) => unread.push(reason),
-        () => Promise.resolve(record),
+        {
+          unread: (reason) => unread.push(reason),
+          recordOf: () => Promise.resolve(record),
+          countAnimals: () => Promise.resolve(4),
+        },
       ),
     );
   });
@@ -90,9 +93,47 @@ Deno.test("model metrics: each validation set has a row, with exact values", asy
     validation_frames: 2,
     validation_file: null,
     validation_overlap: "none",
-    all_sets: { validation_frames: 2, error_median_px: 0.25, error_p95_px: 0.25 },
+    all_sets: {
+      validation_frames: 2,
+      error_median_px: 0.25,
+      error_p95_px: 0.25,
+      map: 0,
+      precision: 1,
+      recall: 0.5,
+    },
   });
   ok(lines.includes("Quality of the single_instance model on validation set 1:"));
+});
+
+Deno.test("model metrics: a set in which the model has found nothing counts in the total", async () => {
+  const totals = [];
+  for (const name of ["close", "centroid"]) {
+    const { rows } = await read({
+      ...MODEL,
+      ...{ "m/labels_gt.val.0.slp": "", "m/labels_gt.val.1.slp": "" },
+      "m/metrics.val.1.json": saved(`${name}-metrics.json`),
+    });
+    deepEqual(rows.map(({ validation_set }) => validation_set), [0, 1]);
+    totals.push([rows[0]?.all_sets?.map?.toFixed(3), rows[0]?.all_sets?.recall]);
+  }
+  deepEqual(totals, [["0.263", 1], [undefined, 0.375]]);
+});
+
+Deno.test("model metrics: test figures cover all test files, and add no row", async () => {
+  const config = MODEL["m/training_config.yaml"];
+  const { rows, lines } = await read({
+    ...MODEL,
+    "m/training_config.yaml": config.replace(
+      "test_file_path: null",
+      "test_file_path: [a.slp, b.slp]",
+    ),
+    "m/metrics.val.0.json": saved("close-metrics.json"),
+    "m/metrics.test.0.json": saved("close-metrics.json"),
+    "m/metrics.test.1.json": saved("tailless-metrics.json"),
+  });
+  deepEqual(rows.map(({ test }) => [test?.frames, test?.recall]), [[4, 0.75]]);
+  ok(lines.includes("Quality of the single_instance model on the test labels a.slp, b.slp:"));
+  deepEqual(pageMetricsOf(rows).map(({ setName }) => setName), ["", "test labels"]);
 });
 
 /** A model with these settings, whose sets have one distance for each animal, at these frames. */

@@ -4,6 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { stageInSentence } from "../../../lib/protocol/compat/sentences.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { announcement, decodeLine } from "../../../lib/protocol/job/stage_outcome.ts";
+import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { stageOf } from "../../../lib/sleap/runner/stage_title.ts";
 import { obstacleTo } from "../../../lib/sleap/runner/tracking_option.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../lib/sleap/runner/warning_outcome.ts";
 import { lacks } from "../../requirements.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
+import { OTHER_PROGRAMS, SANDBOXED_STAGES } from "../../system/trainer/stage_programs.ts";
 import { EXECUTABLES, PATHS, SLEAP_NN } from "./runner_scene.ts";
 
 const TRACK: JobSpec = {
@@ -34,6 +36,14 @@ const PRINT_FIELDS = `import json, sys
 from sleap_rtc_worker import stage_order
 print(json.dumps([sorted(getattr(stage_order, name).__annotations__) for name in sys.argv[1:]]))`;
 
+Deno.test("each program of a stage has a test in the real sandbox", () => {
+  deepEqual(
+    Object.entries(WORKER_MODULES).flatMap(([name, text]) => /^def main\(/m.test(text) ? name : [])
+      .sort(),
+    [...SANDBOXED_STAGES, ...Object.keys(OTHER_PROGRAMS)].sort(),
+  );
+});
+
 Deno.test("Python declares the fields of each order", { ignore: lacks("python") }, async () => {
   const [first, RestoreOrder, ExportOrder, QualityOrder] = stagesOf(TRACK);
   const stages = {
@@ -41,6 +51,7 @@ Deno.test("Python declares the fields of each order", { ignore: lacks("python") 
     RestoreOrder,
     ExportOrder,
     QualityOrder,
+    AccuracyOrder: stagesOf({ ...TRACK, package: "a.slp", frame_filter: "user" })[1],
     ShardOrder: stagesOf({ ...TRACK, shards: 2, shard: 0 })[0],
     MergeOrder: stagesOf({ ...TRACK, shards: 2 })[0],
     TaskOrder: first && clientStages([first], first.command, { folder: "warm" })[0],

@@ -18,6 +18,7 @@ import { type Difference, DIFFERENCES } from "./differences.ts";
 const PROJECTS = program("projects.py");
 const RECORDINGS = program("recordings.py");
 const DATA_SETS = program("data_sets.py");
+const TRAININGS = program("trainings.py");
 const UNFINISHED = program("unfinished.py");
 const SUMMARY = program("summary.py");
 const WARM_PYTHON = program("warm_python.py");
@@ -182,6 +183,7 @@ class Bench {
   }
 
   compare(seed: number): Promise<Comparison> {
+    if (seed % 11 === 2 || seed % 11 === 8) return this.#compareSamples(seed);
     // Seven shares no factor with the other numbers by which seeds choose, so every kind keeps its variety.
     if (seed % 7 === 1 || seed % 7 === 6) return this.#compareDataSet(seed);
     if (seed % 7 === 3) return this.#compareLatest(seed);
@@ -221,6 +223,25 @@ class Bench {
     const got = project.direct.length === 0 ? [] : [...reads, ...await this.#summarize("results")];
     const faults = linesSchema.parse(JSON.parse(await this.#python([DATA_SETS, "check"])));
     return { ...info, ...judge(wanted, [...faults, ...unsaid, ...got], output) };
+  }
+
+  /** Compares the samples that a training is given, and its results, for any kind of source. */
+  async #compareSamples(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([TRAININGS, "generate", String(seed)]);
+    const info = { seed, traits: project.traits, differences: project.differences };
+    const resultsIn = async (folder: string) => [
+      // A job package's results name other videos, so compare the pictures that they show.
+      ...(await this.#summarize(folder)).filter((line) => !/\.slp video \d+: /.test(line)),
+      ...linesSchema.parse(JSON.parse(await this.#python([TRAININGS, "pictures", folder]))),
+    ];
+    const samples = await this.#runDirectly(project);
+    if (samples.length === 0) throw new Error(`The reference run of seed ${seed} had no samples`);
+    const wanted = [...samples, ...await resultsIn("reference/results")];
+    const { code, output, unsaid } = await this.#runCommands(project);
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
+    const got = [...unsaid, ...await this.#takeReads(), ...await resultsIn("results")];
+    return { ...info, ...judge(wanted, got, output) };
   }
 
   /** Compares a prediction with `latest`, after unfinished trainings, with one by the last whole model. */

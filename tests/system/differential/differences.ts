@@ -15,6 +15,7 @@ export const DIFFERENCES = [
   "One data set",
   "Grey and colour",
   "Packed videos",
+  "Norpix videos",
   "`track` in the drop-in",
   "Predictions in the drop-in",
 ] as const;

@@ -1,4 +1,4 @@
-/** `deno task differential [COUNT [FIRST_SEED]]`: compares generated projects with sleap-nn run directly. */
+/** `deno task differential [COUNT [FIRST_SEED [STEP]]]`: compares generated projects with sleap-nn run directly. */
 
 import { availableParallelism } from "node:os";
 import { systemIo } from "../../../lib/cli/terminal/io.ts";
@@ -9,14 +9,17 @@ import { compareProjects } from "./comparison.ts";
 const PROJECTS_PER_LAB_MIN = 20;
 
 const io = systemIo();
-const [count = 100, first = 1, ...rest] = Deno.args.map(Number);
+const [count = 100, first = 1, step = 1, ...rest] = Deno.args.map(Number);
 const [sleapNn, movementPython] = [io.env("SLEAP_NN"), io.env("MOVEMENT_PYTHON")];
-const isValid = rest.length === 0 && [count, first].every((n) => Number.isInteger(n) && n > 0);
+const isValid = rest.length === 0 &&
+  [count, first, step].every((n) => Number.isInteger(n) && n > 0);
 if (!sleapNn || !movementPython || !isValid) {
-  io.err("Usage: SLEAP_NN=PATH MOVEMENT_PYTHON=PATH deno task differential [COUNT [FIRST_SEED]]");
+  io.err(
+    "Usage: SLEAP_NN=PATH MOVEMENT_PYTHON=PATH deno task differential [COUNT [FIRST_SEED [STEP]]]",
+  );
   Deno.exit(2);
 }
-const seeds = Array.from({ length: count }, (_, index) => first + index).values();
+const seeds = Array.from({ length: count }, (_, index) => first + index * step).values();
 const counts = { same: 0, refused: 0, different: 0, failed: 0 };
 const options = { sleapNn, movementPython, bin: BIN };
 const labs = Math.min(availableParallelism(), Math.ceil(count / PROJECTS_PER_LAB_MIN));

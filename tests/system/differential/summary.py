@@ -24,7 +24,7 @@ from projects import identify
 
 INPUTS = re.compile(r"\.(mp4|mov|mkv|avi)$|^labels\.slp$")
 # The differences "Provenance" and "Worker settings" of the manual, and what no two runs share.
-PROVENANCE = re.compile(r"(provenance|sleap-rtc-quality)\.json$|(^|/)quality\.csv$")
+PROVENANCE = re.compile(r"(provenance|sleap-rtc-(quality|accuracy))\.json$|(^|/)quality\.csv$")
 H5_PROVENANCE = re.compile(r"^(provenance|labels_path|@video_backend_metadata)$")
 NWB_PROVENANCE = re.compile(
     r"^(specifications|identifier|file_create_date|session_start_time|timestamps_reference_time)"

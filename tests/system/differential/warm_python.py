@@ -1,9 +1,9 @@
 """Runs Python commands in forks of one process that has already imported sleap-nn.
 
 `serve FOLDER` starts that process. `run FOLDER ARGS...` behaves like `python ARGS...`.
-Every frame that a sleap-nn command decodes is appended to FOLDER/reads. The variable READING
-makes a command read as the manual says that workers do. A training whose run name begins with
-`crashed-` fails in its second epoch.
+Every frame that a sleap-nn command decodes is appended to FOLDER/reads, or for a project of
+`trainings.py` every sample of its data sets. The variable READING makes a command read as the manual
+says that workers do. A training whose run name begins with `crashed-` fails in its second epoch.
 """
 
 import contextlib
@@ -41,9 +41,10 @@ PRELOADED = [
     "sleap_nn.train",
     "summary",
     "torch._dynamo",
+    "trainings",
     "unfinished",
 ]
-ORDERED_VIDEOS = Path(__file__).parents[3] / "lib/sleap/python/sleap_rtc_worker/ordered_videos.py"
+WORKER_PYTHON = Path(__file__).parents[3] / "lib/sleap/python"
 CRASHING_RUN = re.compile(r"run_name=\W?crashed-")
 
 
@@ -103,12 +104,14 @@ def execute(link: socket.socket, folder: Path) -> int:
     sys.argv = ["-c", *args[2:]] if args[0] in ("-c", "-Sc") else args
     # A program that is a file of the job precedes the command.
     if {"train", "predict", "track"} & set(sys.argv[1:3]):
-        record_reads(folder / "reads")
+        from trainings import RECORDS_SAMPLES
+
+        record = record_samples if (folder / "project" / RECORDS_SAMPLES).exists() else record_reads
+        record(folder / "reads")
     if any(CRASHING_RUN.search(arg) for arg in sys.argv):
         crash_in_second_epoch()
     if "READING" in environment and "train" in sys.argv[1:3]:
-        # The difference "Packed videos". `packed_splits.py` tests this program by itself.
-        runpy.run_path(str(ORDERED_VIDEOS))["save_videos_in_order"]()
+        save_as_workers_do()
     if environment.get("READING", "plain") != "plain":
         read_from_start(is_complete=environment["READING"] == "exact and complete")
     try:
@@ -128,6 +131,16 @@ def execute(link: socket.socket, folder: Path) -> int:
         sys.stdout.flush()
         sys.stderr.flush()
     return 0
+
+
+def save_as_workers_do() -> None:
+    """The differences "Packed videos" and "Norpix videos", which `packed_splits.py` tests in part."""
+    sys.path.append(str(WORKER_PYTHON))
+    from sleap_rtc_worker.exact_frames import describe_every_video
+    from sleap_rtc_worker.ordered_videos import save_videos_in_order
+
+    save_videos_in_order()
+    describe_every_video()
 
 
 def read_from_start(is_complete: bool) -> None:
@@ -178,6 +191,27 @@ def record_reads(log: Path) -> None:
         return frames
 
     sio.Video.__getitem__ = recording
+
+
+def record_samples(log: Path) -> None:
+    """Records the pixels, points and targets of every training and validation sample, in order."""
+    import torch
+    from sleap_nn.training import model_trainer
+    from summary import digest
+
+    build = model_trainer.get_train_val_datasets
+
+    def recording(*args: Any, **options: Any) -> Any:
+        data_sets = build(*args, **options)
+        with log.open("a") as file:
+            for split, samples in zip(("train", "val"), data_sets, strict=True):
+                for at in range(len(samples)):
+                    for key, value in samples[at].items():
+                        if torch.is_tensor(value) and key != "video_idx":
+                            print(f"{split} sample {at} {key} {digest(value)}", file=file)
+        return data_sets
+
+    model_trainer.get_train_val_datasets = recording
 
 
 if __name__ == "__main__":

@@ -32,6 +32,8 @@ export interface ModelStep {
   /** The frames that the error was measured on, and their files. */
   readonly validationFrames: number | undefined;
   readonly validationFiles: readonly string[];
+  /** On the test labels of its configuration. */
+  readonly testErrorMedianPx?: number | undefined;
   readonly overlap: Overlap;
   /** Whether its evaluation found nothing to measure. */
   readonly isUnmeasured: boolean;
@@ -51,6 +53,7 @@ export interface LocalModel extends
     | "errorMedianPx"
     | "validationFrames"
     | "validationFiles"
+    | "testErrorMedianPx"
     | "overlap"
   > {
   readonly steps: readonly ModelStep[];
@@ -163,8 +166,9 @@ export function modelOf(given: readonly ModelStep[]): LocalModel | undefined {
   const { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx } = last;
   const { trainedAtMs } = steps.toSorted(compareAges).at(-1) ?? last;
   const info = { runner, trainerVersion, name, runName, jobId, labelledFrames, errorMedianPx };
-  const { validationFrames, validationFiles, overlap } = last;
-  return { ...info, validationFrames, validationFiles, overlap, trainedAtMs, steps };
+  const { validationFrames, validationFiles, testErrorMedianPx, overlap } = last;
+  const measured = { validationFrames, validationFiles, testErrorMedianPx, overlap };
+  return { ...info, ...measured, trainedAtMs, steps };
 }
 
 function compareAges(one: ModelStep | LocalModel, other: ModelStep | LocalModel): number {

@@ -2,14 +2,14 @@
 
 import { count } from "../../../base/text/amount.ts";
 import { nameOf } from "../../runner/foreign_path.ts";
-import type { ErrorFigures, ModelMetrics } from "./metrics_row.ts";
+import type { Figures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
 
 /** What is said of a model whose evaluation has found nothing to measure. */
 export const UNMEASURED_REASON =
   "It found no animals in its validation frames, or its training was cut off.";
 
-/** A model's error on all its validation frames. */
-export interface OverallError extends ErrorFigures {
+/** A model's figures on all its validation frames. */
+export interface OverallFigures extends TotalFigures {
   readonly validation_files: readonly string[];
 }
 
@@ -23,14 +23,23 @@ export function distinctSets<Row extends Pick<ModelMetrics, "model" | "validatio
   );
 }
 
-/** Returns the overall error from the rows of one model, or `undefined` if there are none. */
-export function overallError(rows: readonly ModelMetrics[]): OverallError | undefined {
+/** Returns the overall figures from the rows of one model, or `undefined` if there are none. */
+export function overallFigures(rows: readonly ModelMetrics[]): OverallFigures | undefined {
   const [first] = rows;
   if (first === undefined) return undefined;
-  const { validation_frames, error_median_px, error_p95_px } = first.all_sets ?? first;
+  const { validation_frames, error_median_px, error_p95_px, map, precision, recall } =
+    first.all_sets ?? first;
   const validation_files = distinctSets(rows).filter((row) => row.error_median_px !== null)
     .flatMap((row) => row.validation_file ?? []);
-  return { validation_frames, error_median_px, error_p95_px, validation_files };
+  const error = { validation_frames, error_median_px, error_p95_px };
+  return { ...error, map, precision, recall, validation_files };
+}
+
+/** Returns the total of `rows` in the form that views take. Body parts are listed only for each set. */
+export function withoutParts(total: TotalFigures, rows: readonly ModelMetrics[]): Figures {
+  const counted = rows.find((row) => row.counted !== null)?.counted ?? null;
+  const frames = total.validation_frames;
+  return { ...total, frames, counted, weakest_parts: [], unmatched_parts: [] };
 }
 
 /** Returns the name of a set's file, or its path if another of the model's sets has that name. */

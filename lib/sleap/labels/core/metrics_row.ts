@@ -1,28 +1,14 @@
-/** Defines the figures of a trained model. */
+/** Defines the figures of a trained model, with the names of the JSON output. Null if unknown. */
 
 import type { Overlap } from "./validation_overlap.ts";
 
-/** The distances between predicted and labelled points. Null if unknown. */
-export interface ErrorFigures {
-  /** The frames that they were measured in. Frames in which the model found nothing do not count. */
-  readonly validation_frames: number | null;
+/** How well predictions agree with labels. */
+export interface Figures {
+  /** The frames that the error was measured in. Frames in which the model found nothing do not count. */
+  readonly frames: number | null;
+  /** Of the distances between predicted and labelled points. */
   readonly error_median_px: number | null;
   readonly error_p95_px: number | null;
-}
-
-/** A model's quality on one validation set, with the names of the JSON output. Null if unknown. */
-export interface ModelMetrics extends ErrorFigures {
-  /** The model's folder within the results; `.` for the results folder itself. */
-  readonly model: string;
-  readonly type: string | null;
-  /** Counted from 0. Null if the model has no metrics. */
-  readonly validation_set: number | null;
-  /** The labels that the set was taken from. */
-  readonly validation_file: string | null;
-  /** Whether the model was trained on any of its validation frames. */
-  readonly validation_overlap: Overlap;
-  /** The error on all the model's validation sets together, if it has several. */
-  readonly all_sets?: ErrorFigures;
   /** Mean average precision by object keypoint similarity. */
   readonly map: number | null;
   readonly precision: number | null;
@@ -33,6 +19,46 @@ export interface ModelMetrics extends ErrorFigures {
   readonly weakest_parts: readonly { readonly name: string; readonly error_median_px: number }[];
   /** The body parts that were never both labelled and predicted. */
   readonly unmatched_parts: readonly string[];
+}
+
+/** Figures on labels that were not used for validation. */
+export interface Accuracy extends Figures {
+  readonly files: readonly string[];
+}
+
+/** The accuracy of a prediction on labelled frames. */
+export interface PredictionAccuracy extends Accuracy {
+  readonly labelled_frames: number;
+  /** Those of them that the model was trained on, and the others that it was validated on. */
+  readonly learnt_frames: number | null;
+  readonly validated_frames: number | null;
+  /** The file with all of sleap-nn's metrics. */
+  readonly saved_in: string;
+}
+
+/** Figures on validation frames. */
+export interface ValidationFigures extends Omit<Figures, "frames"> {
+  readonly validation_frames: number | null;
+}
+
+/** The figures on all of a model's validation sets together. */
+export type TotalFigures = Omit<ValidationFigures, "counted" | `${string}_parts`>;
+
+/** A model's quality on one validation set. */
+export interface ModelMetrics extends ValidationFigures {
+  /** The model's folder within the results; `.` for the results folder itself. */
+  readonly model: string;
+  readonly type: string | null;
+  /** Counted from 0. Null if the model has no metrics. */
+  readonly validation_set: number | null;
+  /** The labels that the set was taken from. */
+  readonly validation_file: string | null;
+  /** Whether the model was trained on any of its validation frames. */
+  readonly validation_overlap: Overlap;
+  /** Set if the model has several validation sets. */
+  readonly all_sets?: TotalFigures;
+  /** The model's figures on all the test labels of its configuration, if it has any. */
+  readonly test?: Accuracy;
   /** Why the model has no metrics, if that is known. */
   readonly missing_reason?: "not_evaluated" | "old_sleap_nn";
 }

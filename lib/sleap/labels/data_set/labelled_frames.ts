@@ -24,6 +24,8 @@ const NEGATIVE = { table: "negative_frames", columns: ["video_id", "frame_idx"] 
 export interface LabelledFrame extends Omit<DataFrame, "file" | "picture"> {
   /** Its row in the table of frames. Absent if it has only masks, boxes, centroids or regions. */
   readonly row: number | undefined;
+  /** The poses that a person has placed. */
+  readonly animals: number;
   /** Whether it only says that there is no animal. */
   readonly isNegative: boolean;
 }
@@ -61,13 +63,14 @@ export function labelledFrames(file: File, path: string, withPredicted: boolean)
     const isPredicted = isUnlabelled && !isNegative;
     if (isPredicted && !(withPredicted && end > start)) continue;
     const text = own.length === 0 || isDrawn ? undefined : own.toSorted().join(";");
-    frames.push({ video, frame, row, poses: text, isPredicted, isNegative });
+    frames.push({ video, frame, row, poses: text, animals: own.length, isPredicted, isNegative });
   }
   for (const key of drawn) {
     frames.push({
       ...frameOfKey(key),
       row: undefined,
       poses: undefined,
+      animals: 0,
       isPredicted: false,
       isNegative: false,
     });

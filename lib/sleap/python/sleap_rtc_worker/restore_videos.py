@@ -6,6 +6,7 @@ from pathlib import Path
 
 import sleap_io
 
+from .exact_frames import describe_every_video
 from .memory_request import LABELS_COST, admit_stage
 from .stage_order import RestoreOrder
 
@@ -23,6 +24,7 @@ def restore(path: Path, temporary: Path) -> None:
 
 def main(text: str) -> None:
     order = RestoreOrder(**json.loads(text))
+    describe_every_video()
     exit_code = 0
     for path in sorted(Path(order.folder).rglob("*.slp")):
         if not path.is_file() or path.name.endswith(".pkg.slp"):

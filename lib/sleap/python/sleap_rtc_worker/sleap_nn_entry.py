@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 
+from .exact_frames import describe_every_video
 from .frame_cache import cache_frames_by_default
 from .live_progress import make_live
 from .ordered_videos import save_videos_in_order
@@ -43,6 +44,7 @@ def train(args: list[str]) -> None:
     require_gpus()
     cache_frames_by_default()
     save_videos_in_order()
+    describe_every_video()
     gc.freeze()
     gc.enable()
     sys.argv = ["sleap-nn", *args]

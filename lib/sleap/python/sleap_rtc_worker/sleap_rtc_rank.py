@@ -12,6 +12,7 @@ import threading
 import time
 from typing import Any
 
+from .exact_frames import describe_every_video
 from .frame_cache import cache_frames_by_default
 from .live_progress import make_live
 from .ordered_videos import save_videos_in_order
@@ -56,6 +57,7 @@ def main(*args: str) -> None:
     require_gpus()
     cache_frames_by_default()
     save_videos_in_order()
+    describe_every_video()
     sys.argv = ["sleap-nn", *args]
     sys.exit(cli())
 

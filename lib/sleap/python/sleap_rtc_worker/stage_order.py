@@ -83,6 +83,16 @@ class MergeOrder:
 
 
 @dataclass(frozen=True)
+class AccuracyOrder:
+    source: str
+    predictions: str
+    record: str
+    scratch: str
+    video_index: int | None
+    ranges: list[list[int]] | None
+
+
+@dataclass(frozen=True)
 class RestoreOrder:
     folder: str
 

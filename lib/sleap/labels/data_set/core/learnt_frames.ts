@@ -92,7 +92,7 @@ export function learntOverlap<Frame extends KnownFrame>(
 }
 
 /** Returns a function that tells whether one of `frames` has the same number and poses. */
-function matcherOf(frames: readonly KnownFrame[]): (other: KnownFrame) => boolean {
+export function matcherOf(frames: readonly KnownFrame[]): (other: KnownFrame) => boolean {
   const keyOf = ({ frame, poses }: KnownFrame) => `${frame} ${poses}`;
   const keys = new Set(frames.map(keyOf));
   return (other) => other.poses !== undefined && keys.has(keyOf(other));

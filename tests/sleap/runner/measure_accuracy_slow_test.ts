@@ -1,0 +1,69 @@
+/** Evaluates made-up predictions with the real sleap-nn. */
+
+import { deepEqual, match } from "node:assert/strict";
+import { figuresOf, metricsSchema } from "../../../lib/sleap/labels/core/saved_metrics.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+
+/** Two videos of one name have two labelled frames each. Predictions lie `shift` pixels to the right. */
+const PROGRAM = `import json, os, sys
+import numpy as np, sleap_io as sio
+from sleap_rtc_worker.measure_accuracy import main
+os.chdir(sys.argv[1])
+POINTS = {"head": (100, 100), "tail": (900, 700), "nose": (1, 1)}
+
+def save(path, kind, parts, shifts):
+    skeleton, frames = sio.Skeleton(list(parts)), []
+    videos = [sio.Video(os.path.abspath(f"day{n}/cage.mp4"), open_backend=False) for n in (0, 1)]
+    for (video, frame), shift in shifts.items():
+        points = np.array([POINTS[part] for part in parts], float) + (shift, 1000 * video)
+        frames.append(sio.LabeledFrame(videos[video], frame, [kind.from_numpy(points, skeleton=skeleton)]))
+    sio.Labels(frames, skeletons=[skeleton]).save(path)
+
+def measure(parts, shifts, labelled=("head", "tail"), video_index=None, ranges=None):
+    save("labels.slp", sio.Instance, list(labelled), dict.fromkeys(ALL, 0))
+    save("predictions.slp", sio.PredictedInstance, parts, shifts)
+    files = {"source": "labels.slp", "predictions": "predictions.slp", "record": "r", "scratch": "s"}
+    main(json.dumps({**files, "video_index": video_index, "ranges": ranges}))
+    return json.load(open("r"))
+
+ALL = {(0, 0): 1, (0, 5): 1, (1, 0): 3, (1, 5): 3}
+print(json.dumps({
+    "all": measure(["head", "tail"], ALL),
+    "reordered": measure(["tail", "head"], dict(reversed(ALL.items()))),
+    "omitted": measure(["head", "tail"], {(1, 5): 3}),
+    "nothing": measure(["head", "tail"], {}),
+    "selected": measure(["head", "tail"], {(1, 5): 3}, video_index=1, ranges=[[2, 9]]),
+    "point": measure(["head"], {(0, 0): 1, (1, 0): 3}, labelled=["head"]),
+    "other": measure(["nose", "tail"], ALL),
+}))`;
+
+Deno.test({
+  name: "accuracy: every labelled frame counts, by its own video and body parts",
+  ignore: lacks("sleap-nn", "sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      // sleap-nn logs to standard output too.
+      const printed = await sleapPython(PROGRAM, folder);
+      const { other, ...records } = JSON.parse(printed.split("\n").at(-1) ?? "");
+      const rows = Object.entries<{ body_parts: string[]; labelled_frames: number }>(records).map((
+        [name, record],
+      ) => {
+        const { error_median_px, map, recall } = figuresOf(
+          metricsSchema.parse(record),
+          record.body_parts,
+        );
+        return [name, record.labelled_frames, error_median_px, map?.toFixed(2), recall];
+      });
+      deepEqual(rows, [
+        ["all", 4, 2, "1.00", 1],
+        ["reordered", 4, 2, "1.00", 1],
+        ["omitted", 4, 3, "0.26", 1],
+        ["nothing", 4, null, "0.00", null],
+        ["selected", 1, 3, "1.00", 1],
+        ["point", 4, 2, undefined, 0.5],
+      ]);
+      match(other.unmeasured, /predicts nose, tail, but the labels have head, tail/);
+    }),
+});
