@@ -11,7 +11,7 @@ import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../os/misnamed_file.ts";
 import { deepLabCutConversion, isDeepLabCutTable } from "../sleap/labels/conversion_advice.ts";
 import { headOf } from "../sleap/labels/input_bundle.ts";
-import { isFormulaError, isMediaPath, sortListRows } from "./video_list_rows.ts";
+import { hashRowsAmong, isMediaPath, sortListRows } from "./video_list_rows.ts";
 
 const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
 const LINE_LENGTH_MAX = 8_192;
@@ -43,15 +43,18 @@ export async function readVideoList(
     throw badList(`${list} has a line that is too long for a path. Write one path per line.`);
   }
   const entries = /\.[ct]sv$/i.test(list) ? pathColumn(text, list, tell) : lines;
-  const files = entries.flatMap((entry) => {
-    const file = locate(entry.trim(), list);
-    if (file !== undefined || entry.startsWith("#")) return file ?? [];
+  const rows = entries.map((entry) => ({ entry, file: locate(entry.trim(), list) }));
+  const hashRow = hashRowsAmong(
+    entries.map((entry) => entry.trim()),
+    (cell) => locate(cell, list) !== undefined,
+  );
+  const unclear = rows.filter(({ file }) => file === undefined).flatMap(({ entry }) => {
+    const kind = entry.startsWith("#") ? hashRow(entry.trim()) : "missing_video";
+    if (kind !== "missing_video") return kind === "unclear" ? entry.trim() : [];
     throw badList(`${list} names ${quote(unquote(entry))}, which does not exist. Check the path.`);
   });
-  const failed = entries.map((entry) => entry.trim()).filter((entry) =>
-    isFormulaError(entry) && !locate(entry, list)
-  );
-  tellSkipped(failed, list, tell);
+  tellSkipped(unclear, list, tell);
+  const files = rows.flatMap(({ file }) => file ?? []);
   if (files.length > 0) return files;
   throw badList(`${list} names no videos. Write one path per line.`);
 }

@@ -38,9 +38,25 @@ export function isMediaPath(cell: string): boolean {
   return MEDIA_PATH.test(unquote(cell));
 }
 
-/** Returns whether a cell is a spreadsheet's error. It looks like a comment, but stands for a video. */
-export function isFormulaError(cell: string): boolean {
-  return FORMULA_ERROR.test(cell);
+/** What a row that starts with `#` and names no file stands for. An `unclear` one must be mentioned. */
+type HashRow = "comment" | "unclear" | "missing_video";
+
+/**
+ * Returns a classifier for such rows in a list of these `paths`. A spreadsheet's error looks like a
+ * comment, and so does every row if the videos are named like `#12_maze.mp4`.
+ */
+export function hashRowsAmong(
+  paths: readonly string[],
+  exists: (cell: string) => boolean,
+): (cell: string) => HashRow {
+  const hasHashNames = paths.some((path) =>
+    /^#|[\\/]#[^\\/]*$/.test(unquote(path)) && exists(path)
+  );
+  return (cell) => {
+    if (!hasHashNames) return FORMULA_ERROR.test(cell) ? "unclear" : "comment";
+    const isVideo = /^#[^\s#]/.test(cell) && isMediaPath(cell) && !exists(cell.slice(1));
+    return isVideo ? "missing_video" : "unclear";
+  };
 }
 
 /** @param exists Returns whether a cell names a file or folder. */
@@ -96,10 +112,13 @@ export function sortListRows(
   const [usual] = above.filter(({ at, cell }) =>
     (at === header || above.length === 1) && !resemblesVideo(cell)
   );
-  const failed = rows.filter((row, at) => !isPath[at] && isFormulaError(row[column] ?? ""));
+  const hashRow = hashRowsAmong(paths, exists);
+  const unclear = rows.filter(({ [column]: cell = "" }, at) =>
+    !isPath[at] && cell.startsWith("#") && hashRow(cell) !== "comment"
+  );
   return {
     paths,
-    skipped: [...failed, ...others.filter((one) => one !== usual).map(({ row }) => row)]
+    skipped: [...unclear, ...others.filter((one) => one !== usual).map(({ row }) => row)]
       .flatMap((row) => row.find((cell) => cell !== "") ?? []),
     doubtful: others.find(({ row, cell, at }) => !isSkipped(row, cell, at))?.cell,
   };

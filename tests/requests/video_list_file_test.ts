@@ -10,7 +10,7 @@ const PATHS = "trial1.mp4\ntrial2.mp4";
 
 function read(text: string, listName = "list.csv"): Promise<[files: string[], skipped: string]> {
   return withFolder(async (folder) => {
-    for (const name of ["trial1.mp4", "trial2.mp4"]) {
+    for (const name of ["trial1.mp4", "trial2.mp4", "#11_maze.mp4"]) {
       await Deno.writeTextFile(join(folder, name), "");
     }
     await Deno.mkdir(join(folder, "videos"));
@@ -54,6 +54,17 @@ Deno.test("a failed formula is named, unlike a comment", async () => {
     }
   }
   deepEqual(await read("mouse,video\nM0,#N/A\nM1,trial1.mp4\n#N/A,trial2.mp4"), [videos, '"M0"']);
+});
+
+Deno.test("no row is a silent comment among videos whose names start with #", async () => {
+  for (const list of ["list.csv", "list.txt"]) {
+    for (const text of ["#11_maze.mp4\n#12_maze.mp4", "#12_maze.mp4\n./#11_maze.mp4\ntrial1.mp4"]) {
+      await rejects(read(text, list), /"#12_maze\.mp4".* exist/, text);
+    }
+    for (const row of ["#12_maze", "##12_maze.mp4", "# #12_maze.mp4", "#trial2.mp4", "# dark"]) {
+      deepEqual(await read(`#11_maze.mp4\n${row}`, list), [["#11_maze.mp4"], `"${row}"`], row);
+    }
+  }
 });
 
 Deno.test("a row that could name a missing video is refused, wherever it is", async () => {
