@@ -14,8 +14,11 @@ import {
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 
-/** The program names that sleap-rtc can stand in for. */
-export const STAND_IN_NAMES: readonly string[] = ["sleap-nn", "sleap"];
+/** The programs that sleap-rtc can stand in for. The first two have subcommands. */
+export const STAND_IN_NAMES: readonly string[] = [
+  ...["sleap-nn", "sleap"],
+  ...["sleap-track", "sleap-train", "sleap-nn-track", "sleap-nn-train"],
+];
 
 /**
  * Returns the argument implied by a symlink's name: `sleap-nn ARGS` is `sleap-rtc sleap-nn ARGS`.

@@ -14,6 +14,7 @@ import { modelFilesOf } from "../requests/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
+import type { FlagSpelling } from "../sleap/runner/option_group.ts";
 import { QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import { AnalysisNames } from "./analysis_names.ts";
@@ -25,8 +26,23 @@ import type { TrainerCall } from "./trainer_call.ts";
  * @throws {UsageError} If they are invalid.
  */
 export async function predictCall(command: string, args: readonly string[]): Promise<TrainerCall> {
-  const { flags, output: named } = readPredictLine(args);
-  const output = resolve(named || await defaultOutput(command, flags));
+  const { flags, output } = readPredictLine(args);
+  const named = output || await defaultOutput(command, flags);
+  return await predictionCall(flags, named, predictLineSpelling(flags.only));
+}
+
+/**
+ * Returns the call that writes the predictions to `outputPath`.
+ *
+ * @param spelling Names the options in errors and warnings.
+ * @throws {UsageError} If the output is a folder.
+ */
+export async function predictionCall(
+  flags: TrackingOptions,
+  outputPath: string,
+  spelling: FlagSpelling,
+): Promise<TrainerCall> {
+  const output = resolve(outputPath);
   if (existsSync(output) && statSync(output).isDirectory()) {
     throw new UsageError(`The output ${output} is a folder. Give -o the name of a .slp file.`);
   }
@@ -44,7 +60,7 @@ export async function predictCall(command: string, args: readonly string[]): Pro
     ...analysis.possible,
   ];
   return {
-    prepare: (maps) => prepareChecked(flags, maps),
+    prepare: (maps) => prepareChecked(flags, maps, spelling),
     place: (job) => {
       const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
       const inputs = new FileSet([flags.file, ...Object.values(localFiles(job)).flat(), ...videos]);
@@ -68,12 +84,13 @@ export async function predictCall(command: string, args: readonly string[]): Pro
 async function prepareChecked(
   flags: TrackingOptions,
   maps: readonly PathMap[],
+  spelling: FlagSpelling,
 ): Promise<PreparedJob> {
-  const { file, runner, only } = flags;
+  const { file, runner } = flags;
   const { options, warnings } = await asUsageError(file, async () => {
     const models = await selectModels(flags.models, modelFilesOf(runner));
     const inputs = { files: [file], models, training: undefined };
-    return await checkOptions(flags, inputs, predictLineSpelling(only));
+    return await checkOptions(flags, inputs, spelling);
   });
   const job = await prepareTracking({ ...flags, options }, maps);
   return { ...job, notes: [...job.notes, ...warnings] };

@@ -16,9 +16,9 @@ import { type ClickLine, readClickLine } from "../requests/click_line.ts";
 import { readConfig } from "../requests/config_option.ts";
 import { asUsageError, type PreparedJob } from "../requests/input_option.ts";
 import { type ResultPlace, runTimestamp } from "../requests/result_place.ts";
-import { prepareTraining } from "../requests/training_request.ts";
+import { prepareTraining, type TrainingOptions } from "../requests/training_request.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
+import { editYaml, readYaml, type YamlEdit } from "../sleap/config/yaml_text.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { viewerPortsSchema } from "./loss_viewer.ts";
 import type { TrainerCall } from "./trainer_call.ts";
@@ -61,6 +61,17 @@ const localSchema = z.object({
     zmq: viewerPortsSchema.nullish(),
   }).nullish(),
 });
+type LocalSettings = z.infer<typeof localSchema>;
+/** Where a training saves its model, and reports its progress. */
+export type TrainerSettings = NonNullable<LocalSettings["trainer_config"]>;
+
+/** The files of a training, and the configuration's text after the command line was applied. */
+interface TrainingInputs
+  extends Pick<TrainingOptions, "file" | "moreFiles" | "valLabels" | "gpus"> {
+  readonly config: string;
+  readonly configText: string;
+  readonly movedVideos: readonly PathMap[];
+}
 
 /**
  * @param args The arguments after `train`.
@@ -72,47 +83,54 @@ export async function trainCall(args: readonly string[], gpus?: number): Promise
   const line = readClickLine(args, GRAMMAR);
   const { config, overrides } = configNamedBy(line);
   const configText = applyOverrides(await readConfig(config), overrides, config);
-  const local = decode(yamlValue(configText, config), localSchema);
-  if (!local.ok) throw new UsageError(`${local.reason} (${config})`);
-  const { data_config: data, trainer_config: trainer } = local.value;
-  const [file, ...moreFiles] = data?.train_labels_path ?? [];
+  const local = localSettings(yamlValue(configText, config), config);
+  const [file, ...moreFiles] = local.data_config?.train_labels_path ?? [];
   if (file === undefined) {
     throw new UsageError(
       `${config} names no training labels. ` +
         "Add 'data_config.train_labels_path=[labels.slp]' to the command.",
     );
   }
-  const valLabels = data?.val_labels_path ?? [];
+  const valLabels = local.data_config?.val_labels_path ?? [];
+  const moved = await movedVideos(line, [file, ...moreFiles, ...valLabels]);
+  const inputs = { config, configText, file, moreFiles, valLabels, movedVideos: moved, gpus };
+  return trainingCall(inputs, local.trainer_config ?? {});
+}
+
+/** @throws {UsageError} If a path or a port in `value`, the content of `config`, is invalid. */
+export function localSettings(value: unknown, config: string): LocalSettings {
+  const local = decode(value, localSchema);
+  if (local.ok) return local.value;
+  throw new UsageError(`${local.reason} (${config})`);
+}
+
+/** Returns the call that saves a model where the settings of `trainer` say. */
+export function trainingCall(
+  { config, ...inputs }: TrainingInputs,
+  trainer: Partial<TrainerSettings>,
+): TrainerCall {
   const flags = {
-    file,
-    moreFiles,
-    valLabels,
-    configText,
+    ...inputs,
     configs: [config],
-    gpus,
-    epochs: undefined,
-    batchSize: undefined,
-    learningRate: undefined,
     runner: "sleap-nn",
-    runName: runNameOf(trainer?.run_name ?? file),
-    resume: trainer?.resume_ckpt_path,
+    runName: runNameOf(trainer.run_name ?? inputs.file),
+    resume: trainer.resume_ckpt_path,
     predict: false,
     maps: [],
-    movedVideos: await movedVideos(line, [file, ...moreFiles, ...valLabels]),
   };
-  const hasPreviews = trainer?.visualize_preds_during_training === true &&
+  const hasPreviews = trainer.visualize_preds_during_training === true &&
     Boolean(trainer.zmq?.publish_port);
   return {
     prepare: (maps) => prepareTraining(flags, maps),
     place: (job) =>
       modelPlace(
-        resolve(trainer?.ckpt_dir ?? ".", trainer?.run_name ?? defaultName(job)),
+        resolve(trainer.ckpt_dir ?? ".", trainer.run_name ?? defaultName(job)),
         job,
         { config, hasPreviews },
       ),
     overwrites: (name) => REPLACED_FILES.includes(name),
     ending: "stop",
-    viewer: trainer?.zmq ?? {},
+    viewer: trainer.zmq ?? {},
     hasPreviews,
   };
 }
@@ -127,7 +145,8 @@ function configNamedBy({ options, positionals }: ClickLine) {
   throw new UsageError("No configuration was given. Run `sleap-nn train CONFIG.yaml`.");
 }
 
-function yamlValue(text: string, file: string): unknown {
+/** @throws {UsageError} If `text`, the content of `file`, is invalid. */
+export function yamlValue(text: string, file: string): unknown {
   const read = readYaml(text);
   if ("value" in read) return read.value;
   throw new UsageError(`${file}, line ${read.line}: invalid YAML. ${read.reason}`);
@@ -143,6 +162,11 @@ function applyOverrides(text: string, overrides: readonly string[], file: string
       `Invalid override \`${word}\`. Write it like trainer_config.max_epochs=5.`,
     );
   });
+  return editConfig(text, edits, file);
+}
+
+/** @throws {UsageError} If an edit does not fit `text`, the content of `file`. */
+export function editConfig(text: string, edits: readonly YamlEdit[], file: string): string {
   try {
     return editYaml(text, edits);
   } catch (cause) {

@@ -21,4 +21,6 @@ export interface TrainerCall {
   readonly viewer: ViewerPorts;
   /** Whether the caller looks for preview images in the run folder. */
   readonly hasPreviews?: boolean;
+  /** Warnings about the command line. */
+  readonly warnings?: readonly string[];
 }

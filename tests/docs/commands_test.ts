@@ -9,6 +9,7 @@ import project from "../../deno.json" with { type: "json" };
 import { COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
+import { readSleapTrackLine } from "../../lib/drop_in/sleap_track_line.ts";
 import { GRAMMAR as TRAIN } from "../../lib/drop_in/train_call.ts";
 import { readClickLine } from "../../lib/requests/click_line.ts";
 import { readPredictLine } from "../../lib/requests/predict_line.ts";
@@ -25,6 +26,7 @@ function checkArguments([name, ...args]: readonly string[]): void {
   if (name === undefined || name === "--help") return;
   const alias = COMMAND_ALIASES.get(name);
   if (alias !== undefined) return checkArguments([...alias, ...args]);
+  if (name === "sleap-track") return void readSleapTrackLine(args);
   if (standInName(name).length > 0) {
     ok(["train", "predict", "track"].includes(args[0] ?? ""), "not a drop-in command");
     if (args[0] === "train") readClickLine(args.slice(1), TRAIN);

@@ -1,4 +1,4 @@
-/** Runs one sleap-nn command line in the room and returns the trainer's exit code. */
+/** Runs one command line of SLEAP or sleap-nn in the room and returns the trainer's exit code. */
 
 import { merge, object } from "@optique/core/constructs";
 import { formatMessage } from "@optique/core/message";
@@ -12,7 +12,10 @@ import { errorMessage } from "../../base/error_message.ts";
 import { TrainerFailure } from "../../base/failure.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { predictCall } from "../../drop_in/predict_call.ts";
+import { sleapTrackCall } from "../../drop_in/sleap_track_call.ts";
+import { sleapTrainCall } from "../../drop_in/sleap_train_call.ts";
 import { trainCall } from "../../drop_in/train_call.ts";
+import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { parseJobOptions } from "../../requests/job_description.ts";
 import { planSingle } from "../../requests/job_plan.ts";
@@ -37,16 +40,24 @@ import { RemoteTrainer } from "./remote_trainer.ts";
 
 const OPTIONS_VARIABLE = "SLEAP_RTC_OPTIONS";
 const STOPPED_EARLY = "The training was stopped before it started, so there is no model.";
+/** The exit code of an uncaught exception, with which the real programs end on an unusable file. */
+const EXIT_PYTHON_ERROR = 1;
 const parser = merge(
   object({ ...submissionOptions, gpus: optional(option("--gpus", integer({ min: 1 }))) }),
   roomOptions,
   logOptions,
 );
 
-/**
- * Runs `sleap-nn COMMAND ARGS…` on a worker. Returns the exit code, or re-raises a received signal.
- */
-export async function runInRoom(command: string, args: readonly string[], io: Io): Promise<number> {
+/** A subcommand of `sleap-nn`, or a program that has none, with its arguments. */
+interface CalledLine {
+  readonly command: string;
+  readonly args: readonly string[];
+  /** Whether `command` is such a program. */
+  readonly isSingle: boolean;
+}
+
+/** Runs a command line on a worker. Returns the exit code, or re-raises a received signal. */
+export async function runInRoom(line: CalledLine, io: Io): Promise<number> {
   if (!await prepareUserFiles(io)) return EXIT.usage;
   const trainer = new RemoteTrainer(io);
   const { gui } = trainer;
@@ -66,8 +77,8 @@ export async function runInRoom(command: string, args: readonly string[], io: Io
   let exitCode: number;
   try {
     const flags = parseOptions(io.env(OPTIONS_VARIABLE) ?? "");
-    const call =
-      await (command === "train" ? trainCall(args, flags.gpus) : predictCall(command, args));
+    const call = await callOf(line, flags.gpus);
+    for (const warning of call.warnings ?? []) trainer.io.err(warning);
     requireOneWait(flags);
     const context = await planContext(flags, trainer.io);
     const maps = mapsOf(flags.maps);
@@ -83,9 +94,17 @@ export async function runInRoom(command: string, args: readonly string[], io: Io
     if (trainer.io.interruption().aborted) {
       exitCode = EXIT.interrupted;
       if (!trainer.isCancelled) gui?.fail(STOPPED_EARLY, { canRunLocally: false });
-    } else exitCode = await report(error, args.includes("--gui"), trainer);
+    } else exitCode = await report(error, line, trainer);
   }
   return signals[0] === undefined ? exitCode : await trap.reraise(signals[0]);
+}
+
+function callOf({ command, args }: CalledLine, gpus: number | undefined): Promise<TrainerCall> {
+  if (command === "sleap-track") return sleapTrackCall(args);
+  if (command === "sleap-train") return sleapTrainCall(args, gpus);
+  // `sleap-nn-track` and `sleap-nn-train` are older names of the subcommands.
+  const subcommand = command.replace(/^sleap-nn-/, "");
+  return subcommand === "train" ? trainCall(args, gpus) : predictCall(subcommand, args);
 }
 
 /**
@@ -107,7 +126,7 @@ function parseOptions(text: string) {
 /** Reports an error, also to SLEAP's GUI, and returns the exit code. */
 async function report(
   error: unknown,
-  hasGuiFlag: boolean,
+  { args, isSingle }: CalledLine,
   trainer: RemoteTrainer,
 ): Promise<number> {
   const { io, gui, advice, isSubmitted, isCancelled } = trainer;
@@ -116,6 +135,9 @@ async function report(
   if (!isCancelled) gui?.fail([message, ...advice].join("\n\n"), { canRunLocally: !isSubmitted });
   // Exit codes wrap at 256, so a worker's code must not turn a failure into 0.
   if (error instanceof TrainerFailure) return (error.exitCode ?? 0) & 0xff || exitCode;
-  if (hasGuiFlag && gui === undefined) io.out(jsonText({ error: true, type: kind, message }));
-  return exitCode;
+  if (args.includes("--gui") && gui === undefined) {
+    io.out(jsonText({ error: true, type: kind, message }));
+  }
+  const isBadInput = error instanceof UsageError && error.kind === "bad_input";
+  return isSingle && isBadInput ? EXIT_PYTHON_ERROR : exitCode;
 }

@@ -1,0 +1,129 @@
+/** Reads and edits the keys that `sleap-train` uses, in YAML or in the JSON of SLEAP 1.4. */
+
+import { z } from "zod";
+import { UsageError } from "../base/usage_error.ts";
+import { decode } from "../protocol/name/decode.ts";
+import { editConfig, localSettings, type TrainerSettings, yamlValue } from "./train_call.ts";
+
+/** TypeScript does not know `rawJSON` yet. */
+declare const JSON: typeof globalThis.JSON & { rawJSON(text: string): unknown };
+
+/** The keys that each change sets, in sleap-nn's configuration and in that of SLEAP 1.4. */
+const KEYS = [
+  ["labels", ["data_config.train_labels_path"], "data.labels.training_labels"],
+  ["validation", ["data_config.val_labels_path"], "data.labels.validation_labels"],
+  ["test", ["data_config.test_file_path"], "data.labels.test_labels"],
+  [
+    "weights",
+    ["model_config.pretrained_backbone_weights", "model_config.pretrained_head_weights"],
+    "model.base_checkpoint",
+  ],
+  ["savesViz", ["trainer_config.visualize_preds_during_training"], "outputs.save_visualizations"],
+  ["keepsViz", ["trainer_config.keep_viz"], "outputs.keep_viz_images"],
+] as const;
+
+/** New values. A key keeps its value if the change is `undefined`. */
+type Changes = Readonly<Record<typeof KEYS[number][0], string | true | null | undefined>>;
+
+const textSchema = z.string().nullish().transform((text) => text || undefined);
+const legacySchema = z.object({
+  data: z.object({
+    labels: z.object({ training_labels: textSchema, validation_labels: textSchema }).nullish(),
+  }).nullish(),
+  model: z.object({}),
+  outputs: z.object({
+    run_name: textSchema,
+    run_name_prefix: textSchema,
+    runs_folder: textSchema,
+    save_visualizations: z.unknown().optional(),
+    zmq: z.object({
+      subscribe_to_controller: z.boolean().nullish(),
+      controller_address: textSchema,
+      publish_updates: z.boolean().nullish(),
+      publish_address: textSchema,
+    }).nullish(),
+  }).nullish(),
+});
+
+/** A configuration of either format. */
+export interface TrainingProfile {
+  readonly trainingLabels: readonly string[];
+  readonly validationLabels: readonly string[];
+  readonly trainer: Partial<TrainerSettings>;
+  /** A run name that is lost when sleap-nn converts the configuration. */
+  readonly ignoredRunName?: string | undefined;
+  /** Returns the text with the changes, in the same format. */
+  edited(changes: Changes): string;
+}
+
+/** @throws {UsageError} If `text`, the content of `file`, is invalid. */
+export function openTrainingProfile(text: string, file: string): TrainingProfile {
+  if (file.endsWith(".json")) return legacyProfile(text, file);
+  const { data_config: data, trainer_config: trainer } = localSettings(yamlValue(text, file), file);
+  return {
+    trainingLabels: data?.train_labels_path ?? [],
+    validationLabels: data?.val_labels_path ?? [],
+    trainer: trainer ?? {},
+    edited: (changes) => {
+      const edits = KEYS.flatMap(([name, keys]) => {
+        const value = changes[name];
+        if (value === undefined) return [];
+        const isList = value !== null && (name === "labels" || name === "validation");
+        const yaml = JSON.stringify(isList ? [value] : value);
+        return keys.map((key) => ({ path: key.split("."), yaml }));
+      });
+      return editConfig(text, edits, file);
+    },
+  };
+}
+
+function legacyProfile(text: string, file: string): TrainingProfile {
+  const decoded = decode(yamlValue(text, file), legacySchema);
+  if (!decoded.ok) throw new UsageError(`${decoded.reason} (${file})`, { kind: "bad_input" });
+  const { data, outputs } = decoded.value;
+  const { zmq } = outputs ?? {};
+  const port = (isOn: unknown, address: string | undefined) =>
+    isOn && address ? Number(address.split(":").at(-1)) : null;
+  const trainer_config = {
+    ckpt_dir: outputs?.runs_folder,
+    // sleap-nn's conversion keeps only the prefix of the name.
+    run_name: outputs?.run_name_prefix,
+    visualize_preds_during_training: outputs?.save_visualizations,
+    zmq: {
+      controller_port: port(zmq?.subscribe_to_controller, zmq?.controller_address),
+      publish_port: port(zmq?.publish_updates, zmq?.publish_address),
+    },
+  };
+  return {
+    trainingLabels: [data?.labels?.training_labels ?? []].flat(),
+    validationLabels: [data?.labels?.validation_labels ?? []].flat(),
+    trainer: localSettings({ trainer_config }, file).trainer_config ?? {},
+    ignoredRunName: outputs?.run_name,
+    edited: (changes) => {
+      const edited = KEYS.filter(([name]) => changes[name] !== undefined).reduce(
+        (config, [name, , key]) => withValue(config, key.split("."), changes[name]),
+        parseKeepingNumbers(text, file),
+      );
+      return JSON.stringify(edited, null, 4);
+    },
+  };
+}
+
+/** sleap-nn refuses `1` for some keys that have `1.0`. */
+function parseKeepingNumbers(text: string, file: string): unknown {
+  try {
+    return JSON.parse(
+      text,
+      (_key: string, value: unknown, { source = "" }: { source?: string } = {}) =>
+        typeof value === "number" ? JSON.rawJSON(source) : value,
+    );
+  } catch (cause) {
+    throw new UsageError(`${file} is not valid JSON.`, { cause, kind: "bad_input" });
+  }
+}
+
+function withValue(section: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  const entries = z.record(z.string(), z.unknown()).safeParse(section).data ?? {};
+  return { ...entries, [key]: withValue(entries[key], rest, value) };
+}
