@@ -1,6 +1,7 @@
 /** The files of the Python package `sleap_rtc_worker`, as text that every build of this program contains. */
 
 import INIT from "./sleap_rtc_worker/__init__.py" with { type: "text" };
+import BEST_CHECKPOINT from "./sleap_rtc_worker/best_checkpoint.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/compile_package.py" with { type: "text" };
 import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" with {
   type: "text",
@@ -22,6 +23,7 @@ import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "te
 import MEASURE_QUALITY from "./sleap_rtc_worker/measure_quality.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/memory_request.py" with { type: "text" };
 import MERGE_SHARDS from "./sleap_rtc_worker/merge_shards.py" with { type: "text" };
+import MISSING_WEIGHTS from "./sleap_rtc_worker/missing_weights.py" with { type: "text" };
 import NWB_NAMES from "./sleap_rtc_worker/nwb_names.py" with { type: "text" };
 import NWB_SERIES from "./sleap_rtc_worker/nwb_series.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/ordered_videos.py" with { type: "text" };
@@ -62,6 +64,7 @@ import WARM_SERVER from "./sleap_rtc_worker/warm_server.py" with { type: "text" 
 /** The source of each module, by its name. */
 export const WORKER_MODULES = {
   __init__: INIT,
+  best_checkpoint: BEST_CHECKPOINT,
   compile_package: COMPILE_PACKAGE,
   convert_legacy_config: CONVERT_LEGACY_CONFIG,
   exact_frames: EXACT_FRAMES,
@@ -81,6 +84,7 @@ export const WORKER_MODULES = {
   measure_quality: MEASURE_QUALITY,
   memory_request: MEMORY_REQUEST,
   merge_shards: MERGE_SHARDS,
+  missing_weights: MISSING_WEIGHTS,
   nwb_names: NWB_NAMES,
   nwb_series: NWB_SERIES,
   ordered_videos: ORDERED_VIDEOS,

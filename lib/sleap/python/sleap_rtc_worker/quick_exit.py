@@ -7,9 +7,11 @@ import sys
 import threading
 from collections.abc import Callable
 
+from .missing_weights import naming_missing_weights
 from .program_state import PROCESS
 
 
+@naming_missing_weights()
 def run_and_exit(program: Callable[[], object]) -> None:
     """Threads and exit handlers still finish, but the program must close its own files.
 

@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 
+from .best_checkpoint import name_best_checkpoint
 from .frame_cache import cache_frames_by_default
 from .live_progress import make_live
 from .ordered_videos import save_videos_in_order
@@ -28,6 +29,7 @@ def make_stoppable(request: str) -> None:
         lambda self: vars(self).get("should_stop", False) or os.path.exists(request),
         lambda self, value: vars(self).update(should_stop=value),
     )
+    name_best_checkpoint()
     make_resumable(Trainer)
     make_live(Trainer)
 

@@ -12,8 +12,10 @@ import threading
 import time
 from typing import Any
 
+from .best_checkpoint import name_best_checkpoint
 from .frame_cache import cache_frames_by_default
 from .live_progress import make_live
+from .missing_weights import naming_missing_weights
 from .ordered_videos import save_videos_in_order
 from .required_gpus import require_gpus
 from .resumable_fit import make_resumable
@@ -49,6 +51,7 @@ def main(*args: str) -> None:
         return _fit(trainer, *args, **options)
 
     Trainer.fit = fit
+    name_best_checkpoint()
     make_resumable(Trainer)
     make_live(Trainer)
     from sleap_nn.cli import cli
@@ -57,7 +60,8 @@ def main(*args: str) -> None:
     cache_frames_by_default()
     save_videos_in_order()
     sys.argv = ["sleap-nn", *args]
-    sys.exit(cli())
+    with naming_missing_weights():
+        sys.exit(cli())
 
 
 if __name__ == "__main__":
