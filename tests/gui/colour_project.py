@@ -1,6 +1,6 @@
 """Draws two fish whose ends differ only in colour, and compares what programs make of them.
 
-colour_project.py draw FOLDER       writes videos/tank.mp4, two.slp, one.slp and moved.slp
+colour_project.py draw FOLDER       writes videos/tank.mp4, and two, one, moved and val.slp
 colour_project.py poses FILE...     prints the frames, tracks and points of each file
 colour_project.py weights FILE...   prints a digest of the weights in each checkpoint
 """
@@ -14,7 +14,7 @@ import numpy as np
 import sleap_io as sio
 
 SIZE, FRAMES = 96, 30
-LABELLED, SUGGESTED = range(0, FRAMES, 2), (5, 13, 21)
+LABELLED, VALIDATED, SUGGESTED = range(0, FRAMES, 2), (3, 25), (5, 13, 21)
 #: Frames without the second fish, which break its track, and without any.
 ALONE, EMPTY = range(15, 22), (9,)
 #: Each body part's offset along and across the fish, and its colour.
@@ -51,7 +51,7 @@ def draw(folder: Path) -> None:
     path.parent.mkdir()
     sio.save_video(np.stack([picture(frame) for frame in range(FRAMES)]), str(path))
     skeleton = sio.Skeleton(list(PARTS), edges=[("body", "head"), ("body", "tail")])
-    for name, count in (("two", 2), ("one", 1), ("moved", 2)):
+    for name, count in (("two", 2), ("one", 1), ("moved", 2), ("val", 2)):
         video = sio.load_video(str(path))
         frames = [
             sio.LabeledFrame(
@@ -59,7 +59,7 @@ def draw(folder: Path) -> None:
                 frame,
                 [sio.Instance.from_numpy(pose, skeleton) for pose in poses_in(frame)[:count]],
             )
-            for frame in LABELLED
+            for frame in (VALIDATED if name == "val" else LABELLED)
         ]
         if name == "moved":
             video.replace_filename("/mnt/rig/tank.mp4", open=False)

@@ -68,7 +68,10 @@ const PREDICTIONS = [
     "none.slp",
   ],
   [`sleap-track two.slp ${PAIR} --only-suggested-frames`, "two.slp.predictions.slp"],
-  [`sleap-nn-track -i videos/tank.mp4 ${PAIR} -t -n 2 -b 2`, "videos/tank.predictions.slp"],
+  [
+    `sleap-nn-track -i videos/tank.mp4 ${PAIR} -t -n 2 --no_empty_frames`,
+    "videos/tank.predictions.slp",
+  ],
 ] as const;
 
 const posesSchema = z.array(z.array(z.object({
@@ -192,7 +195,7 @@ trial("scripts: sleap-train trains the same weights into the same folder", async
   );
   await scripts.compareModels("fish.centered_instance.v1");
   await scripts.both(
-    "sleap-train centered_instance.yaml moved.slp --video-paths elsewhere,videos --val two.slp " +
+    "sleap-train centered_instance.yaml moved.slp --video-paths elsewhere,videos --val val.slp " +
       "--base_checkpoint models/fish.centered_instance.v1/best.ckpt --run_name fish.centered_instance.v1",
   );
   await scripts.compareModels("fish.centered_instance.v1-1");
@@ -210,7 +213,8 @@ trial(
     for (const folder of scripts.paths("models")) {
       const [name = "", ...others] = readdirSync(folder);
       deepEqual(others, []);
-      match(name, /^\d{6}_\d{6}\.single_instance\.n=15$/);
+      // sleap-nn does not count the frame that the rounding of its split leaves out.
+      match(name, /^\d{6}_\d{6}\.single_instance\.n=1[45]$/);
       await Deno.rename(join(folder, name), join(folder, "legacy"));
     }
     await scripts.compareModels("legacy");

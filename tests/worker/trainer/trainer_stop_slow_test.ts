@@ -33,16 +33,22 @@ def cli():
     print("metrics", flush=True)
 `;
 
+const WITH_LIGHTNING = {
+  "lightning/pytorch/__init__.py": LIGHTNING,
+  "lightning/pytorch/callbacks.py": "class ModelCheckpoint:\n    def on_fit_end(self): pass\n",
+  "sleap_nn/cli.py": SLEAP_NN,
+};
+
 const runs: [what: string, modules: Record<string, string>, command: string, heard: string[]][] = [
   [
     "a training evaluates its model",
-    { "lightning/pytorch.py": LIGHTNING, "sleap_nn/cli.py": SLEAP_NN },
+    WITH_LIGHTNING,
     "train",
     ["training sleap-nn train", "metrics"],
   ],
   [
     "predictions end at once",
-    { "lightning/pytorch.py": LIGHTNING, "sleap_nn/cli.py": SLEAP_NN },
+    WITH_LIGHTNING,
     "track",
     ["training sleap-nn track"],
   ],
