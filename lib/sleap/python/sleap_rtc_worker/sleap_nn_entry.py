@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 
+from .best_checkpoint import name_best_checkpoint
 from .exact_frames import describe_every_video
 from .frame_cache import cache_frames_by_default
 from .live_progress import make_live
@@ -29,6 +30,7 @@ def make_stoppable(request: str) -> None:
         lambda self: vars(self).get("should_stop", False) or os.path.exists(request),
         lambda self, value: vars(self).update(should_stop=value),
     )
+    name_best_checkpoint()
     make_resumable(Trainer)
     make_live(Trainer)
 
