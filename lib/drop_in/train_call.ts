@@ -18,7 +18,7 @@ import { asUsageError, type PreparedJob } from "../requests/input_option.ts";
 import { type ResultPlace, runTimestamp } from "../requests/result_place.ts";
 import { prepareTraining, type TrainingOptions } from "../requests/training_request.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { editYaml, readYaml, type YamlEdit } from "../sleap/config/yaml_text.ts";
+import { editYaml, readYaml } from "../sleap/config/yaml_text.ts";
 import { readVideos } from "../sleap/labels/training_package/video_list.ts";
 import { viewerPortsSchema } from "./loss_viewer.ts";
 import type { TrainerCall } from "./trainer_call.ts";
@@ -162,11 +162,6 @@ function applyOverrides(text: string, overrides: readonly string[], file: string
       `Invalid override \`${word}\`. Write it like trainer_config.max_epochs=5.`,
     );
   });
-  return editConfig(text, edits, file);
-}
-
-/** @throws {UsageError} If an edit does not fit `text`, the content of `file`. */
-export function editConfig(text: string, edits: readonly YamlEdit[], file: string): string {
   try {
     return editYaml(text, edits);
   } catch (cause) {

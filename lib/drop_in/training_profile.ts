@@ -3,23 +3,18 @@
 import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
 import { decode } from "../protocol/name/decode.ts";
-import { editConfig, localSettings, type TrainerSettings, yamlValue } from "./train_call.ts";
+import { editSettings } from "../sleap/config/legacy_config.ts";
+import { localSettings, type TrainerSettings, yamlValue } from "./train_call.ts";
 
-/** TypeScript does not know `rawJSON` yet. */
-declare const JSON: typeof globalThis.JSON & { rawJSON(text: string): unknown };
-
-/** The keys that each change sets, in sleap-nn's configuration and in that of SLEAP 1.4. */
+/** The keys that each change sets. */
 const KEYS = [
-  ["labels", ["data_config.train_labels_path"], "data.labels.training_labels"],
-  ["validation", ["data_config.val_labels_path"], "data.labels.validation_labels"],
-  ["test", ["data_config.test_file_path"], "data.labels.test_labels"],
-  [
-    "weights",
-    ["model_config.pretrained_backbone_weights", "model_config.pretrained_head_weights"],
-    "model.base_checkpoint",
-  ],
-  ["savesViz", ["trainer_config.visualize_preds_during_training"], "outputs.save_visualizations"],
-  ["keepsViz", ["trainer_config.keep_viz"], "outputs.keep_viz_images"],
+  ["labels", "data_config.train_labels_path"],
+  ["validation", "data_config.val_labels_path"],
+  ["test", "data_config.test_file_path"],
+  ["weights", "model_config.pretrained_backbone_weights"],
+  ["weights", "model_config.pretrained_head_weights"],
+  ["savesViz", "trainer_config.visualize_preds_during_training"],
+  ["keepsViz", "trainer_config.keep_viz"],
 ] as const;
 
 /** New values. A key keeps its value if the change is `undefined`. */
@@ -58,26 +53,31 @@ export interface TrainingProfile {
 
 /** @throws {UsageError} If `text`, the content of `file`, is invalid. */
 export function openTrainingProfile(text: string, file: string): TrainingProfile {
-  if (file.endsWith(".json")) return legacyProfile(text, file);
+  const isLegacy = file.endsWith(".json");
+  const edited = (changes: Changes) => {
+    const edits = KEYS.flatMap(([name, key]) => {
+      const value = changes[name];
+      const isList = !isLegacy && value !== null && (name === "labels" || name === "validation");
+      return value === undefined ? [] : { path: key.split("."), value: isList ? [value] : value };
+    });
+    try {
+      return editSettings(text, edits);
+    } catch (cause) {
+      const problem = isLegacy ? "is not valid JSON" : "does not have sleap-nn's sections";
+      throw new UsageError(`${file} ${problem}.`, { cause, kind: "bad_input" });
+    }
+  };
+  if (isLegacy) return { ...legacyProfile(text, file), edited };
   const { data_config: data, trainer_config: trainer } = localSettings(yamlValue(text, file), file);
   return {
     trainingLabels: data?.train_labels_path ?? [],
     validationLabels: data?.val_labels_path ?? [],
     trainer: trainer ?? {},
-    edited: (changes) => {
-      const edits = KEYS.flatMap(([name, keys]) => {
-        const value = changes[name];
-        if (value === undefined) return [];
-        const isList = value !== null && (name === "labels" || name === "validation");
-        const yaml = JSON.stringify(isList ? [value] : value);
-        return keys.map((key) => ({ path: key.split("."), yaml }));
-      });
-      return editConfig(text, edits, file);
-    },
+    edited,
   };
 }
 
-function legacyProfile(text: string, file: string): TrainingProfile {
+function legacyProfile(text: string, file: string): Omit<TrainingProfile, "edited"> {
   const decoded = decode(yamlValue(text, file), legacySchema);
   if (!decoded.ok) throw new UsageError(`${decoded.reason} (${file})`, { kind: "bad_input" });
   const { data, outputs } = decoded.value;
@@ -99,31 +99,5 @@ function legacyProfile(text: string, file: string): TrainingProfile {
     validationLabels: [data?.labels?.validation_labels ?? []].flat(),
     trainer: localSettings({ trainer_config }, file).trainer_config ?? {},
     ignoredRunName: outputs?.run_name,
-    edited: (changes) => {
-      const edited = KEYS.filter(([name]) => changes[name] !== undefined).reduce(
-        (config, [name, , key]) => withValue(config, key.split("."), changes[name]),
-        parseKeepingNumbers(text, file),
-      );
-      return JSON.stringify(edited, null, 4);
-    },
   };
-}
-
-/** sleap-nn refuses `1` for some keys that have `1.0`. */
-function parseKeepingNumbers(text: string, file: string): unknown {
-  try {
-    return JSON.parse(
-      text,
-      (_key: string, value: unknown, { source = "" }: { source?: string } = {}) =>
-        typeof value === "number" ? JSON.rawJSON(source) : value,
-    );
-  } catch (cause) {
-    throw new UsageError(`${file} is not valid JSON.`, { cause, kind: "bad_input" });
-  }
-}
-
-function withValue(section: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
-  if (key === undefined) return value;
-  const entries = z.record(z.string(), z.unknown()).safeParse(section).data ?? {};
-  return { ...entries, [key]: withValue(entries[key], rest, value) };
 }

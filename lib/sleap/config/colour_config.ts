@@ -1,8 +1,8 @@
 /** Makes a configuration convert its frames, so that grey and colour videos fit into one batch. */
 
 import { z } from "zod";
-import { readSettings } from "./legacy_config.ts";
-import { editYaml, readYaml, valueAt } from "./yaml_text.ts";
+import { editSettings, settingsIn } from "./legacy_config.ts";
+import { readYaml, valueAt } from "./yaml_text.ts";
 
 const PREPROCESSING = ["data_config", "preprocessing"];
 const backbonesSchema = z.object({
@@ -17,16 +17,10 @@ const backbonesSchema = z.object({
  * @param text A valid configuration.
  */
 export function withConversion(text: string, colour: "grey" | "colour"): string | undefined {
-  const read = readSettings(text);
-  if ("reason" in read) return undefined;
   const grey = [...PREPROCESSING, "ensure_grayscale"];
   const rgb = [...PREPROCESSING, "ensure_rgb"];
-  if (valueAt(read.value, grey) || valueAt(read.value, rgb)) return undefined;
-  const path = read.keyOf(colour === "grey" ? grey : rgb).split(".");
-  const edited = editYaml(text, [{ path, yaml: "true" }]);
-  const result = readYaml(edited);
-  // sleap-nn reads SLEAP 1.4's configurations only as JSON.
-  return read.isLegacy && "value" in result ? JSON.stringify(result.value, null, 2) : edited;
+  if ([grey, rgb].some((path) => valueAt(settingsIn(text), path))) return undefined;
+  return editSettings(text, [{ path: colour === "grey" ? grey : rgb, value: true }]);
 }
 
 /** Returns what a trained model takes, according to the configuration that sleap-nn saved with it. */

@@ -4,9 +4,12 @@
  */
 
 import { z } from "zod";
-import { readYaml, valueAt, type YamlFault, type YamlText } from "./yaml_text.ts";
+import { editYaml, readYaml, valueAt, type YamlFault, type YamlText } from "./yaml_text.ts";
 
-/** The keys that sleap-rtc reads, each with the key from which sleap-nn converts it. */
+/** TypeScript does not know `rawJSON` yet. */
+declare const JSON: typeof globalThis.JSON & { rawJSON(text: string): unknown };
+
+/** The keys that sleap-rtc reads or sets, each with the key from which sleap-nn converts it. */
 const KEYS = Object.entries({
   "data_config.train_labels_path": "data.labels.training_labels",
   "data_config.val_labels_path": "data.labels.validation_labels",
@@ -30,6 +33,8 @@ const KEYS = Object.entries({
   "trainer_config.max_epochs": "optimization.epochs",
   "trainer_config.train_data_loader.batch_size": "optimization.batch_size",
   "trainer_config.optimizer.lr": "optimization.initial_learning_rate",
+  "trainer_config.visualize_preds_during_training": "outputs.save_visualizations",
+  "trainer_config.keep_viz": "outputs.keep_viz_images",
 });
 const HEADS = ["model_config.head_configs", "model.heads"] as const;
 
@@ -51,8 +56,11 @@ export function readSettings(text: string): ConfigSettings | YamlFault {
     return { ...read, isLegacy: false, keyOf: (path) => path.join(".") };
   }
   const value = KEYS.reduce(
-    (settings, [key, legacy]) =>
-      withValue(settings, key.split("."), valueAt(read.value, legacy.split("."))),
+    (settings, [key, legacy]) => {
+      // sleap-nn's conversion skips a key that is null.
+      const given = valueAt(read.value, legacy.split(".")) ?? null;
+      return given === null ? settings : withValue(settings, key.split("."), given);
+    },
     withValue({}, HEADS[0].split("."), {}),
   );
   const lineOf = (path: readonly string[]) => read.lineOf(legacyKey(path).split("."));
@@ -65,6 +73,32 @@ export function settingsIn(text: string): unknown {
   return "value" in read ? read.value : undefined;
 }
 
+/**
+ * Sets some of sleap-nn's keys in a configuration of either format.
+ *
+ * @throws {Error} If a key does not fit the configuration, or one of SLEAP 1.4 is not valid JSON.
+ */
+export function editSettings(
+  text: string,
+  edits: readonly { readonly path: readonly string[]; readonly value: unknown }[],
+): string {
+  const read = readSettings(text);
+  if ("reason" in read || !read.isLegacy) {
+    return editYaml(text, edits.map(({ path, value }) => ({ path, yaml: JSON.stringify(value) })));
+  }
+  // The conversion on workers of earlier releases refuses `1` for a scale of `1.0`.
+  const config: unknown = JSON.parse(
+    text,
+    (_key: string, value: unknown, { source = "" }: { source?: string } = {}) =>
+      typeof value === "number" ? JSON.rawJSON(source) : value,
+  );
+  const edited = edits.reduce(
+    (all, { path, value }) => withValue(all, legacyKey(path).split("."), value),
+    config,
+  );
+  return JSON.stringify(edited, null, 2);
+}
+
 function legacyKey(path: readonly string[]): string {
   const name = path.join(".");
   const [key, legacy] = [...KEYS, HEADS].find(([key]) => `${name}.`.startsWith(`${key}.`)) ??
@@ -72,9 +106,7 @@ function legacyKey(path: readonly string[]): string {
   return legacy + name.slice(key.length);
 }
 
-/** sleap-nn's conversion skips a key that is null. */
 function withValue(section: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
-  if (value === undefined || value === null) return section;
   if (key === undefined) return value;
   const others = sectionSchema.parse(section);
   return { ...others, [key]: withValue(others[key], rest, value) };

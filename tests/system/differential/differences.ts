@@ -15,9 +15,13 @@ export const DIFFERENCES = [
   "One data set",
   "Grey and colour",
   "Packed videos",
+  "Several checkpoints",
   "Norpix videos",
   "`track` in the drop-in",
   "Predictions in the drop-in",
+  "`sleap-track` in the drop-in",
+  "Frames without animals",
+  "`sleap-train` in the drop-in",
 ] as const;
 /** One of them. */
 export type Difference = typeof DIFFERENCES[number];
