@@ -5,6 +5,7 @@ import { globSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { EXPORT_FORMATS } from "../../../lib/sleap/runner/prediction_export.ts";
+import { isExportedFile } from "../../../lib/sleap/runner/result_files.ts";
 import { lacks } from "../../requirements.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
@@ -94,7 +95,10 @@ Deno.test("e2e: every kind of stage runs in the sandbox, and a model is as accur
     }
     deepEqual([accuracy.labelled_frames, accuracy.learnt_frames], [6, 0]);
     doesNotMatch(String(warnings), /accuracy/);
-    equal(files.length, 1 + EXPORT_FORMATS.length);
+    equal(
+      files.filter(({ path }: { path: string }) => isExportedFile(path)).length,
+      EXPORT_FORMATS.length,
+    );
     const learnt = await run("track train.slp --only user --model trained --output b");
     match(learnt.warnings.join(), /trained on 24 of the 24 labelled frames/);
 
