@@ -7,7 +7,8 @@
  *     imitates such an error therefore runs twice.
  *  3. A run that fails while a mount with its inputs is away, or from losing one, ends as lost too.
  *  4. So does a run that exceeds a disk quota of which waiting tasks had taken a part.
- *  5. Any other failure is final.
+ *  5. So does a run whose trainer is killed, until it has been killed again and again.
+ *  6. Any other failure is final.
  */
 
 import { QUOTA_ADVICE } from "../base/disk_shortage.ts";
@@ -31,7 +32,13 @@ import type { TrainerWatch } from "./trainer/trainer_watch.ts";
 
 /** Maximum runs of a task that obstacles can cause. An always empty mount would otherwise use all. */
 const OBSTACLE_RUNS_MAX = 5;
+/**
+ * The run from which a job that has already moved fails if its trainer is killed. Higher: a job that
+ * needs too much memory exhausts it more often.
+ */
+const KILLED_RUNS_MAX = 3;
 const CROWDED = "waiting jobs had filled the worker's disk quota";
+const KILLED_ADVICE = "the worker has probably run out of memory; its system log would say so";
 /** How a call fails if its network share was disconnected. The share may be back by then. */
 const DISCONNECTED =
   /Transport endpoint is not connected|Stale (NFS )?file handle|Host is down|Software caused connection abort/;
@@ -66,6 +73,12 @@ export async function reviewRun(
     }
     remark(`The job will run again, because ${CROWDED}`);
     return { type: "lost", reason: CROWDED };
+  }
+  if (verdict.isKilled) {
+    if (!mayRepeatKilled(spec)) return failed(exitCode, `${reason} (${KILLED_ADVICE})`);
+    remark("The job will run again, because its trainer was killed");
+    // Another worker may have more memory.
+    return { type: "lost", reason, suspect: self };
   }
   const fault: MachineFault | undefined = verdict.isReaderCrash
     ? { part: "worker", quote: errorQuote(reason), advice: READER_ADVICE }
@@ -108,6 +121,12 @@ async function outageDuring(
 
 function mayRepeat({ run }: JobSpec): boolean {
   return (run?.number ?? Infinity) < Math.min(run?.terms?.runs_max ?? RUNS_MAX, OBSTACLE_RUNS_MAX);
+}
+
+/** A job that has only been evicted so far gets another run, however many it has had. */
+function mayRepeatKilled({ run }: JobSpec): boolean {
+  if (run === undefined || run.number >= (run.terms?.runs_max ?? RUNS_MAX)) return false;
+  return run.number < KILLED_RUNS_MAX || !hasMoved(run);
 }
 
 /** Keepers of earlier releases do not say why they restart a job. */

@@ -95,6 +95,29 @@ for (const [what, reason, spec, wanted, isFaulty = false] of runs) {
   });
 }
 
+const kills: [string, Partial<JobSpec>, wanted: RegExp][] = [
+  ["for the first time", movable(), /^lost box killed$/],
+  ["for the second time", MOVED, /^lost box killed$/],
+  ["for the third time", movable({ number: 3, suspects: ["box"] }), /^failed killed .*memory/],
+  ["after many evictions", movable({ number: 12 }), /^lost box killed$/],
+  ["in its last run", movable({ number: 30 }), /^failed killed .*memory/],
+  ["without failover", movable({}, 1), /^failed killed .*memory/],
+];
+for (const [what, spec, wanted] of kills) {
+  Deno.test(`a trainer is killed ${what}`, async () => {
+    const verdict = await reviewRun({
+      spec: { ...TRAINING, ...spec },
+      inputs: () => Promise.resolve(undefined),
+      slots: [0],
+      gpuUuids: ["GPU-0"],
+      verdict: { type: "failed", exitCode: 137, reason: "killed", isKilled: true },
+      remark: () => {},
+    }, { self: peerIdSchema.parse("box"), mounts: MountTable.none, watch: undefined });
+    const suspect = verdict.type === "lost" ? ` ${verdict.suspect}` : "";
+    match(`${verdict.type}${suspect} ${"reason" in verdict && verdict.reason}`, wanted);
+  });
+}
+
 Deno.test("a crash of the worker's reader moves the job, and is known by its code", async () => {
   const review = (code: object) =>
     reviewRun({

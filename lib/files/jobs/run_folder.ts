@@ -47,8 +47,8 @@ export type StopRequest = z.infer<typeof stopRequestSchema>;
 const REQUESTS_NAME = "asked";
 const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
 
-/** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
-export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | `device_${string}`;
+/** What the worker has learned about a run, such as the steps by which it gives up its GPUs. Each is an empty file. */
+export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | "terminated" | `device_${string}`;
 
 /** What an ended run had left behind when it was last checked. */
 const leftoverSchema = z.object({ reason: z.string() });

@@ -33,7 +33,7 @@ import {
 import { activityOf } from "../core/jobs/activity.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
-import { failed } from "../core/jobs/verdict.ts";
+import { WORKER_STOPPED } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
@@ -203,7 +203,7 @@ export class JobExecutor {
   /** Ends the jobs, or leaves them running for the worker's next start. */
   async stop(how: ShutdownMode): Promise<void> {
     this.#stopped.abort();
-    for (const end of this.#reviews.values()) end(failed(null, "The worker was stopped"));
+    for (const end of this.#reviews.values()) end(WORKER_STOPPED);
     const runs = [...this.#runs.values()];
     for (const run of runs) {
       if (how === "end_job") run.end("quit");

@@ -5,7 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
-import type { PrintedLine, RunEnd, StopRequest } from "../../files/jobs/run_folder.ts";
+import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
@@ -32,7 +32,7 @@ import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { digestVariables } from "../../sleap/runner/warm_command.ts";
-import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
+import { failed, TERMINATED, verdictByEnd, verdictByResults, WORKER_STOPPED } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import { locksOfPrograms } from "../trainer/managed_trainers.ts";
@@ -53,6 +53,12 @@ const LEFT_OUT_NAME_MAX = 200;
 
 /** Maximum types of device in a verdict. Shards may differ in theirs. */
 const DEVICES_MAX = 3;
+
+/**
+ * Lightning logs this at SIGTERM, and then exits with code 0. The entry programs correct that code, but
+ * a trainer behind a wrapper script has none.
+ */
+const SIGTERM_NOTICE = /\bReceived SIGTERM: \d+$/;
 
 /** Callbacks for a run's events. */
 export interface JobRunHandlers {
@@ -144,7 +150,7 @@ export class JobRun {
 
   /**
    * Detaches from the trainer, which keeps running, and resolves `verdict` to `undefined`. A run
-   * whose trainer has not started fails instead.
+   * whose trainer has not started is lost instead.
    */
   leave(): void {
     this.#isLeft = true;
@@ -280,6 +286,7 @@ export class JobRun {
           if (request !== undefined) return handlers.askedForMemory(request);
           const device = job.deviceIn?.(line.text);
           if (device !== undefined) this.#noteDevice(device);
+          if (SIGTERM_NOTICE.test(line.text)) this.#mark("terminated");
           handlers.printed(line, reported);
         },
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, reported) => {
@@ -298,16 +305,18 @@ export class JobRun {
    * wrapper script gets that far, because the entry programs check the GPU first.
    */
   #noteDevice(device: string): void {
-    const { executables, handlers } = this.#options;
-    const { run } = this.#folder;
-    const isFallback = device === "cpu" && gpuCount(executables) > 0 && this.#needsGpu &&
-      !run.hasMark("gpu_unneeded");
-    try {
-      run.writeMark(isFallback ? "ignored_gpu" : `device_${device}`);
-    } catch (error) {
-      handlers.warned(`Cannot record the job's device: ${errorMessage(error)}`);
-    }
+    const isFallback = device === "cpu" && gpuCount(this.#options.executables) > 0 &&
+      this.#needsGpu && !this.#folder.run.hasMark("gpu_unneeded");
+    this.#mark(isFallback ? "ignored_gpu" : `device_${device}`);
     if (isFallback) this.end("quit");
+  }
+
+  #mark(mark: RunMark): void {
+    try {
+      this.#folder.run.writeMark(mark);
+    } catch (error) {
+      this.#options.handlers.warned(`Cannot record the trainer's state: ${errorMessage(error)}`);
+    }
   }
 
   /** The line may be read before the trainer's ID is known, and again after a restart. */
@@ -322,7 +331,7 @@ export class JobRun {
     if (this.#stopRequest === "cancel" || this.#stopRequest === "stop") {
       return { type: "cancelled" };
     }
-    return failed(null, "The worker was stopped");
+    return WORKER_STOPPED;
   }
 
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
@@ -340,7 +349,8 @@ export class JobRun {
     if (request !== "cancel" && this.#folder.run.hasMark("ignored_gpu")) {
       return failed(null, CPU_FALLBACK);
     }
-    const judged = verdictByEnd(end, request);
+    const isTerminated = end.type === "exited" && this.#folder.run.hasMark("terminated");
+    const judged = verdictByEnd(isTerminated ? { ...end, exit_code: TERMINATED } : end, request);
     const change = judged.type === "cancelled"
       ? undefined
       : await this.#options.trainerChanges?.check(spec);

@@ -26,6 +26,7 @@ import {
   RERUN_NOTICE,
   stoppedNotice,
 } from "../../sleap/runner/stage_title.ts";
+import { TERMINATED } from "../core/jobs/verdict.ts";
 import { appendOutcome } from "./outcome_file.ts";
 import { relayOutput, retryPreparer, type StageOutput } from "./stage_attempt.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
@@ -60,11 +61,13 @@ const SETTLE_MS = 250;
 /** Shells report death by a signal as this value plus the signal's number. */
 const SIGNALLED = 128;
 const SIGNAL_NUMBERS: Readonly<Record<string, number>> = { SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };
+/** The signals that end a whole job. */
+const ENDING_SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
 
 /**
  * Runs the stages in the file at `plan`. Returns the exit code of the first required one that
  * failed. Signals reach the running stage through the process group; after one, only cleanup stages
- * start.
+ * start. If a signal that no stop request explains leaves work undone, the exit code is SIGTERM's.
  *
  * @throws {Error} If the plan or one of its programs is missing.
  */
@@ -78,8 +81,7 @@ export async function runStages(
   if (!decoded.ok) throw new Error(`Cannot read the job's stages from ${plan}: ${decoded.reason}`);
   let isEnding = false;
   const onSignal = () => isEnding = true;
-  const signals = ["SIGINT", "SIGTERM"] as const;
-  for (const signal of signals) Deno.addSignalListener(signal, onSignal);
+  for (const signal of ENDING_SIGNALS) Deno.addSignalListener(signal, onSignal);
   try {
     let exitCode = 0;
     let isOver = false;
@@ -91,6 +93,7 @@ export async function runStages(
     for (const [index, stage] of stages.entries()) {
       const { title, is_cleanup: isCleanup, optional, stop_files: stopFiles } = stage;
       if (isOver && !isCleanup) {
+        if (isEnding && !isAskedToStop()) exitCode = TERMINATED;
         if (optional?.warnings !== undefined && exitCode === 0) {
           await reportLoss(optional, out);
         }
@@ -118,7 +121,9 @@ export async function runStages(
       }
       exitCode = signal === null ? code : SIGNALLED + (SIGNAL_NUMBERS[signal] ?? 0);
       // A signal to the whole job, as at a time limit, still ends it, so that it can run again.
-      const isInterrupted = ["SIGINT", "SIGTERM"].includes(signal ?? "") && !isAskedToStop();
+      const isSignalled = ENDING_SIGNALS.some((one) => one === signal) || code === TERMINATED;
+      const isInterrupted = (isEnding || isSignalled) && !isAskedToStop();
+      if (isInterrupted && exitCode !== 0) exitCode = TERMINATED;
       if (optional !== undefined && exitCode !== 0 && !isInterrupted) {
         await reportLoss(optional, out, signal ?? code);
         exitCode = 0;
@@ -131,7 +136,7 @@ export async function runStages(
     }
     return exitCode;
   } finally {
-    for (const signal of signals) Deno.removeSignalListener(signal, onSignal);
+    for (const signal of ENDING_SIGNALS) Deno.removeSignalListener(signal, onSignal);
   }
 }
 

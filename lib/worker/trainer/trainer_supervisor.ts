@@ -31,8 +31,8 @@ import { TrainerOutput } from "./trainer_output.ts";
 
 /**
  * How long to wait for a signal after the trainer fails. A signal sent to both of us may arrive
- * after its exit. Higher: failures are reported later; lower: a machine shutdown marks trainings as
- * failed, not stopped.
+ * after its exit. Higher: failures are reported later; lower: a shutdown fails a trainer that answers
+ * the signal with an error.
  */
 const SIGNAL_WAIT_MS = 500;
 /** Grace period for the trainer's remaining children, from its exit to SIGKILL. */

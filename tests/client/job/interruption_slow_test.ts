@@ -187,7 +187,7 @@ test(
   },
 );
 
-test("a worker that shuts down cleanly reports the job's failure", WAITS, async (scene) => {
+test("a worker that shuts down cleanly reports the run as lost", WAITS, async (scene) => {
   const { signaling, worker, request } = scene;
   let stopping: Promise<void> | undefined;
   const watch = (event: SubmissionEvent) => {
@@ -196,7 +196,8 @@ test("a worker that shuts down cleanly reports the job's failure", WAITS, async 
   const error = await endOf(submit(signaling, { ...request, watch }));
   await stopping;
   ok(error instanceof Failure, String(error));
-  deepEqual([error.kind, error.message], ["job_failed", "The worker was stopped"]);
+  equal(error.kind, "job_failed");
+  match(error.message, /was lost: The worker was stopped/);
 });
 
 test(

@@ -58,7 +58,7 @@ const TRACKING: JobSpec = {
   run_name: "fly",
   models: ["models/0"],
 };
-const STOPPED: Verdict = { type: "failed", exitCode: null, reason: "The worker was stopped" };
+const STOPPED: Verdict = { type: "lost", reason: "The worker was stopped" };
 const ends: [string, (run: JobRun) => void, Verdict][] = [
   ["cancelled", (run) => run.end("cancel"), { type: "cancelled" }],
   ["ended with its worker", (run) => run.end("quit"), STOPPED],
@@ -131,6 +131,29 @@ Deno.test({
       equal(await isTrainerInUse(installation), false);
     }),
 });
+
+const terminations: [what: string, script: string][] = [
+  ["dies of SIGTERM", "kill -TERM $$"],
+  ["answers SIGTERM as Lightning does", "echo '[rank: 0] Received SIGTERM: 15' >&2"],
+];
+for (const [what, script] of terminations) {
+  Deno.test(`job run: a trainer that ${what} is lost, although only it got the signal`, {
+    ignore: Deno.build.os === "windows",
+  }, () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const trainer = join(folder, "sleap-nn");
+      const text = `#!/bin/sh\ntouch '${job.output}/best.ckpt'\n${script}\n`;
+      await Deno.writeTextFile(trainer, text, { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      deepEqual(await startRun(job, SPEC, { labels, trainer, prepare }).verdict, {
+        type: "lost",
+        reason: "The trainer was ended by SIGTERM",
+      });
+    }));
+}
 
 const devices: [device: string, gpuUuids: string[], wanted: string][] = [
   ["cuda:0", ["GPU-a"], "cuda"],

@@ -81,8 +81,8 @@ test("a worker that stops while it trains ends the trainer, and says so", WAITS,
   await client.run(ONE);
   await client.next("job_log");
   await lab.service.stop();
-  match((await client.next("job_failed")).reason, /The worker was stopped/);
-  equal(lab.events(ONE).at(-1), "job_failed");
+  match((await client.next("job_lost")).reason, /The worker was stopped/);
+  equal(lab.events(ONE).at(-1), "job_lost");
   equal(lab.statuses.at(-1), "draining");
   await client.reserve(TWO);
   equal((await client.next("job_refused")).code, "closed");

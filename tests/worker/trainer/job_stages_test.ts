@@ -87,6 +87,18 @@ const runs: [string, (folder: string) => string[], number, string[]][] = [
     [],
   ],
   [
+    "nor does one that catches the signal",
+    (folder) => ["exit 143 # optional", `touch ${folder}/b`],
+    143,
+    [],
+  ],
+  [
+    "a signal between two stages does not make the job look finished",
+    (folder) => [`touch ${folder}/a; kill -TERM $PPID`, `touch ${folder}/b`],
+    143,
+    ["a"],
+  ],
+  [
     "no stage runs after a killed one",
     (folder) => ["kill -KILL $$", `echo b > ${folder}/b`],
     137,
@@ -169,6 +181,7 @@ test("a stopped stage can exit cleanly, and no later stage starts", async (folde
   const { executable, leading } = selfCommand();
   const child = new Deno.Command(executable, {
     args: [...leading, "job-stages", "--plan", plan],
+    env: { [STOP_REQUEST_VARIABLE]: join(folder, "stop") },
     stdin: "null",
     stdout: "null",
     stderr: "null",
@@ -176,6 +189,7 @@ test("a stopped stage can exit cleanly, and no later stage starts", async (folde
   }).spawn();
   try {
     await until("the first stage", () => existsSync(join(folder, "up")));
+    await Deno.writeTextFile(join(folder, "stop"), "");
     Deno.kill(-child.pid, "SIGINT");
   } catch (error) {
     Deno.kill(-child.pid, "SIGKILL");
@@ -184,7 +198,7 @@ test("a stopped stage can exit cleanly, and no later stage starts", async (folde
     equal((await child.status).code, 0);
   }
   const names = (await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).toSorted();
-  deepEqual(names, ["kept", "stages.json", "up"]);
+  deepEqual(names, ["kept", "stages.json", "stop", "up"]);
 });
 
 test("a model that ignores its stop request is ended with its children", async (folder) => {

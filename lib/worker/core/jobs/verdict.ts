@@ -7,6 +7,26 @@ import type { Verdict } from "../slot/slot_input.ts";
 /** Maximum length of the reason in `job_failed`. */
 const REASON_LENGTH_MAX = 1_000;
 
+/** The exit code after SIGTERM. */
+export const TERMINATED = 143;
+/** The exit code after SIGKILL. */
+const KILLED = 137;
+/**
+ * The exit codes of a program that the system has told to end. Trainers that catch the signal, and
+ * the shells and sandboxes around them, exit with the same codes as one that dies of it.
+ */
+const TERMINATIONS: ReadonlyMap<number, string> = new Map([
+  [129, "SIGHUP"],
+  [TERMINATED, "SIGTERM"],
+  // DBG_TERMINATE_PROCESS, STATUS_CONTROL_C_EXIT and STATUS_DLL_INIT_FAILED_LOGOFF.
+  [0x40010004, "Windows"],
+  [0xC000013A, "Windows"],
+  [0xC000026B, "Windows"],
+]);
+
+/** The verdict of a run that ends because its worker or its machine shuts down. */
+export const WORKER_STOPPED: Verdict = { type: "lost", reason: "The worker was stopped" };
+
 /** How a trainer ended, according to its supervisor. */
 export type TrainerEnd =
   | {
@@ -35,7 +55,8 @@ export function failed(exitCode: number | null, reason: string): Verdict & { typ
 
 /**
  * Returns the verdict, or `Finished` if it depends on the results. The exit code of a trainer that
- * was asked to stop is ignored.
+ * was asked to stop is ignored. A shutdown may reach the trainer before its supervisor, so the trainer's
+ * own exit is enough to show one.
  *
  * @param request How the job was asked to end early; `quit` if the worker shut down.
  */
@@ -44,7 +65,7 @@ export function verdictByEnd(
   request: EndRequest | "quit" | undefined,
 ): Verdict | Finished {
   if (request === "cancel") return { type: "cancelled" };
-  if (request === "quit") return failed(null, "The worker was stopped");
+  if (request === "quit") return WORKER_STOPPED;
   switch (end.type) {
     case "broken":
       return failed(null, end.reason);
@@ -54,9 +75,12 @@ export function verdictByEnd(
       const { exit_code: exitCode, signal, complaint } = end;
       const isStoppedEarly = request === "stop";
       if (exitCode === 0 || isStoppedEarly) return { type: "finished", exitCode, isStoppedEarly };
+      const cause = TERMINATIONS.get(exitCode >>> 0);
+      if (cause !== undefined) return { type: "lost", reason: `The trainer was ended by ${cause}` };
       const ended = signal === null ? `exited with code ${exitCode}` : `was killed by ${signal}`;
       const last = complaint === "" ? "" : `. Last error: ${complaint}`;
-      return failed(exitCode, `The trainer ${ended}${last}`);
+      const failure = failed(exitCode, `The trainer ${ended}${last}`);
+      return exitCode === KILLED ? { ...failure, isKilled: true } : failure;
     }
     default:
       return end satisfies never;

@@ -38,8 +38,10 @@ export type Verdict =
     readonly isUnreadable?: true;
     /** Set if the worker's own reader of labels has crashed. */
     readonly isReaderCrash?: true;
+    /** Set if the trainer died of SIGKILL, which the system also sends when memory runs out. */
+    readonly isKilled?: true;
   }
-  /** The exit was not observed, or its error points to the GPU or worker `suspect`. */
+  /** The system ended it, its exit was not observed, or the GPU or worker `suspect` seems at fault. */
   | { readonly type: "lost"; readonly reason: string; readonly suspect?: string };
 
 /** What can block a slot: a job's leftovers, maintenance, a trainer self-test, or being a pool. */

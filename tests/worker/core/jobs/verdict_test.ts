@@ -17,6 +17,9 @@ const exited = (exit_code: number, complaint = "", signal: string | null = null)
 const failed = (exitCode: number | null, reason: string): Verdict => {
   return { type: "failed", exitCode, reason };
 };
+const endedBy = (cause: string): Verdict => {
+  return { type: "lost", reason: `The trainer was ended by ${cause}` };
+};
 const done = (isStoppedEarly: boolean): Verdict => {
   return { type: "done", results: RESULTS, isStoppedEarly };
 };
@@ -42,8 +45,32 @@ const cases: [string, TrainerEnd, Request, string | undefined, Verdict][] = [
     exited(137, "", "SIGKILL"),
     undefined,
     undefined,
-    failed(137, "The trainer was killed by SIGKILL"),
+    { type: "failed", exitCode: 137, reason: "The trainer was killed by SIGKILL", isKilled: true },
   ],
+  [
+    "one that crashes",
+    exited(139, "", "SIGSEGV"),
+    undefined,
+    undefined,
+    failed(139, "The trainer was killed by SIGSEGV"),
+  ],
+  [
+    "one that dies of SIGTERM",
+    exited(143, "", "SIGTERM"),
+    undefined,
+    undefined,
+    endedBy("SIGTERM"),
+  ],
+  ["one that catches SIGTERM", exited(143, "Bye"), undefined, undefined, endedBy("SIGTERM")],
+  ["one whose session ends", exited(129, "", "SIGHUP"), undefined, undefined, endedBy("SIGHUP")],
+  [
+    "one on a Windows that shuts down",
+    exited(1073807364),
+    undefined,
+    undefined,
+    endedBy("Windows"),
+  ],
+  ["one whose console closes", exited(-1073741510), undefined, undefined, endedBy("Windows")],
   ["one that was asked to stop, however it ends", exited(5), "stop", undefined, done(true)],
   [
     "one that was asked to stop before it had a model",
@@ -60,7 +87,7 @@ const cases: [string, TrainerEnd, Request, string | undefined, Verdict][] = [
     exited(0),
     "quit",
     undefined,
-    failed(null, "The worker was stopped"),
+    { type: "lost", reason: "The worker was stopped" },
   ],
   [
     "one whose exit was not observed",
