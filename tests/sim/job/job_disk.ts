@@ -103,6 +103,11 @@ export class JobDisk {
     this.#folders.delete(jobId);
   }
 
+  /** Simulates a shutdown's SIGTERM to every trainer. */
+  terminateTrainers(): void {
+    for (const { trainer } of this.#folders.values()) trainer?.terminate();
+  }
+
   /** Simulates a power cut: the folders survive, and all trainers are lost. */
   losePower(): void {
     for (const { trainer } of this.#folders.values()) trainer?.lose();

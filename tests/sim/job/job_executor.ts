@@ -11,6 +11,7 @@ import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import {
+  TERMINATED,
   type TrainerEnd,
   verdictByEnd,
   verdictByResults,
@@ -18,7 +19,7 @@ import {
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { JobFolder } from "./job_disk.ts";
-import { JobTrainer } from "./job_trainer.ts";
+import { FAILURE_CODE, JobTrainer } from "./job_trainer.ts";
 
 /**
  * The longest time to prepare the inputs, and the longest delay in noticing the trainer's output.
@@ -127,5 +128,7 @@ export class JobExecutor {
 /** Returns the exit record that the trainer's supervisor would write. */
 function endOf({ state }: JobTrainer): TrainerEnd {
   if (state === "lost") return { type: "lost", reason: "Its supervisor was killed" };
-  return { type: "exited", exit_code: state === "ended_well" ? 0 : 1, signal: null, complaint: "" };
+  const exited = { type: "exited", signal: null, complaint: "" } as const;
+  if (state === "terminated") return { ...exited, exit_code: TERMINATED };
+  return { ...exited, exit_code: state === "ended_well" ? 0 : FAILURE_CODE };
 }

@@ -5,6 +5,7 @@
 
 import type { JobId } from "../../../lib/base/id.ts";
 import { below, type Random } from "../../../lib/base/random.ts";
+import type { StopRequest } from "../../../lib/files/jobs/run_folder.ts";
 import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { Timeline } from "../base/timeline.ts";
 
@@ -14,7 +15,10 @@ export type TrainerWord =
   | { readonly type: "line"; readonly text: string };
 
 /** `lost` means that the trainer is gone and its supervisor recorded no exit. */
-export type TrainerState = "runs" | "ended_well" | "ended_badly" | "lost";
+export type TrainerState = "runs" | "ended_well" | "ended_badly" | "terminated" | "lost";
+
+/** The exit code of a trainer that fails by itself. */
+export const FAILURE_CODE = 1;
 
 const EPOCHS_MAX = 6;
 const EPOCH_MS_MIN = 100;
@@ -30,7 +34,7 @@ export class JobTrainer {
   readonly #words: TrainerWord[] = [];
   readonly #epochs: number;
   #state: TrainerState = "runs";
-  #stopRequest: EndRequest | undefined;
+  #stopRequest: StopRequest | undefined;
   #changed = () => {};
 
   constructor(jobId: JobId, timeline: Timeline, random: Random) {
@@ -50,8 +54,8 @@ export class JobTrainer {
     return this.#state;
   }
 
-  /** The owner's request to end. It is stored, so a restarted worker reads it too. */
-  get stopRequest(): EndRequest | undefined {
+  /** The request to end. It is stored, so a restarted worker reads it too. */
+  get stopRequest(): StopRequest | undefined {
     return this.#stopRequest;
   }
 
@@ -72,6 +76,13 @@ export class JobTrainer {
   /** Kills the trainer together with its supervisor, as a power cut does. */
   lose(): void {
     this.#over("lost");
+  }
+
+  /** Sends SIGTERM, as a shutdown does. Its supervisor may get the signal too late to record that. */
+  terminate(): void {
+    if (this.#state !== "runs") return;
+    if (this.#random.next() < 0.5) this.#stopRequest ??= "quit";
+    this.#over("terminated");
   }
 
   #train(epoch: number): void {

@@ -1,5 +1,5 @@
 /**
- * Simulates jobs under the real `TaskScheduler`, in a room whose machines crash, pause, fill up, are
+ * Simulates jobs under the real `TaskScheduler`, in a room whose machines crash, reboot, pause, fill up, are
  * wiped and are partitioned. After the faults, the room must finish its work without the owners, and
  * then converge with them. The invariants are in `plan_referee.ts`.
  */
@@ -32,7 +32,7 @@ const CALM_S_MAX = 2_400;
 /** A run that starts or ends renews its job's deadline, but a room without faults needs few runs. */
 const DEADLINES_MAX = 3;
 const FAULTS = [
-  ...["crash", "crash", "fuse", "fuse", "power", "blackout", "pause"],
+  ...["crash", "crash", "fuse", "fuse", "power", "reboot", "blackout", "pause"],
   ...["partition", "cut", "link", "disk", "laptop"],
 ] as const;
 /** For each task of a job, the numbers of the tasks that it depends on. */
@@ -332,6 +332,9 @@ class PlanWorld implements ReplacedWorld {
           this.crash(one, { isKilled: true });
         }
         return;
+      case "reboot":
+        return this.#hosts(({ traits }) => traits.machine === host.traits.machine)
+          .forEach((one) => this.#shutDown(one));
       case "blackout":
         return room.hosts.forEach((one) => this.crash(one, { isKilled: true }));
       case "laptop":
@@ -361,6 +364,19 @@ class PlanWorld implements ReplacedWorld {
       default:
         fault satisfies never;
     }
+  }
+
+  /** Ends a host's trainer and its process, in either order. Unlike a power cut, that loses no write. */
+  #shutDown(host: SimHost): void {
+    const { room } = this;
+    const endTrainer = () => host.work && "host" in host.work && room.endRun(host.work, "lost");
+    const endAll = () => {
+      this.crash(host);
+      endTrainer();
+    };
+    if (room.oneIn(2)) return endAll();
+    endTrainer();
+    host.after(room.between(0, 3_000), () => this.#isTroubled && endAll());
   }
 
   /** One keeper reaches its quota, or all do at once, as in a shared home folder. */

@@ -15,6 +15,7 @@ import type { JobWorld } from "./job_world.ts";
 const RESTART_MS_MAX = 8_000;
 /** The downtime of a machine that needs repair, which is longer than clients try to reconnect. */
 const REPAIRED_MS = 60_000;
+const SHUTDOWN_MS_MAX = 200;
 const GPU_FAULT_MS_MAX = 20_000;
 /** A client's link. Newer links have higher numbers. */
 export interface ClientLink {
@@ -88,6 +89,16 @@ export class JobWorker {
     const { random, timeline } = this.#world;
     const awayMs = random.next() < 0.1 ? REPAIRED_MS : below(RESTART_MS_MAX, random);
     timeline.after(100 + awayMs, () => this.begin());
+  }
+
+  /** Shuts the machine down and starts it again. The worker may or may not see its trainers end. */
+  reboot(): void {
+    const { random, timeline } = this.#world;
+    this.#disk.terminateTrainers();
+    timeline.after(
+      random.next() < 0.5 ? 0 : below(SHUTDOWN_MS_MAX, random),
+      () => this.crash(true),
+    );
   }
 
   /** Asks the process to drain. */

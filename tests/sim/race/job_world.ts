@@ -1,6 +1,6 @@
 /**
  * Simulates fifty clients that race for the slots of ten workers, three of which have several GPUs.
- * Links stall and break, clients and workers crash, workers drain, trainers are killed and GPUs
+ * Links stall and break, clients and workers crash, workers drain and reboot, trainers are killed and GPUs
  * fail. The invariants are in `job_referee.ts`.
  */
 
@@ -118,6 +118,7 @@ export class JobWorld {
       else if (what < 0.35) worker?.drain();
       else if (what < 0.5) worker?.killTrainer();
       else if (what < 0.65) worker?.failGpu();
+      else if (what < 0.75) worker?.reboot();
       else pick(this.#clients, this.random)?.crash();
       this.#trouble();
     });

@@ -15,6 +15,7 @@
  *    a finished job.
  * 9. A draining worker exits soon after its last job ends, and not before.
  * 10. At rest, every slot is free, every started job has a verdict, and no worker is draining.
+ * 11. A job fails only if its trainer has failed by itself.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -28,6 +29,7 @@ import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
 import { LEASE_MS } from "../../../lib/worker/core/slot/slot.ts";
 import type { SimTime } from "../base/timeline.ts";
+import { FAILURE_CODE } from "../job/job_trainer.ts";
 import type { JobWatcher, WatchedJobService } from "../job/job_watcher.ts";
 import { JobGrants } from "./job_grants.ts";
 import { checkRoomState, checkShown } from "./shown_slots.ts";
@@ -224,14 +226,17 @@ export class JobReferee implements JobWatcher {
     if (count > WAKES_MAX) throw new Violation(`${service.name} is woken all the time`);
   }
 
-  /** Treats any message from a client as a keepalive. */
+  /** Treats any message from a client as a keepalive. A reservation counts again once it is examined. */
   #hear(service: WatchedJobService, input: JobInput): void {
     if (input.type === "woke") return this.#checkPace(service);
     this.#grants.hear(service, input);
     const isSign = ["client_inquired", "client_said", "client_sent"].includes(input.type);
-    if (!isSign || !("client" in input)) return;
+    const sender = isSign && "client" in input ? input.client : undefined;
+    const isReserving = input.type === "examined" && input.asked.request.type === "job_reserve";
+    const client = isReserving ? input.asked.client : sender;
+    if (client === undefined) return;
     for (const holder of this.#holdersAt(service).values()) {
-      if (holder.client === input.client) holder.aliveAt = this.#now();
+      if (holder.client === client) holder.aliveAt = this.#now();
     }
   }
 
@@ -272,6 +277,9 @@ export class JobReferee implements JobWatcher {
     }
     if (event.type === "job_metric" && event.epoch.epoch !== told.epochs++) {
       throw new Violation(`${word} for epoch ${event.epoch.epoch}, not ${told.epochs - 1}`);
+    }
+    if (event.type === "job_failed" && event.exit_code !== FAILURE_CODE) {
+      throw new Violation(`${word}, although its trainer has not failed: ${event.reason}`);
     }
     told.events.push(event);
     if (event.type === "job_lost") this.#tally.lost++;

@@ -2,7 +2,7 @@
 
 import { below, type Random, SeededRandom, shuffle } from "../../../lib/base/random.ts";
 import { choose, type Draft, insertBlocks } from "./draft.ts";
-import { addRoutines } from "./routines.ts";
+import { addReboot, addRoutines } from "./routines.ts";
 import {
   type Action,
   isBatchJob,
@@ -146,12 +146,14 @@ const PLAIN_SEEDS = [3831, 2261, 1123, 232, 282, 302];
  */
 export const PINNED_SEEDS = [...PLAIN_SEEDS, 62223, 62201, 802, 521];
 
-/** Returns the day of a seed. Its routines have their own random stream. */
+/** Returns the day of a seed. Its routines have their own random stream, and a pinned day has no reboot. */
 export function generateDay(seed: number): Schedule {
   const plain = drawIncidents(new SeededRandom(seed));
-  const { workers, newcomers, notifiers, jobs, blocks, lateSteps } = PLAIN_SEEDS.includes(seed)
-    ? plain
-    : addRoutines(plain, new SeededRandom(~seed));
+  const random = new SeededRandom(~seed);
+  const usual = PLAIN_SEEDS.includes(seed) ? plain : addRoutines(plain, random);
+  const { workers, newcomers, notifiers, jobs, blocks, lateSteps } = PINNED_SEEDS.includes(seed)
+    ? usual
+    : addReboot(usual, random);
   const steps = blocks.flat().filter((step) => step.on !== "clock" || step.seconds > 0);
   return { seed, workers, newcomers, notifiers, jobs, steps, lateSteps };
 }

@@ -1,16 +1,19 @@
 /** The computers of a day. Each has its own key, processes and disk. */
 
 import { join, relative } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Lab } from "../../../lib/demo/lab/lab.ts";
 import type { Program } from "../../../lib/demo/lab/program.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import { waitFor } from "../harness/condition.ts";
-import { processesOf } from "../harness/process_table.ts";
+import { processesOf, type ProcessRow } from "../harness/process_table.ts";
 import { Disk } from "./disks.ts";
 import { filesBelow } from "./project.ts";
 
 /** For a worker to start or to leave, on a busy machine. */
 const WORKER_MS = 60_000;
+/** Between the signals of a shutdown. It is longer than a supervisor waits for its own. */
+const SHUTDOWN_GAP_MS = 1_000;
 
 /** Any computer. */
 export class Machine {
@@ -45,24 +48,25 @@ export class Machine {
   }
 
   pause(): void {
-    this.#signal("SIGSTOP");
+    this.signal("SIGSTOP");
     this.isPaused = true;
   }
 
   resume(): void {
-    if (this.isPaused) this.#signal("SIGCONT");
+    if (this.isPaused) this.signal("SIGCONT");
     this.isPaused = false;
   }
 
   /** Kills all its processes. They are stopped first, so that none sees another die. */
   async powerOff(): Promise<void> {
     this.pause();
-    await waitFor(`the end of ${this.name}'s processes`, () => this.#signal("SIGKILL") === 0);
+    await waitFor(`the end of ${this.name}'s processes`, () => this.signal("SIGKILL") === 0);
     this.isPaused = false;
   }
 
-  #signal(signal: Deno.Signal): number {
-    const processes = processesOf(this.#folder);
+  /** Signals its processes, or the chosen ones, and returns their number. */
+  protected signal(signal: Deno.Signal, isChosen = (_: ProcessRow) => true): number {
+    const processes = processesOf(this.#folder).filter(isChosen);
     for (const { pid } of processes) {
       try {
         Deno.kill(pid, signal);
@@ -128,6 +132,21 @@ export class WorkerMachine extends Machine {
     // `end` sends the SIGTERM. A second one would tell the worker to skip its handover.
     if (signal === "SIGKILL") program?.signal(signal);
     await program?.end(WORKER_MS);
+  }
+
+  /** Sends SIGTERM to every process, first to one kind. Those that do not exit are killed. */
+  async shutDown(first: "worker" | "supervisors" | "trainers"): Promise<void> {
+    this.resume();
+    const isWorker = ({ command }: ProcessRow) => command.includes(" worker --name ");
+    const isSupervisor = ({ command }: ProcessRow) => command.includes(" trainer-supervisor ");
+    if (first === "worker") await this.end("SIGTERM");
+    else {this.signal("SIGTERM", (one) =>
+        !isWorker(one) && isSupervisor(one) === (first === "supervisors"));}
+    await delay(SHUTDOWN_GAP_MS);
+    this.signal("SIGTERM", (one) => !isWorker(one));
+    await this.end("SIGTERM");
+    await delay(SHUTDOWN_GAP_MS);
+    await this.powerOff();
   }
 
   override powerOff(): Promise<void> {

@@ -63,6 +63,15 @@ async function onWorker(
       return await worker.end("SIGKILL");
     case "terminate":
       return await worker.end("SIGTERM");
+    case "shut down, worker first":
+      return await worker.shutDown("worker");
+    case "shut down, supervisors first":
+      return await worker.shutDown("supervisors");
+    case "shut down, trainers first":
+      return await worker.shutDown("trainers");
+    case "shut down after a crash":
+      await worker.end("SIGKILL");
+      return await worker.shutDown("trainers");
     case "boot":
       return await worker.boot(STEP_MS);
     case "pause":

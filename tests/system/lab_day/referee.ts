@@ -19,7 +19,8 @@ const WEBHOOK_STATUS: Readonly<Record<string, string>> = {
   cancelled: "cancelled",
 };
 /** Steps after which a worker may have lost a run, or have been replaced. */
-const RUN_LOSS = /^worker \w+: (power off|crash|terminate|pause|wipe|fill disk|kick|retire)$/;
+const RUN_LOSS =
+  /^worker \w+: (power off|crash|terminate|shut down.*|pause|wipe|fill disk|kick|retire)$/;
 /** Steps after which no worker may know of a job. */
 const RECORD_LOSS = /^worker \w+: (wipe|kick|damage journals)$/;
 /** Steps after which a worker may no longer have results that were downloaded. */

@@ -1,8 +1,14 @@
-/** Adds a lab's routines to a day: a watch, a published model, new machines, a review and slow stages. */
+/** Adds a lab's routines to a day: a watch, a published model, new machines, a review, slow stages and a reboot. */
 
 import type { Random } from "../../../lib/base/random.ts";
 import { type Block, choose, type Draft, insertBlocks } from "./draft.ts";
-import type { Action, CpuStage, PlannedJob, Step } from "./schedule.ts";
+import {
+  type Action,
+  type CpuStage,
+  type PlannedJob,
+  type Step,
+  STEP_ACTIONS,
+} from "./schedule.ts";
 
 /** Returns the draft unchanged if the routine does not fit it. */
 type Routine = (draft: Draft, random: Random) => Draft;
@@ -16,6 +22,7 @@ const ROUTINES: readonly (readonly [Routine, number])[] = [
   [addReplacement, 0.55],
   [addReview, 0.5],
 ];
+const REBOOT_CHANCE = 0.5;
 /** A second destructive step may take the last copy of a model, or of its withdrawal. */
 const DISK_LOSSES: readonly string[] = ["wipe", "kick", "damage journals", "damage inputs"];
 
@@ -25,6 +32,21 @@ export function addRoutines(plain: Draft, random: Random): Draft {
     (draft, [routine, chance]) => random.next() < chance ? routine(draft, random) : draft,
     plain,
   );
+}
+
+/** On some days, the machine that gets the first job is rebooted after that job's submission. */
+export function addReboot(draft: Draft, random: Random): Draft {
+  if (random.next() >= REBOOT_CHANCE) return draft;
+  const name = draft.workers[0] ?? "";
+  const shutdowns = STEP_ACTIONS.worker.filter((action) => action.startsWith("shut down"));
+  const reboot = [worker(name, choose(shutdowns, random)), worker(name, "boot")];
+  const blocks = [...draft.blocks];
+  const submittedAt = blocks.findIndex((block) =>
+    block.some((step) => step.on === "job" && step.name === draft.jobs[0]?.name)
+  );
+  if (random.next() < 0.5) blocks.splice(submittedAt + 1, 0, reboot);
+  else insertBlocks(blocks, [reboot], submittedAt, random);
+  return { ...draft, blocks };
 }
 
 /** The first job waits in a CPU stage, so that its incidents strike there too. */

@@ -50,12 +50,17 @@ export type Person = "ann" | "ben" | "cleo";
 export const STEP_ACTIONS = {
   /**
    * `crash` spares the trainers, and `wipe` deletes the worker's folder. `retire` sends SIGTERM, and
-   * deletes the folder once the worker has left.
+   * deletes the folder once the worker has left. A shutdown sends SIGTERM to every process, beginning
+   * with those that it names.
    */
   worker: [
     "power off",
     "crash",
     "terminate",
+    "shut down, worker first",
+    "shut down, supervisors first",
+    "shut down, trainers first",
+    "shut down after a crash",
     "boot",
     "pause",
     "resume",
