@@ -164,7 +164,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         hasGpu: memoryMb > 0,
         ended,
       };
-      await jobService.keptModels.unload(slot);
+      const holder = await jobService.keptModels.unload(slot);
+      if (holder !== undefined) return { state: "fails", reason: holder };
       return await testWithSpace(jobService.cleaner, () => tryTrainer(trial));
     },
     isBusy: (slot) => slots.isBusy(slot),
@@ -266,6 +267,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   await slots.watch(
     () => [Deno.pid, ...jobService.pids],
     (slot) => jobService.keptModels.isOn(slot),
+    (gpu, outage) => jobService.onGpuOutage(gpu, outage),
   );
   // A recovered job needs its GPU to itself, so only idle slots are tested.
   const known = options.isTrainerTried ? trainerWatch?.testIdle() : undefined;

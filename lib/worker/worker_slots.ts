@@ -12,6 +12,8 @@ import {
 import { declaredProperties } from "../protocol/worker/property.ts";
 import { CPU_SLOTS_MAX } from "../protocol/worker/slots.ts";
 import type { CurrentJob, Properties, SlotWork } from "../protocol/worker/worker.ts";
+import type { Gpu } from "./gpu/gpu.ts";
+import type { GpuOutage } from "./gpu/gpu_outage.ts";
 import { type GpuSlot, GpuWatch } from "./gpu/gpu_watch.ts";
 import { gpuProperties, type GpuStatus } from "./gpu/gpu_properties.ts";
 import { JobGpu } from "./jobs/job_gpu.ts";
@@ -97,10 +99,12 @@ export class WorkerSlots {
    *
    * @param own Returns the PIDs of the worker and its jobs.
    * @param keepsModel Whether a batch uses a GPU although none of its tasks runs there.
+   * @param failed Called after each poll that finds a GPU unusable.
    */
   async watch(
     own: () => readonly number[],
     keepsModel: (position: number) => boolean,
+    failed: (gpu: Gpu, outage: GpuOutage) => void,
   ): Promise<void> {
     const { clock, log, changed } = this.#options;
     for (const [position, slot] of this.#slots.entries()) {
@@ -110,7 +114,16 @@ export class WorkerSlots {
         slot.status = status;
         changed();
       };
-      slot.watch = await GpuWatch.begin(slot.device, { clock, log, own, isBusy, onChange });
+      const { gpu } = slot.device;
+      const onOutage = (outage: GpuOutage) => failed(gpu, outage);
+      slot.watch = await GpuWatch.begin(slot.device, {
+        clock,
+        log,
+        own,
+        isBusy,
+        onChange,
+        onOutage,
+      });
       slot.status = slot.watch.first;
     }
   }

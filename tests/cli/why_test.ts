@@ -47,6 +47,17 @@ Deno.test("why reports a job's turn and an absent client, even in a partitioned 
   assert.match(lines, /keeps its place for a week[^]*w1 is free$/);
 });
 
+Deno.test("why names the GPU that has cost a job its run", () => {
+  const room = list([view("w1", serving("busy", "a"))], []);
+  const [job] = untaskedViews(room, self);
+  assert.ok(job);
+  const setback = "Run 1 on w2 was lost: GPU 0 (Tesla T4) has failed: GPU is lost";
+  assert.deepEqual(explained(room, "a", { tasks: [{ ...job, setback }] }), [
+    "job-0000000a is running on w1",
+    `  ${setback}`,
+  ]);
+});
+
 Deno.test("why finds a job that runs or uploads", () => {
   const room = list([view("w1", serving("busy", "a")), view("w2", serving("reserved", "b"))], []);
   const told = (job: string) => explained(room, job)[0];

@@ -24,8 +24,11 @@ import {
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
+import { slotsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { activeRuns } from "./active_runs.ts";
 import { jobModels, missingModels } from "./job_models.ts";
@@ -142,6 +145,7 @@ function taskView(
   const { state, detail } = currentState(task, recorded, next, { runId, seen }, room);
   const isQueued = state === "queued";
   const trouble = isQueued ? currentTrouble(task) : undefined;
+  const setback = isOver ? undefined : setbackOf(task, room);
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
   const waitsFor = "waitsFor" in next ? next.waitsFor : [];
   const days = [...keepers, ...run ? workersWith(run).slice(0, 1) : []]
@@ -172,9 +176,23 @@ function taskView(
     ...(expires && { expiresAtMs: resultExpiryMs(task, Math.min(...days)) }),
     ...(recorded === "failed" && { failure: failureReason(task) }),
     ...(trouble !== undefined && { trouble }),
+    ...(setback !== undefined && { setback }),
     ...(isQueued && awaitsResend(task) && { isEvicted: true }),
     ...(isQueued && waitsFor.length > 0 && { waitsFor }),
   };
+}
+
+function setbackOf({ info, record }: Task, { workers }: RoomInfo): string | undefined {
+  const run = newestRun(record);
+  const worker = run && run.end === undefined ? workers.get(run.worker) : undefined;
+  for (const { current_job: job, metadata } of worker ? slotsOf(worker) : []) {
+    const fault = propertyOf(metadata, "gpu_fault");
+    if (fault === undefined || job === null || jobOfRunId(job.job_id) !== info.id) continue;
+    return `GPU ${propertyOf(metadata, "gpu_index")} has failed: ${fault}`;
+  }
+  const lost = record.runs.findLast(({ end }) => end?.state === "lost");
+  const reason = lost?.end?.reason;
+  return lost && reason && `Run ${lost.number} on ${workerName(lost.worker)} was lost: ${reason}`;
 }
 
 /** The record is authoritative for a finished task. Until then, the worker list is more recent. */

@@ -83,6 +83,8 @@ export interface TaskView {
   readonly failure?: string;
   /** Why the last attempt to start it failed. */
   readonly trouble?: string;
+  /** While it is unfinished: why the GPU of its run has failed, or else why its last run was lost. */
+  readonly setback?: string;
   /** Set if it needs the submitting computer, because its keeper has evicted the inputs. */
   readonly isEvicted?: true;
   /** The tasks whose results it needs, and that are unfinished or have them only on offline workers. */

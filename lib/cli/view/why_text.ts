@@ -32,6 +32,7 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
   if (tasks !== undefined) lines.push(`  Tasks: ${countsText(tasks)}`, ...taskLines(job));
   if (waitsFor !== undefined) lines.push(`  It needs the results of ${waitsFor.join(", ")}`);
   if (missing !== undefined) lines.push(`  ${missingText(missing)}`);
+  lines.push(...setbackLines(job));
   if (trouble !== undefined) lines.push(`  The last attempt to start it failed: ${trouble}`);
   const evicted = job.tasks.filter(({ isEvicted }) => isEvicted).length;
   if (keepers?.length) lines.push(`  Stored on ${keepers.map(workerName).join(" and ")}`);
@@ -73,6 +74,12 @@ function nextStepLines({ tasks }: JobView, nowMs: number): string[] {
   const text = jobId && next &&
     nextStepText(jobId, next, nowMs, { hasTrouble: trouble !== undefined });
   return text ? [`  ${text}`] : [];
+}
+
+function setbackLines({ tasks, counts }: JobView): string[] {
+  return tasks.flatMap(({ jobId, input, setback }) =>
+    setback === undefined ? [] : `  ${counts === undefined ? "" : `${input ?? jobId}: `}${setback}`
+  ).slice(0, NAMED_MAX);
 }
 
 /** Describes each task's state. Tasks with the same reason share a line if there are many. */
@@ -203,6 +210,7 @@ export function whyJson(
       worker: task.worker ?? null,
       waits_for: task.waitsFor ?? [],
       reason: taskReason(task, job),
+      ...(task.setback !== undefined && { setback: task.setback }),
     })),
     failures: failures.map(({ jobId, input, reason, log, logError }) => ({
       job_id: jobId,

@@ -1,5 +1,7 @@
 /** Types for GPU readings, and the interface of their sources. */
 
+import type { GpuFault } from "./gpu_outage.ts";
+
 /** One reading of a working GPU. As in NVIDIA's tools, an MB is 2^20 bytes. */
 export interface Gpu {
   readonly state: "well";
@@ -29,12 +31,19 @@ export interface Gpu {
 }
 
 /** A GPU that jobs cannot use, such as one that fell off the bus or is split by MIG. */
-export interface FailedGpu {
+export interface FailedGpu extends GpuFault {
   readonly state: "failed";
   readonly index: number;
   readonly uuid: string | undefined;
-  readonly reason: string;
 }
+
+/** The fault of a GPU that the driver no longer lists. */
+export const UNDETECTED: GpuFault = { reason: "The GPU is no longer detected", isDead: true };
+/** The fault of a GPU that still reports its memory, although new processes may hang on it. */
+export const NEEDS_RESET: GpuFault = {
+  reason: "The GPU requires a reset; run `nvidia-smi --gpu-reset` as root, or restart the computer",
+  isDead: true,
+};
 
 export type GpuReading = Gpu | FailedGpu;
 

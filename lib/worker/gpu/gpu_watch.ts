@@ -4,6 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, SECOND_MS } from "../../base/time.ts";
 import type { Gpu, GpuReading, GpuSource } from "./gpu.ts";
+import { extendOutage, type GpuOutage } from "./gpu_outage.ts";
 import { hasForeignProcess, type ProcessLookup } from "./ownership.ts";
 import { type GpuStatus, gpuStatusOf } from "./gpu_properties.ts";
 import { GpuStatusThrottle } from "./status_throttle.ts";
@@ -26,6 +27,8 @@ export interface GpuWatchOptions {
   readonly isBusy: () => boolean;
   /** Called with each status to publish to the room. */
   readonly onChange: (status: GpuStatus) => void;
+  /** Called after each poll that finds the GPU unusable. */
+  readonly onOutage: (outage: GpuOutage) => void;
   readonly lookMs?: number;
   readonly lookUp?: ProcessLookup;
 }
@@ -42,6 +45,7 @@ export class GpuWatch {
   #polling: Promise<void> = Promise.resolve();
   #stopped = false;
   #fault: string | null = null;
+  #outage: GpuOutage | undefined;
 
   private constructor(slot: GpuSlot, first: GpuStatus, options: GpuWatchOptions) {
     this.#slot = slot;
@@ -78,8 +82,8 @@ export class GpuWatch {
   }
 
   async #poll(): Promise<void> {
-    const { clock, log, onChange, own, isBusy, lookUp } = this.#options;
-    const status = await this.#status({ own, isBusy, lookUp });
+    const { clock, log, onChange, onOutage, own, isBusy, lookUp } = this.#options;
+    const [reading, status] = await this.#read({ own, isBusy, lookUp });
     if (this.#stopped) return;
     const { fault } = status;
     if (fault !== this.#fault) {
@@ -89,16 +93,21 @@ export class GpuWatch {
       else log.write("error", `The GPU cannot be read: ${fault}`, { gpu_uuid });
     }
     if (this.#throttle.consider(status, clock.now())) onChange(status);
+    this.#outage = reading.state === "failed"
+      ? extendOutage(this.#outage, reading, clock.now())
+      : undefined;
+    if (this.#outage !== undefined) onOutage(this.#outage);
   }
 
   /** An unresponsive driver counts as a failed GPU, because a training would hang too. */
-  async #status(owners: Owners): Promise<GpuStatus> {
+  async #read(owners: Owners): Promise<[GpuReading, GpuStatus]> {
     const { index, uuid } = this.#slot.gpu;
     try {
-      return await statusFrom(await this.#slot.source.read({ index, uuid }), owners);
+      const reading = await this.#slot.source.read({ index, uuid });
+      return [reading, await statusFrom(reading, owners)];
     } catch (error) {
-      const reason = errorMessage(error);
-      return gpuStatusOf({ state: "failed", index, uuid, reason }, false);
+      const reading = { state: "failed", index, uuid, reason: errorMessage(error) } as const;
+      return [reading, gpuStatusOf(reading, false)];
     }
   }
 }

@@ -9,6 +9,8 @@ import {
   type Gpu,
   type GpuReading,
   type GpuSource,
+  NEEDS_RESET,
+  UNDETECTED,
 } from "./gpu.ts";
 import { describeSharing, type GpuModes, modeObstacle } from "./gpu_mode.ts";
 
@@ -17,10 +19,15 @@ const GPU_FIELDS =
   "index,uuid,driver_version,memory.total,memory.used,memory.free,utilization.gpu,name";
 const CAPABILITY_FIELDS = "index,driver_version,compute_cap,name";
 const PROCESS_FIELDS = "gpu_uuid,pid";
-/** Queried separately, because a driver rejects a whole query if it does not know one field. */
-const MODE_FIELDS = "uuid,compute_mode,mig.mode.current,driver_model.current";
-/** Exit code 6: no device was found (`nvidia-smi --help`, RETURN VALUE). */
-const EXIT_NO_DEVICE = 6;
+/**
+ * Queried separately, because a driver rejects a whole query if it does not know one field. The
+ * performance state shows whether the GPU requires a reset.
+ */
+const MODE_FIELDS = "uuid,compute_mode,mig.mode.current,driver_model.current,pstate";
+/** The exit codes if no device was found, or one has fallen off the bus (`man nvidia-smi`, RETURN VALUE). */
+const [EXIT_NO_DEVICE, EXIT_GPU_LOST] = [6, 15];
+/** What `nvidia-smi` prints in place of a value. */
+const [RESET_VALUE, LOST_VALUE] = ["[GPU requires reset]", "[GPU is lost]"];
 /**
  * Maximum output length. Higher: a runaway program uses more memory; lower: large machines fail.
  */
@@ -36,6 +43,12 @@ export interface GpuCapability extends Pick<Gpu, "index" | "driverVersion" | "mo
 /** `nvidia-smi` ran, and exited with an error. */
 class SmiExitError extends Error {
   override readonly name = "SmiExitError";
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
 }
 
 /** Queries the `nvidia-smi` at an absolute path. */
@@ -54,15 +67,15 @@ export class NvidiaSmi implements GpuSource {
     return await this.#readGpus([]);
   }
 
-  async read(gpu: Pick<Gpu, "index" | "uuid">): Promise<GpuReading> {
-    const readings = await this.#readGpus([`--id=${gpu.uuid}`]);
-    return readings.find(({ uuid }) => uuid === gpu.uuid) ??
-      {
-        state: "failed",
-        index: gpu.index,
-        uuid: gpu.uuid,
-        reason: "The GPU is no longer detected",
-      };
+  async read({ index, uuid }: Pick<Gpu, "index" | "uuid">): Promise<GpuReading> {
+    try {
+      const readings = await this.#readGpus([`--id=${uuid}`]);
+      return readings.find((one) => one.uuid === uuid) ??
+        { state: "failed", index, uuid, ...UNDETECTED };
+    } catch (error) {
+      if (!(error instanceof SmiExitError) || error.code !== EXIT_GPU_LOST) throw error;
+      return { state: "failed", index, uuid, reason: error.message, isDead: true };
+    }
   }
 
   /**
@@ -96,7 +109,10 @@ export class NvidiaSmi implements GpuSource {
     const processes = processText === undefined ? undefined : parseProcesses(processText);
     return parseGpus(gpuText).map((gpu) => {
       const { index, uuid } = gpu;
-      const modes = parseModes(modeText, uuid);
+      const fields = linesOf(modeText).map((line) => line.split(/\s*,\s*/))
+        .find(([first]) => first === uuid) ?? [];
+      if (fields.includes(RESET_VALUE)) return { state: "failed", index, uuid, ...NEEDS_RESET };
+      const modes = parseModes(fields);
       const reason = modeObstacle(modes);
       if (reason !== undefined) return { state: "failed", index, uuid, reason };
       if (gpu.state === "failed") return gpu;
@@ -132,6 +148,7 @@ export class NvidiaSmi implements GpuSource {
       if (code === EXIT_NO_DEVICE) return "";
       const firstLine = text.trim().split("\n")[0] ?? "";
       throw new SmiExitError(
+        code,
         `${this.#path} exited with code ${code}: ${firstLine.slice(0, 200)}`,
       );
     } finally {
@@ -172,6 +189,12 @@ export function parseGpus(text: string): GpuReading[] {
           `${JSON.stringify(line.slice(0, 200))}; update the driver`,
       );
     }
+    const failed = {
+      state: "failed",
+      index: Number(index),
+      uuid: uuid.startsWith("GPU-") ? uuid : undefined,
+    } as const;
+    if (more.includes(RESET_VALUE)) return { ...failed, ...NEEDS_RESET };
     const memoryTotalMb = amount(total);
     const memoryUsedMb = amount(used);
     const memoryFreeMb = amount(free);
@@ -180,8 +203,7 @@ export function parseGpus(text: string): GpuReading[] {
       memoryFreeMb === undefined
     ) {
       const reason = `nvidia-smi reports the memory as ${total} and the UUID as ${uuid}`;
-      const known = uuid.startsWith("GPU-") ? uuid : undefined;
-      return { state: "failed", index: Number(index), uuid: known, reason };
+      return { ...failed, reason, ...(more.includes(LOST_VALUE) && { isDead: true }) };
     }
     return {
       state: "well",
@@ -210,10 +232,8 @@ export function parseProcesses(text: string): Map<string, number[]> | undefined 
   return processes;
 }
 
-/** Reads one GPU's line, such as `GPU-8f2e…, Exclusive_Process, Disabled, [N/A]`. */
-function parseModes(text: string, uuid: string | undefined): GpuModes {
-  const [, compute = "", mig, model] = linesOf(text).map((line) => line.split(/\s*,\s*/))
-    .find(([first]) => first === uuid) ?? [];
+/** Reads one GPU's fields, such as `GPU-8f2e…, Exclusive_Process, Disabled, [N/A], P8`. */
+function parseModes([, compute = "", mig, model]: readonly string[]): GpuModes {
   const permitted = compute.startsWith("Exclusive") ? "exclusive" : "shared";
   return {
     compute: compute === "Prohibited" ? "prohibited" : permitted,

@@ -10,7 +10,10 @@ import {
   type Gpu,
   type GpuReading,
   type GpuSource,
+  NEEDS_RESET,
+  UNDETECTED,
 } from "./gpu.ts";
+import type { GpuFault } from "./gpu_outage.ts";
 import { describeSharing, type GpuModes, type GpuProcesses, modeObstacle } from "./gpu_mode.ts";
 import { loadNvml, NvmlError, type NvmlLibrary } from "./nvml_library.ts";
 
@@ -18,6 +21,7 @@ import { loadNvml, NvmlError, type NvmlLibrary } from "./nvml_library.ts";
 const NOT_FOUND = 6;
 const DRIVER_NOT_LOADED = 9;
 const GPU_IS_LOST = 15;
+const RESET_REQUIRED = 16;
 /** `nvmlComputeMode_t`, by value. The first exclusive mode is the retired one for threads. */
 const COMPUTE_MODES = ["shared", "exclusive", "prohibited", "exclusive"] as const;
 const MIG_ENABLED = 1;
@@ -97,23 +101,13 @@ class Nvml implements GpuSource {
 
   async list(): Promise<GpuReading[]> {
     this.#library.refuseWhileHanging();
-    const { nvmlDeviceGetCount_v2, nvmlDeviceGetHandleByIndex_v2 } = this.#library.symbols;
+    const { nvmlDeviceGetCount_v2 } = this.#library.symbols;
     const counted = new Uint32Array(1);
     await this.#library.ask("count GPUs", [counted], nvmlDeviceGetCount_v2(counted));
     const count = Math.min(counted[0] ?? 0, GPUS_MAX);
     const readings: GpuReading[] = [];
     for (let index = 0; index < count; index++) {
-      readings.push(
-        await this.#reading({ index, uuid: undefined }, async () => {
-          const handle = new BigUint64Array(1);
-          await this.#library.ask(
-            "find a GPU",
-            [handle],
-            nvmlDeviceGetHandleByIndex_v2(index, handle),
-          );
-          return handle[0] ?? 0n;
-        }),
-      );
+      readings.push(await this.#readAt(index));
     }
     // The driver starts each GPU at its first lookup, and keeps it started for this session.
     this.#library.answerMsMax = this.#deadlines.answerMsMax;
@@ -123,12 +117,16 @@ class Nvml implements GpuSource {
   async read(gpu: Pick<Gpu, "index" | "uuid">): Promise<GpuReading> {
     this.#library.refuseWhileHanging();
     const name = new TextEncoder().encode(`${gpu.uuid}\0`);
-    return await this.#reading(gpu, async () => {
+    const reading = await this.#reading(gpu, async () => {
       const handle = new BigUint64Array(1);
       const call = this.#library.symbols.nvmlDeviceGetHandleByUUID(name, handle);
       await this.#library.ask("find the GPU", [name, handle], call);
       return handle[0] ?? 0n;
     });
+    if (reading.state === "well" || !reading.isDead) return reading;
+    // The search by UUID also fails if another GPU of the machine is lost.
+    const byIndex = await this.#readAt(gpu.index);
+    return byIndex.uuid === gpu.uuid ? byIndex : reading;
   }
 
   async close(): Promise<void> {
@@ -143,6 +141,15 @@ class Nvml implements GpuSource {
     }
   }
 
+  #readAt(index: number): Promise<GpuReading> {
+    return this.#reading({ index, uuid: undefined }, async () => {
+      const handle = new BigUint64Array(1);
+      const call = this.#library.symbols.nvmlDeviceGetHandleByIndex_v2(index, handle);
+      await this.#library.ask("find a GPU", [handle], call);
+      return handle[0] ?? 0n;
+    });
+  }
+
   /** An NVML error marks only this GPU as failed, not the others. */
   async #reading(
     gpu: { readonly index: number; readonly uuid: string | undefined },
@@ -152,8 +159,7 @@ class Nvml implements GpuSource {
       return await this.#describe(await find());
     } catch (error) {
       if (!(error instanceof NvmlError)) throw error;
-      const reason = error.code === NOT_FOUND ? "The GPU is no longer detected" : error.message;
-      return { state: "failed", ...gpu, reason };
+      return { state: "failed", ...gpu, ...faultOf(error) };
     }
   }
 
@@ -176,6 +182,11 @@ class Nvml implements GpuSource {
       symbols.nvmlDeviceGetMemoryInfo(gpu, memory),
     );
     const [total = 0n, free = 0n, used = 0n] = memory;
+    // A GPU that requires a reset may say so only when it is asked for a sensor's value.
+    await this.#optionalNumber(
+      "read the performance state",
+      (state) => symbols.nvmlDeviceGetPerformanceState?.(gpu, state),
+    );
     return {
       state: "well",
       index: index[0] ?? 0,
@@ -281,7 +292,8 @@ class Nvml implements GpuSource {
 
   /**
    * Waits for an optional query, and returns whether it succeeded. Working GPUs fail these with many
-   * codes, such as "unknown error" in WSL2, so only a lost GPU counts as a fault.
+   * codes, such as "unknown error" in WSL2, so only a lost GPU and one that requires a reset count
+   * as faults.
    */
   async #answers(
     what: string,
@@ -293,10 +305,18 @@ class Nvml implements GpuSource {
       await this.#library.ask(what, memory, call);
       return true;
     } catch (error) {
-      if (error instanceof NvmlError && error.code !== GPU_IS_LOST) return false;
-      throw error;
+      if (!(error instanceof NvmlError) || [GPU_IS_LOST, RESET_REQUIRED].includes(error.code)) {
+        throw error;
+      }
+      return false;
     }
   }
+}
+
+function faultOf({ code, message }: NvmlError): GpuFault {
+  if (code === NOT_FOUND) return UNDETECTED;
+  if (code === RESET_REQUIRED) return NEEDS_RESET;
+  return { reason: message, ...(code === GPU_IS_LOST && { isDead: true }) };
 }
 
 /** Space for {@linkcode PROCESSES_MAX} records of either size. */

@@ -33,6 +33,7 @@ const SYMBOLS = {
   nvmlDeviceGetName: { ...ASYNC_CALL, parameters: ["u64", "buffer", "u32"] },
   nvmlDeviceGetMemoryInfo: { ...ASYNC_CALL, parameters: ["u64", "buffer"] },
   nvmlDeviceGetUtilizationRates: { ...ASYNC_CALL, parameters: ["u64", "buffer"] },
+  nvmlDeviceGetPerformanceState: { ...ASYNC_CALL, parameters: ["u64", "buffer"], optional: true },
   // Since driver 510. The structure that v2 (driver 460) fills is the same.
   nvmlDeviceGetComputeRunningProcesses_v3: PROCESS_LIST,
   nvmlDeviceGetComputeRunningProcesses_v2: PROCESS_LIST,

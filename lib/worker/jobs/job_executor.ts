@@ -35,12 +35,14 @@ import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { WORKER_STOPPED } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
+import type { Gpu } from "../gpu/gpu.ts";
+import { endsRun, type GpuOutage } from "../gpu/gpu_outage.ts";
 import { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { SupervisorPool } from "../trainer/supervisor_process.ts";
 import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
 import { awaitHandover } from "./gpu_handover.ts";
-import type { JobGpu } from "./job_gpu.ts";
+import { type JobGpu, uuidsIn } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type JobRunOptions, type RunOrigin } from "./job_run.ts";
 import { KeptModels } from "./kept_models.ts";
@@ -174,7 +176,10 @@ export class JobExecutor {
   /** Starts a job, or reattaches to one from before a restart. */
   begin(job: ExecutedJob, folder: JobFolder): void {
     const { owner, spec, reported } = job;
-    if (reported !== undefined) return this.#launch(job, folder, { type: "adopted", reported });
+    if (reported !== undefined) {
+      this.#launch(job, folder, { type: "adopted", reported });
+      return this.#checkFormerGpus(folder);
+    }
     const { preparation, executables } = this.#options;
     const takeGpus = this.keptModels.claim(job.jobId, job.slots);
     const prepare = async (ended: AbortSignal) => {
@@ -191,6 +196,15 @@ export class JobExecutor {
   end(jobId: JobId, how: EndRequest): void {
     this.#runs.get(jobId)?.end(how);
     if (how === "cancel") this.#reviews.get(jobId)?.({ type: "cancelled" });
+  }
+
+  /** Ends the runs on a GPU whose fault has lasted for too long. */
+  onGpuOutage({ index, model, uuid }: Gpu, outage: GpuOutage): void {
+    const now = this.#options.clock.now();
+    for (const run of this.#runs.values()) {
+      if (!endsRun(outage, run.heardAt, now)) continue;
+      run.loseGpu(uuid, `GPU ${index} (${model}) has failed: ${outage.reason}`);
+    }
   }
 
   /** Records that a run has moved to a CPU slot. */
@@ -212,6 +226,19 @@ export class JobExecutor {
     await Promise.all([...this.#warm.values()].map((slot) => slot.stop()));
     await Promise.all(runs.map(({ verdict }) => verdict));
     await this.#supervisors.close();
+  }
+
+  /** A restarted worker neither offers nor polls a GPU that has failed, but may adopt a run on it. */
+  #checkFormerGpus({ jobId, run }: JobFolder): void {
+    const { gpus = [] } = this.#options;
+    this.#tasks.begin("Cannot check a job's GPUs", jobId, async () => {
+      const plan = gpus.length === 0 ? undefined : await run.plan();
+      for (const uuid of plan === undefined ? [] : uuidsIn(plan)) {
+        if (gpus.some(({ card }) => card.uuid === uuid)) continue;
+        const reason = await gpus[0]?.deathOf(uuid);
+        if (reason) this.#runs.get(jobId)?.loseGpu(uuid, `${uuid} has failed: ${reason}`);
+      }
+    });
   }
 
   /** Unpacking early keeps uploads from taking the package's space. Each run tries again. */
@@ -372,7 +399,7 @@ export class JobExecutor {
       }
       const holder = verdict === undefined
         ? undefined
-        : await this.#options.leftovers.clear(folder, { keepsModel });
+        : await this.#options.leftovers.clear(folder, { keepsModel, isGpuLost: run.isGpuLost });
       this.#runs.delete(jobId);
       await this.#memory.release(jobId);
       if (verdict === undefined) return;

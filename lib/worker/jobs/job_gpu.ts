@@ -62,6 +62,13 @@ export class JobGpu {
     }
   }
 
+  /** Returns why the driver calls another GPU of this machine dead, if it does. */
+  async deathOf(uuid: string): Promise<string | undefined> {
+    const { source, gpu } = this.#slot;
+    const reading = await source.read({ index: gpu.index, uuid });
+    return reading.state === "failed" && reading.isDead ? reading.reason : undefined;
+  }
+
   /**
    * Waits for a finished job to release the GPU. Returns a message that names what still holds it
    * after the timeout, or `undefined` if it is free.
@@ -94,8 +101,14 @@ export class JobGpu {
   }
 }
 
-/** Returns the indexes in `gpus` of the GPUs that a trainer was started on. */
-export function slotsIn({ environment }: RunPlan, gpus: readonly JobGpu[] = []): number[] {
-  const uuids = environment["CUDA_VISIBLE_DEVICES"]?.split(",") ?? [];
+/** Returns the UUIDs of the GPUs that a trainer was started on. */
+export function uuidsIn({ environment }: RunPlan): string[] {
+  return environment["CUDA_VISIBLE_DEVICES"]?.split(",").filter((id) => id.startsWith("GPU-")) ??
+    [];
+}
+
+/** Returns the indexes in `gpus` of those GPUs. */
+export function slotsIn(plan: RunPlan, gpus: readonly JobGpu[] = []): number[] {
+  const uuids = uuidsIn(plan);
   return gpus.flatMap(({ card }, slot) => uuids.includes(card.uuid) ? [slot] : []);
 }

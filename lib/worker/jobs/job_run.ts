@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import type { Clock } from "../../base/time.ts";
+import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
@@ -32,16 +32,24 @@ import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { digestVariables } from "../../sleap/runner/warm_command.ts";
-import { failed, TERMINATED, verdictByEnd, verdictByResults, WORKER_STOPPED } from "../core/jobs/verdict.ts";
+import {
+  failed,
+  TERMINATED,
+  verdictByEnd,
+  verdictByResults,
+  WORKER_STOPPED,
+} from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import { locksOfPrograms } from "../trainer/managed_trainers.ts";
 import { takeOutcomes } from "../trainer/outcome_file.ts";
 import type { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
+import { KILL_AFTER_MS } from "../trainer/stop_timing.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
+import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
 import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
@@ -50,6 +58,11 @@ import { addWarning, rewriteResultPaths } from "./result_paths.ts";
 /** Limits on the notice about files omitted from the results: their count and name length. */
 const LEFT_OUT_MAX = 10;
 const LEFT_OUT_NAME_MAX = 200;
+
+/** How long a trainer on a failed GPU may take to die. One that is stuck in the driver never does. */
+export const ABANDON_AFTER_MS = KILL_AFTER_MS + 5 * SECOND_MS;
+/** Maximum length of the reason for a GPU's failure. */
+const GPU_FAULT_LENGTH_MAX = 400;
 
 /** Maximum types of device in a verdict. Shards may differ in theirs. */
 const DEVICES_MAX = 3;
@@ -125,12 +138,30 @@ export class JobRun {
   #needsGpu = true;
   /** Set from the trainer's start until `gpuUnneeded` is called. */
   #trainerPid: number | undefined;
+  /** The GPUs on which its trainer runs or will run. Empty once that has ended. */
+  #gpuUuids: readonly string[];
+  #heardAt: Instant;
+  /** Its verdict, once one of its GPUs has failed. */
+  #gpuLoss: Verdict | undefined;
+  #abandonTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** Starts or reattaches to the trainer of `spec`. `folder` has its inputs. */
   constructor(folder: JobFolder, spec: JobSpec, options: JobRunOptions) {
     this.#folder = folder;
     this.#options = options;
+    this.#gpuUuids = options.executables.gpuUuids ?? [];
+    this.#heardAt = options.clock.now();
     this.verdict = this.#run(spec);
+  }
+
+  /** When its trainer last printed a line or ended an epoch. */
+  get heardAt(): Instant {
+    return this.#heardAt;
+  }
+
+  /** Whether it was ended because one of its GPUs has failed. */
+  get isGpuLost(): boolean {
+    return this.#gpuLoss !== undefined;
   }
 
   /** The trainer's process, once it is known. */
@@ -158,6 +189,16 @@ export class JobRun {
     this.#process?.leave();
   }
 
+  /** Ends the run as lost if it still needs that GPU, even if its trainer cannot be killed. */
+  loseGpu(uuid: string, fault: string): void {
+    if (!this.#needsGpu || !this.#gpuUuids.includes(uuid) || this.isGpuLost) return;
+    const reason = fault.slice(0, GPU_FAULT_LENGTH_MAX);
+    this.#gpuLoss = { type: "lost", reason, suspect: uuid };
+    this.#options.handlers.remarked(`The worker ends this run, because ${reason}`);
+    this.end("quit");
+    this.#abandonTimer = setTimeout(() => this.#process?.leave(), ABANDON_AFTER_MS);
+  }
+
   #forwardStop(): void {
     if (this.#process === undefined || this.#stopRequest === undefined) return;
     this.#process.end(this.#stopRequest).catch((error: unknown) => {
@@ -166,8 +207,19 @@ export class JobRun {
   }
 
   async #run(spec: JobSpec): Promise<Verdict | undefined> {
+    const verdict = await this.#runTrainer(spec);
+    this.#gpuUuids = [];
+    clearTimeout(this.#abandonTimer);
+    if (this.#gpuLoss === undefined || verdict?.type === "done") return verdict;
+    return this.#stopRequest === "cancel" ? { type: "cancelled" } : this.#gpuLoss;
+  }
+
+  async #runTrainer(spec: JobSpec): Promise<Verdict | undefined> {
     const { from } = this.#options;
     try {
+      // An adopted run may have borrowed the slot of another GPU.
+      const plan = from.type === "adopted" ? await this.#folder.run.plan() : undefined;
+      if (plan !== undefined) this.#gpuUuids = uuidsIn(plan);
       this.#process = from.type === "adopted"
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
@@ -182,6 +234,7 @@ export class JobRun {
     if (this.#isLeft) this.#process.leave();
     try {
       const end = await this.#process.ended;
+      this.#gpuUuids = [];
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
       return failed(null, `Cannot monitor the trainer: ${errorMessage(error)}`);
@@ -265,7 +318,7 @@ export class JobRun {
   }
 
   #processOptions(spec: JobSpec): JobProcessOptions {
-    const { executables, handlers, labels, supervisors } = this.#options;
+    const { clock, executables, handlers, labels, supervisors } = this.#options;
     const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
     const job = runnerJobOf(spec);
     return {
@@ -281,6 +334,7 @@ export class JobRun {
           if (spec.kind === "track" || isRealTrainer) labels.begin();
         },
         printed: (line, reported) => {
+          this.#heardAt = clock.now();
           if (line.text === GPU_UNNEEDED) return this.#giveUpGpu();
           const request = memoryRequestIn(line.text);
           if (request !== undefined) return handlers.askedForMemory(request);
@@ -290,6 +344,7 @@ export class JobRun {
           handlers.printed(line, reported);
         },
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, reported) => {
+          this.#heardAt = clock.now();
           const row = { epoch, train_loss: trainLoss, val_loss: valLoss };
           if (isDiverged) return handlers.epoch({ ...row, is_diverged: true }, reported);
           const over = isOver && trainLoss === null ? { is_over: true } as const : {};

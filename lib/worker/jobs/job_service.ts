@@ -35,6 +35,8 @@ import { failed } from "../core/jobs/verdict.ts";
 import { WorkerJobs } from "../core/jobs/worker_jobs.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 import type { SlotObstacle, Verdict } from "../core/slot/slot_input.ts";
+import type { Gpu } from "../gpu/gpu.ts";
+import type { GpuOutage } from "../gpu/gpu_outage.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { ClientSessions } from "./client_sessions.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
@@ -245,6 +247,11 @@ export class JobService {
   /** Ends a run whose job continues elsewhere, and tells its followers why. */
   supersede(jobId: JobId, reason: string): void {
     this.#push({ type: "superseded", jobId, reason });
+  }
+
+  /** Ends the runs on a GPU whose fault has lasted for too long. */
+  onGpuOutage(gpu: Gpu, outage: GpuOutage): void {
+    this.#bench.onGpuOutage(gpu, outage);
   }
 
   onConnect(client: PeerId, link: PeerLink): void {

@@ -52,9 +52,14 @@ export class LeftoverWatch {
    * returns its description and blocks the job's slots, also across restarts.
    *
    * @param keepsModel Leaves its GPU to {@linkcode clearModel}.
+   * @param isGpuLost Skips the wait, because a failed GPU releases nothing.
    */
-  async clear({ jobId, run }: JobFolder, { keepsModel = false } = {}): Promise<string | undefined> {
-    const holder = await this.#guarded(jobId, () => this.#holderOf(jobId, run, { keepsModel }));
+  async clear(
+    { jobId, run }: JobFolder,
+    { keepsModel = false, isGpuLost = false } = {},
+  ): Promise<string | undefined> {
+    const options = { keepsModel, ...(isGpuLost && { waitMs: 0 }) };
+    const holder = await this.#guarded(jobId, () => this.#holderOf(jobId, run, options));
     if (holder === undefined) return undefined;
     await this.#obstruct(jobId, run, holder, () => this.#recheck(jobId, run));
     await this.#guarded(jobId, () => run.writeLeftover(holder));

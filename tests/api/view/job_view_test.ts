@@ -69,6 +69,24 @@ for (const [name, record, worker, expected] of STANDINGS) {
   });
 }
 
+Deno.test("job view: an unfinished task names its failed GPU, also after it has moved", () => {
+  const properties = { ...KEEPER.metadata.properties, gpu_index: 1, gpu_fault: "GPU is lost" };
+  const current_job = { job_id: INFO.id, client_id: INFO.owner.client_id };
+  const broken = view("a", {
+    peer_id: A,
+    status: "busy",
+    current_job,
+    metadata: { tags: [], properties },
+  });
+  const setback = (runs: TaskRecord["runs"], worker = KEEPER) =>
+    rows([task({ ...HELD, runs })], { list: list([worker], []) })[0]?.tasks[0]?.setback;
+  const lost = run(1, undefined, { end: { state: "lost", at_ms: 0, reason: "GPU 1 has failed" } });
+  assert.equal(setback([run(1)]), undefined);
+  assert.equal(setback([run(1)], broken), "GPU 1 has failed: GPU is lost");
+  assert.equal(setback([lost, run(2)]), "Run 1 on a was lost: GPU 1 has failed");
+  assert.equal(setback([lost, run(2, "succeeded")]), undefined);
+});
+
 Deno.test("job view: a success that is outdated hides neither a failure nor a cancellation", () => {
   const [read, downloaded] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
   assert.ok(read && downloaded);

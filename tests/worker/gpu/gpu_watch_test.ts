@@ -61,6 +61,7 @@ async function watched(
     own: () => [Deno.pid],
     isBusy: () => false,
     onChange: (status) => void told.push(status),
+    onOutage: () => {},
     lookMs: 2,
     lookUp: () => Promise.resolve(undefined),
   });
@@ -108,6 +109,25 @@ Deno.test("GPU watch: each loss and recovery of a GPU is reported and logged onc
     ]);
   }));
 
+Deno.test("GPU watch: one good reading ends an outage", async () => {
+  const driver = new Driver();
+  const dead = { state: "failed", index: 0, uuid: GPU.uuid, reason: "lost", isDead: true } as const;
+  const readings = [dead, dead, GPU, dead];
+  driver.answer = () => Promise.resolve(readings.shift() ?? GPU);
+  const deadPolls: number[] = [];
+  await using _watch = await GpuWatch.begin({ source: driver, gpu: GPU }, {
+    clock: systemClock,
+    log: { write: () => {} },
+    own: () => [Deno.pid],
+    isBusy: () => false,
+    onChange: () => {},
+    onOutage: (outage) => void deadPolls.push(outage.deadPolls),
+    lookMs: 2,
+  });
+  await until("all readings", () => driver.looks > 4);
+  deepEqual(deadPolls, [1, 2, 1]);
+});
+
 Deno.test("GPU watch: stopping waits for the poll in progress", async () => {
   const driver = new Driver();
   const answer = Promise.withResolvers<GpuReading>();
@@ -119,6 +139,7 @@ Deno.test("GPU watch: stopping waits for the poll in progress", async () => {
     own: () => [Deno.pid],
     isBusy: () => false,
     onChange: (status) => void told.push(status),
+    onOutage: () => {},
     lookMs: 1,
   });
   await until("a look", () => driver.looks === 1);

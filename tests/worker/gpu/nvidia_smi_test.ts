@@ -89,12 +89,28 @@ test("it is asked for GPUs and processes, and for one GPU by its UUID", async (f
     index: 3,
     uuid: "GPU-gone",
     reason: "The GPU is no longer detected",
+    isDead: true,
   });
   const questions = (await Deno.readTextFile(asked)).trim().split("\n");
   ok(questions.every((question) => question.endsWith("--format=csv,noheader,nounits")));
   ok(questions.includes(
     "--id=GPU-aaaa-0 --query-compute-apps=gpu_uuid,pid --format=csv,noheader,nounits",
   ));
+});
+
+test("a GPU is dead if it is lost or requires a reset, but not for a missing value", async (folder) => {
+  const read = async (script: string) => {
+    const smi = new NvidiaSmi(await stubSmi(folder, script));
+    const reading = await smi.read({ index: 0, uuid: "GPU-aaaa-0" });
+    return reading.state === "well" ? "well" : `${reading.isDead} ${reading.reason}`;
+  };
+  const withState = (state: string) =>
+    `case "$*" in *pstate*) echo 'GPU-aaaa-0, Default, [N/A], [N/A], ${state}'; exit;; esac\n` +
+    smiAnswers([A5000.replace("35", "[N/A]")]);
+  equal(await read(withState("[N/A]")), "well");
+  match(await read(withState("[GPU requires reset]")), /^true The GPU requires a reset/);
+  match(await read("echo 'GPU is lost'; exit 15"), /^true .*code 15: GPU is lost/);
+  await rejects(read("echo 'Driver/library version mismatch'; exit 18"), /code 18/);
 });
 
 test("a failure is reported with its exit code and first line", async (folder) => {

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import type { GpuReading } from "../../../lib/worker/gpu/gpu.ts";
+import { NEEDS_RESET } from "../../../lib/worker/gpu/gpu.ts";
 import { openNvml } from "../../../lib/worker/gpu/nvml.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -88,6 +89,7 @@ test("one GPU is asked again by its UUID, until it is gone", { COUNT: "2" }, asy
       state: "failed",
       ...gpu,
       reason: "The GPU is no longer detected",
+      isDead: true,
     });
   });
   await source.close();
@@ -105,6 +107,19 @@ test(
     ]);
   },
 );
+
+test("a lost GPU is dead, and its neighbour is not", { COUNT: "2", LOST: "1" }, async (library) => {
+  const source = await open(library);
+  const lost = await source.read({ index: 0, uuid: "GPU-aaaa-0" });
+  equal(lost.state === "failed" && lost.isDead, true);
+  equal((await source.read({ index: 1, uuid: "GPU-bbbb-1" })).state, "well");
+  await source.close();
+});
+
+test("a GPU that requires a reset has failed", { COUNT: "2", STATE_0: "16" }, async (library) => {
+  const told = (await list(library)).map((gpu) => gpu.state === "failed" ? gpu.reason : gpu.uuid);
+  deepEqual(told, [NEEDS_RESET.reason, "GPU-bbbb-1"]);
+});
 
 test("initialization fails without permission", { INIT: "4" }, async (library) => {
   await rejects(open(library), /NVML cannot begin: Insufficient Permissions \(code 4\)/);

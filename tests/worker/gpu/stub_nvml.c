@@ -74,11 +74,13 @@ int nvmlDeviceGetCount_v2(unsigned *count) {
 
 int nvmlDeviceGetHandleByIndex_v2(unsigned index, unsigned long long *gpu) {
   usleep(1000 * chosen("STUB_NVML_COLD_MS"));
+  if (index >= (unsigned)chosen("STUB_NVML_COUNT")) return 2;
   *gpu = index + 1;
   return fault(*gpu) == 4 ? 4 : 0;
 }
 
 int nvmlDeviceGetHandleByUUID(const char *uuid, unsigned long long *gpu) {
+  if (chosen("STUB_NVML_LOST")) return 15;
   for (int i = 0; i < chosen("STUB_NVML_COUNT"); i++) {
     if (strcmp(uuid, UUIDS[i]) != 0) continue;
     *gpu = i + 1;
@@ -140,6 +142,11 @@ int nvmlDeviceGetUtilizationRates(unsigned long long gpu, unsigned rates[2]) {
   rates[0] = 35;
   rates[1] = 7;
   return 0;
+}
+
+int nvmlDeviceGetPerformanceState(unsigned long long gpu, unsigned *state) {
+  *state = 8;
+  return number("STATE", gpu, 0);
 }
 
 struct process {

@@ -1,4 +1,4 @@
-/** Tests that a real job service refuses jobs while its GPU has failed or is still in use. */
+/** Tests that a real job service gives up and refuses jobs while its GPU has failed or is still in use. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
@@ -6,11 +6,11 @@ import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { newRequestId } from "../../../lib/os/random_ids.ts";
-import type { Gpu, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
+import type { Gpu, GpuReading, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { JobGpu } from "../../../lib/worker/jobs/job_gpu.ts";
 import { until } from "../../support/condition.ts";
 import { type JobServiceLab, SPEC } from "./job_service_lab.ts";
-import { jobServiceTests, ONE, OTHER, TWO, WRITES } from "./job_service_scene.ts";
+import { jobServiceTests, ONE, OTHER, TWO, WAITS, WRITES } from "./job_service_scene.ts";
 
 const test = jobServiceTests("job GPU");
 
@@ -20,6 +20,7 @@ class Driver implements GpuSource {
   pids: readonly number[] = [];
   fault: string | null = null;
   isBroken = false;
+  deadUuid: string | undefined;
 
   get reading(): Gpu {
     return {
@@ -41,7 +42,10 @@ class Driver implements GpuSource {
     return Promise.resolve([this.reading]);
   }
 
-  read(): Promise<Gpu> {
+  read(gpu: Pick<Gpu, "index" | "uuid">): Promise<GpuReading> {
+    if (gpu.uuid === this.deadUuid) {
+      return Promise.resolve({ state: "failed", ...gpu, reason: "GPU is lost", isDead: true });
+    }
     if (this.isBroken) return Promise.reject(new Error("The driver hangs"));
     return Promise.resolve(this.reading);
   }
@@ -129,6 +133,37 @@ gpuTest(
     equal(lab.statuses.at(-1), "maintenance");
     driver.isBroken = false;
     await until("a free worker", () => lab.statuses.at(-1) === "available");
+  },
+);
+
+gpuTest("a dead GPU releases its job, and is named", WAITS, async (lab, driver) => {
+  const client = await lab.client();
+  await client.run(ONE);
+  await client.next("job_log");
+  const outage = { reason: "GPU is lost", since: systemClock.now(), deadPolls: 3 };
+  lab.service.onGpuOutage(driver.reading, { ...outage, reason: "Too soon", deadPolls: 1 });
+  lab.service.onGpuOutage(driver.reading, outage);
+  const { reason, suspect } = await client.next("job_lost");
+  deepEqual([reason, suspect], ["GPU 0 (Tesla T4) has failed: GPU is lost", "GPU-one"]);
+});
+
+gpuTest(
+  "a restarted worker releases a job from a dead GPU that it no longer offers",
+  WAITS,
+  async (lab, driver) => {
+    const client = await lab.client();
+    await client.run(ONE);
+    await client.next("job_log");
+    const path = join(lab.jobFolder(ONE), "run", "plan.json");
+    await Deno.writeTextFile(
+      path,
+      (await Deno.readTextFile(path)).replaceAll("GPU-one", "GPU-two"),
+    );
+    driver.deadUuid = "GPU-two";
+    await lab.nextLife();
+    await until("the verdict", () => lab.events(ONE).at(-1) === "job_lost");
+    const verdict = await Deno.readTextFile(join(lab.jobFolder(ONE), "verdict.json"));
+    match(verdict, /GPU-two has failed: GPU is lost/);
   },
 );
 

@@ -15,9 +15,10 @@ import { CPU_FALLBACK } from "../../../lib/sleap/runner/job_device.ts";
 import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
 import type { Verdict } from "../../../lib/worker/core/slot/slot_input.ts";
 import { isTrainerInUse } from "../../../lib/worker/install/trainer_store.ts";
-import { JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
+import { ABANDON_AFTER_MS, JobRun, type RunOrigin } from "../../../lib/worker/jobs/job_run.ts";
 import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
 import { until, withFolder } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 import { HANG_MS } from "../../system/harness/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
 
@@ -154,6 +155,40 @@ for (const [what, script] of terminations) {
       });
     }));
 }
+
+Deno.test({
+  name: "job run: a run on a failed GPU is lost even if its trainer never exits",
+  ignore: Deno.build.os !== "linux",
+  fn: () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const trainer = join(folder, "sleap-nn");
+      await Deno.writeTextFile(trainer, "#!/bin/sh\nexec sleep 600\n", { mode: 0o755 });
+      await using labels = new ForeignLabels();
+      const prepare = () => Promise.resolve(job.pathsWith(new Map()));
+      const run = startRun(job, SPEC, { labels, trainer, prepare, gpuUuids: ["GPU-a"] });
+      await until("the trainer", () => run.trainer !== undefined);
+      const supervisor = await job.run.supervisor();
+      ok(supervisor);
+      // A frozen supervisor reports no exit, like one whose trainer is stuck in the driver.
+      Deno.kill(supervisor.pid, "SIGSTOP");
+      try {
+        using timers = holdTimers(ABANDON_AFTER_MS);
+        run.loseGpu("GPU-b", "Another GPU has failed");
+        run.loseGpu("GPU-a", "GPU 0 has failed");
+        timers.fire();
+        deepEqual(await run.verdict, {
+          type: "lost",
+          reason: "GPU 0 has failed",
+          suspect: "GPU-a",
+        });
+      } finally {
+        Deno.kill(supervisor.pid, "SIGCONT");
+        await until("the supervisor's exit", () => !existsSync(`/proc/${supervisor.pid}`));
+      }
+    }),
+});
 
 const devices: [device: string, gpuUuids: string[], wanted: string][] = [
   ["cuda:0", ["GPU-a"], "cuda"],
