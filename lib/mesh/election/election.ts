@@ -18,8 +18,9 @@
  *    while its record of the server is fresh. The server grants each term once.
  * 6. A group with only the server as its witness removes no voter that the server lists, and no
  *    other before `forgetMs`. Otherwise a short partition would leave two majorities behind.
- * 7. A replaced admin claims again only once its live successor follows it, or after `verifyMs`.
- *    After a freeze, the successor takes it for dead until they reconnect, and would outbid it.
+ * 7. A replaced admin claims again only once its live successor follows it, or their link has been
+ *    open for `verifyMs`. After a freeze, the successor takes it for dead until they reconnect, and
+ *    would outbid it. Links need not be transitive, so the wait also ends after `RELINK_MS`.
  */
 
 import type { PeerId } from "../../base/id.ts";
@@ -34,6 +35,9 @@ import { Majority } from "./majority.ts";
 import { hasWitness, type Quorum, YIELD_MS } from "./quorum.ts";
 import { Verification } from "./verification.ts";
 import type { Noted } from "./voter_set.ts";
+
+/** A replaced admin's longest wait for its successor. Lower: it claims before it has reconnected. */
+const RELINK_MS = 8_000;
 
 export class Election {
   /** Decides whether the reachable workers are a majority. */
@@ -54,8 +58,10 @@ export class Election {
   #server: ServerRecord | undefined;
   /** Workers that have no majority, and cannot or will not ask the server to be their witness. */
   readonly #ineligible = new Set<PeerId>();
-  /** The worker that has replaced us as admin, and the end of our wait for it (invariant 7). */
-  #successor: { readonly peerId: PeerId; until?: Instant } | undefined;
+  /** The worker that has replaced us as admin, and the deadlines of our wait for it (invariant 7). */
+  #successor:
+    | { readonly peerId: PeerId; until?: Instant; linkedUntil?: Instant | undefined }
+    | undefined;
 
   constructor(self: PeerId, timing: MeshTiming) {
     this.#self = self;
@@ -221,7 +227,7 @@ export class Election {
     if (quorum === "none") return decisions;
     this.#leaderlessSince ??= this.#following === undefined ? now : undefined;
     if (quorum === "witness") return [...decisions, ...this.#electWithWitness(situation, now)];
-    if (best === this.#self) decisions.push(...this.#lead(situation.living, now));
+    if (best === this.#self) decisions.push(...this.#lead(situation, now));
     else if (best !== undefined) decisions.push(...this.#follow(best, situation, now));
     if (this.#following !== undefined && living.has(this.#following.peerId)) {
       this.majority.agree(living, situation.inGrace, this.#term.held);
@@ -238,6 +244,7 @@ export class Election {
     const dueAts = [
       claimAt,
       this.#successor?.until ?? FAR_PAST,
+      this.#successor?.linkedUntil ?? FAR_PAST,
       yieldsUntil,
       this.majority.arrivingUntil,
       ...this.#verification.dueAts,
@@ -288,12 +295,13 @@ export class Election {
    * Elects without a majority: the best eligible worker claims the role, and the others follow the
    * admin that the server names. Its grant replaces verification.
    */
-  #electWithWitness({ living, linked, server }: Situation, now: Instant): Decision[] {
+  #electWithWitness(situation: Situation, now: Instant): Decision[] {
+    const { living, linked, server } = situation;
     // A report counts only while its link is open, since no later one could correct it.
     const eligible = living.filter(({ peerId }) =>
       !this.#ineligible.has(peerId) || !linked.has(peerId)
     );
-    if (electAdmin(eligible) === this.#self) return this.#lead(living, now);
+    if (electAdmin(eligible) === this.#self) return this.#lead(situation, now);
     const admin = server?.adminPeerId;
     return admin === undefined || admin === this.#self ? [] : this.#adopt(admin, now);
   }
@@ -304,12 +312,15 @@ export class Election {
     if (this.#following?.peerId === this.#self) this.#following = { peerId: this.#self, term: -1 };
   }
 
-  #lead(living: Situation["living"], now: Instant): Decision[] {
+  #lead({ living, linked }: Situation, now: Instant): Decision[] {
     if (this.#holdsTerm) return [];
     const successor = this.#successor;
     if (successor !== undefined && living.some(({ peerId }) => peerId === successor.peerId)) {
-      successor.until ??= addMs(now, this.#timing.verifyMs);
-      if (now < successor.until) return [];
+      successor.until ??= addMs(now, RELINK_MS);
+      successor.linkedUntil = linked.has(successor.peerId)
+        ? successor.linkedUntil ?? addMs(now, this.#timing.verifyMs)
+        : undefined;
+      if (now < earliest(successor.until, successor.linkedUntil ?? FAR_FUTURE)) return [];
     }
     if (now < addMs(this.#claimedAt, this.#timing.checkMs)) return [];
     this.#claimedAt = now;

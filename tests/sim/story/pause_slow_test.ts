@@ -76,3 +76,14 @@ Deno.test("an admin that resumes after its replacement takes the role back in on
     assert.deepEqual([lab.leaders, lab.worker("w1").view.term], ["w0", term + 1]);
   }
 });
+
+Deno.test("an admin that must first reconnect takes the role back in one term too", () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    using lab = new Lab(3, { seed });
+    lab.world.pause(lab.worker("w0"), 70_000);
+    lab.pass(69_900);
+    const { term } = lab.worker("w1").view;
+    lab.pass(15_000);
+    assert.deepEqual([lab.leaders, lab.worker("w1").view.term], ["w0", term + 1], `seed ${seed}`);
+  }
+});

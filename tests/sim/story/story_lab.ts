@@ -18,11 +18,15 @@ export class Lab {
   /** `later` adds machines whose workers the test starts itself. */
   constructor(
     workers: number,
-    { later = 0, createNode }: { later?: number; createNode?: NodeFactory | undefined } = {},
+    { later = 0, seed = workers, createNode }: {
+      later?: number;
+      seed?: number;
+      createNode?: NodeFactory | undefined;
+    } = {},
   ) {
     const machines = workers + later;
     this.world = new World({
-      seed: workers,
+      seed,
       gpuMemoryMb: Array.from({ length: machines }, (_, index) => 80_000 - 8_000 * index),
       ...(createNode === undefined ? {} : { createNode }),
       watcher: {
