@@ -1,7 +1,7 @@
 /**
  * Posts to the lab's webhook when a job finishes. Keepers notify the worker that has the URL, so no
  * other machine learns it. That worker posts once per job, however many keepers notify it, and
- * once more if a late result makes the job succeed after all.
+ * again if late results make more of its tasks succeed after all.
  */
 
 import { join } from "node:path";
@@ -32,6 +32,8 @@ const NOTICE_MS = DAY_MS;
 const POSTS = { capacity: 100, perSecond: 0.1 };
 /** The delay before a keeper reports a part of a job. Lower: a large batch sends more reports. */
 const SHARE_AFTER_MS = 2 * SECOND_MS;
+/** The delay before a post is corrected to anything but `done`. Lower: a batch gets more corrections. */
+export const CORRECT_AFTER_MS = 5 * SECOND_MS;
 /** Unfinished jobs whose reports are kept. Higher: more memory, up to 10 kB each. */
 const SHARES_MAX = 200;
 
@@ -52,7 +54,8 @@ export class LabWebhook {
   readonly #parts: LabWebhookParts;
   readonly #posting: BackgroundTasks;
   readonly #posts = new Bucket(POSTS, systemClock.now());
-  readonly #underway = new Set<string>();
+  /** The most succeeded tasks in any notice of a job that is about to be posted. */
+  readonly #underway = new Map<JobId, number>();
   readonly #turns = new Claims();
   readonly #waiting = new Set<JobId>();
   /** What other keepers have said about jobs that have yet to end, oldest first. */
@@ -139,40 +142,49 @@ export class LabWebhook {
 
   #post(notice: JobNotice): void {
     const { url } = this.#parts;
-    const { job_id } = notice;
-    const notification = notificationOf(notice);
-    const key = `${job_id} ${notification.status}`;
-    if (url === undefined || this.#underway.has(key)) return;
-    this.#underway.add(key);
+    const { job_id, succeeded } = notice;
+    if (url === undefined || succeeded <= (this.#underway.get(job_id) ?? -1)) return;
+    this.#underway.set(job_id, succeeded);
     // A correction must not overtake the post that it corrects.
     const posting = this.#turns.released([job_id])
-      .then(() => this.#postIfNew(url, job_id, notification))
-      .finally(() => this.#underway.delete(key));
+      .then(() => this.#postIfNew(url, notice))
+      .finally(() => this.#underway.get(job_id) === succeeded && this.#underway.delete(job_id));
     this.#turns.claim([job_id], posting);
     this.#posting.begin("Cannot post to the lab's webhook", job_id, () => posting);
   }
 
-  async #postIfNew(url: URL, jobId: JobId, notification: JobNotification): Promise<void> {
+  async #postIfNew(url: URL, notice: JobNotice): Promise<void> {
+    const { job_id: jobId, succeeded } = notice;
+    const notification = notificationOf(notice);
     const folder = join(this.#parts.home, "notified");
     const marker = join(folder, jobId);
-    if (!await isNews(marker, notification)) return;
+    if (!await isNews(marker, notice)) return;
+    if (notification.status !== "done" && await infoIfPresent(marker) !== undefined) {
+      // Late results come in a burst, of which only the last is worth a post.
+      await pause(CORRECT_AFTER_MS, this.#stopped.signal);
+      if (this.#underway.get(jobId) !== succeeded) return;
+    }
     await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
     using lock = await tryLockFile(`${marker}.lock`, { isOptional: true });
-    if (lock === undefined || !await isNews(marker, notification)) return;
+    if (lock === undefined || !await isNews(marker, notice)) return;
     if (!this.#posts.take(1, systemClock.now())) throw new Error("too many jobs have finished");
     await postWebhook(url, notification, this.#stopped.signal);
-    await writeWhole(marker, notification.status);
+    const { status } = notification;
+    await writeWhole(marker, status === "done" ? status : `${status} ${succeeded}`);
     await removeOldMarkers(folder, jobId);
   }
 }
 
 /**
- * A marker contains the status that was posted, or nothing if 0.3.0 or earlier wrote it. A failure after
- * a success is no news: it comes from a keeper that has not heard of the result yet.
+ * A marker contains the status that was posted and, unless that is `done`, how many tasks had succeeded.
+ * Earlier releases wrote no count, and 0.3.0 not even the status. Fewer successes are no news: they
+ * come from a keeper that has not heard of a result yet.
  */
-async function isNews(marker: string, { status }: JobNotification): Promise<boolean> {
+async function isNews(marker: string, notice: JobNotice): Promise<boolean> {
   if (await infoIfPresent(marker) === undefined) return true;
-  return status === "done" && ["failed", "cancelled"].includes(await Deno.readTextFile(marker));
+  const [status = "", succeeded = Infinity] = (await Deno.readTextFile(marker)).split(" ");
+  return ["failed", "cancelled"].includes(status) &&
+    (notificationOf(notice).status === "done" || notice.succeeded > Number(succeeded));
 }
 
 /** Measures ages from the newest post's marker, because a file server has a clock of its own. */

@@ -9,8 +9,9 @@ import { DAY_MS } from "../../lib/base/time.ts";
 import { namesIn } from "../../lib/os/folder_content.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 import type { JobNotification } from "../../lib/os/webhook.ts";
-import { LabWebhook } from "../../lib/worker/lab_webhook.ts";
+import { CORRECT_AFTER_MS, LabWebhook } from "../../lib/worker/lab_webhook.ts";
 import { until, withFolder } from "../support/condition.ts";
+import { holdTimers } from "../support/held_timers.ts";
 
 const LOCAL = { hostname: "127.0.0.1", port: 0, onListen() {} };
 
@@ -79,3 +80,27 @@ for (const first of ["failed", "cancelled"]) {
       deepEqual(errors, []);
     }));
 }
+
+Deno.test("late results correct the count of a failed batch, once for each burst", () =>
+  withFolder(async (home) => {
+    const posts: JobNotification[] = [];
+    await using server = Deno.serve(LOCAL, async (request) => {
+      posts.push(await request.json());
+      return new Response();
+    });
+    const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
+    const webhook = new LabWebhook({ url, home, log: SILENT_LOG, tasksOf: () => [], send() {} });
+    const { notice } = finished(newJobId(), "failed");
+    const hear = (succeeded: number) =>
+      webhook.hear({
+        type: "job_finished",
+        notice: { ...notice, succeeded, failed: 10 - succeeded },
+      });
+    using timers = holdTimers(CORRECT_AFTER_MS);
+    hear(2);
+    await until("the first post", () => posts.length === 1);
+    for (const succeeded of [2, 5, 9, 3]) hear(succeeded);
+    await until("the correction", () => (timers.fire(), posts.length === 2));
+    await webhook.stop();
+    deepEqual(posts.map(({ text }) => /\d+ of 10/.exec(text)?.[0]), ["2 of 10", "9 of 10"]);
+  }));
