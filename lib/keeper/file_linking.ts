@@ -1,6 +1,6 @@
 /** Gives files a second name without copying them, and writes them through to the disk. */
 
-import { lstatSync } from "node:fs";
+import { constants, lstatSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { removeIfPresent } from "../os/file_removal.ts";
 import { namesInSync } from "../os/folder_content.ts";
@@ -29,6 +29,8 @@ export async function syncTree(path: string, flushed?: ReadonlySet<string>): Pro
   if (info?.isDirectory()) {
     for (const name of namesInSync(path)) await syncTree(join(path, name), flushed);
   } else if (info?.isFile()) {
+    // Windows cannot flush a read-only file, which a custom command may leave among its results.
+    if (PLATFORM.syncNeedsWriting && (info.mode & constants.S_IWUSR) === 0) return;
     using file = Deno.openSync(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
     await flushFile(file);
   }

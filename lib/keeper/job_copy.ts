@@ -20,7 +20,7 @@ import { type FileEntry, fileEntrySchema, manifestSchema } from "../protocol/job
 import { type Mandate, type Resumption, runOrderSchema } from "../protocol/job/run.ts";
 import { runRefSchema } from "../protocol/job/run_claim.ts";
 import { CopyQuota } from "./copy_quota.ts";
-import { linkOrCopy } from "./file_linking.ts";
+import { linkOrCopy, syncTree } from "./file_linking.ts";
 
 /**
  * The largest difference between the wall clock and the monotonic clock that does not imply a
@@ -181,6 +181,7 @@ export class JobCopy {
       if (await this.heldPath(sha256) !== undefined) continue;
       await renamePath(join(arrived, path), join(held, sha256));
     }
+    await syncTree(held);
     const { spec } = this.#info;
     const run = { ...spec.run, ...(trainer !== undefined && { chosen_trainer: trainer }) };
     await this.save({ checkpoints, spec: { ...spec, run } });

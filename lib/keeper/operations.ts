@@ -115,7 +115,6 @@ interface DependencyFiles {
 
 /** A file of a dependency that a run receives. */
 interface DependencyInput {
-  readonly task: JobId;
   readonly entry: FileEntry;
   readonly local: string;
 }
@@ -175,7 +174,7 @@ export class RunningOperation {
     store.write();
     const copy = await this.#usableCopy();
     await this.#salvage(copy);
-    const { files, added, origins, writer } = await this.#inputs(copy);
+    const { files, origins, writer } = await this.#inputs(copy);
     const runId = runIdOf(copy.mandate, number);
     const resumed = copy.resumption;
     const { run: order, ...rest } = copy.info.spec;
@@ -230,7 +229,7 @@ export class RunningOperation {
         refusal: (worker) => self === undefined ? undefined : outdatedWorker(worker),
       });
     } catch (error) {
-      if (!signal.aborted) await this.#verifyAfter(error, copy, added);
+      if (!signal.aborted) await this.#verifyAfter(error, copy);
       throw error;
     }
   }
@@ -275,7 +274,7 @@ export class RunningOperation {
   async #inputs(
     copy: JobCopy,
   ): Promise<
-    { files: SentInputs; added: DependencyInput[]; origins: Sha256[]; writer: string | undefined }
+    { files: SentInputs; origins: Sha256[]; writer: string | undefined }
   > {
     const { manifest, pathOf } = copy.files;
     const { isNeeded = () => true, isModel = () => true } =
@@ -296,11 +295,7 @@ export class RunningOperation {
           const isWanted = wanted?.includes(name) ?? isNeeded(name);
           if (!file.path.startsWith(from) || name.includes("/") || !isWanted) continue;
           names.push(name);
-          added.push({
-            task,
-            entry: { ...file, path: to + name },
-            local: join(found.folder, file.path),
-          });
+          added.push({ entry: { ...file, path: to + name }, local: join(found.folder, file.path) });
         }
         // A training of two models may have been stopped during the first.
         if (wanted === undefined && !isModel(names)) {
@@ -318,7 +313,6 @@ export class RunningOperation {
     const isFresh = copy.info.is_fresh === true;
     return {
       files: { manifest: { ...manifest, files }, pathOf: localOf, isFresh },
-      added,
       origins,
       writer,
     };
@@ -359,11 +353,7 @@ export class RunningOperation {
   }
 
   /** Throws the true cause of a failed upload, if that lies with this keeper's files. */
-  async #verifyAfter(
-    error: unknown,
-    copy: JobCopy,
-    added: readonly DependencyInput[] = [],
-  ): Promise<void> {
+  async #verifyAfter(error: unknown, copy: JobCopy): Promise<void> {
     const isUnrelated = [RefusedByWorkers, LastingRefusal, UnsavedRecord]
       .some((kind) => error instanceof kind) ||
       (error instanceof Failure && error.kind !== "job_refused");
@@ -375,10 +365,35 @@ export class RunningOperation {
     for (const id of models) {
       if (this.#parts.scheduler.get(id)?.hasInputs) await this.#model(id, "content");
     }
-    for (const { task, entry, local } of added) {
-      if (isPublicationId(task) || await hasDigest(local, entry, this.#signal)) continue;
-      throw this.#loseInputs(`It needs the results of ${task}, but ${local} is damaged`);
+    await this.#dropDamagedCheckpoints(copy);
+    for (const id of this.#task.info.after.filter((id) => !isPublicationId(id))) {
+      await this.#verifyResult(id);
     }
+  }
+
+  /** The next run then gets them from the last run's worker again, or repeats their epochs. */
+  async #dropDamagedCheckpoints(copy: JobCopy): Promise<void> {
+    const { checkpoints } = copy.info;
+    const intact: FileEntry[] = [];
+    for (const entry of checkpoints) {
+      const path = await copy.heldPath(entry.sha256);
+      if (path !== undefined && await hasDigest(path, entry, this.#signal)) intact.push(entry);
+    }
+    if (intact.length === checkpoints.length) return;
+    await copy.hold(intact);
+    throw new Error("A stored checkpoint was damaged, and has been discarded");
+  }
+
+  /** Damage to a dependency's result is that task's loss, so that it alone is copied or run again. */
+  async #verifyResult(id: JobId): Promise<void> {
+    const { scheduler, store, results, self, push } = this.#parts;
+    const task = scheduler.get(id);
+    const [run] = originRuns([task], self) ?? [];
+    if (task === undefined || run === undefined || results === undefined) return;
+    const [path] = await results.setAsideDamaged(store.runId(id, run), task.info, this.#signal);
+    if (path === undefined) return;
+    push({ type: "check_copies", ids: [id] });
+    throw new Error(`It needs the results of ${id}, but ${path} is damaged`);
   }
 
   async #usableCopy(): Promise<JobCopy> {
@@ -445,7 +460,10 @@ export class RunningOperation {
     const wanted = run.end?.digest === undefined ? end : run.end;
     const isLost = hasFiles(run.end) && results?.copyState(this.#runId(run), wanted) === "lost";
     if (isLost) return false;
-    if (hasFiles(end)) await syncTree(found.folder.output);
+    // A run flushes its own results before its verdict, but a pool's worker may be of an earlier release.
+    if (hasFiles(end) && (end.state === "failed" || run.worker !== self)) {
+      await syncTree(found.folder.output);
+    }
     this.#ended(run, end, hasFiles(end) ? [self] : []);
     return true;
   }

@@ -126,6 +126,8 @@ export class RoomKeeper implements KeptTasks {
   /** Unfinished tasks of clients that predate tasks. */
   readonly #claimed = new Set<JobId>();
   readonly #marked = new Set<JobId>();
+  /** Runs whose results are being read. */
+  readonly #verifying = new Set<JobId>();
   /** Tasks whose files are arriving. */
   readonly #arrivals = new Claims();
   /** Those of the arrivals that come from this worker's own runs, and so take only a moment. */
@@ -392,6 +394,24 @@ export class RoomKeeper implements KeptTasks {
       });
     });
     this.#background.begin("Cannot record a download", runId, () => recording);
+  }
+
+  /** A download of that run's files has failed. If they are damaged here, this copy counts as lost. */
+  verifyResults(runId: JobId): void {
+    const id = jobOfRunId(runId);
+    const info = this.#task(id)?.info;
+    if (info === undefined || this.#verifying.has(runId)) return;
+    this.#verifying.add(runId);
+    const { signal } = this.#stopped;
+    this.#background.begin("Cannot verify a run's results", runId, async () => {
+      const damaged = await this.#results.setAsideDamaged(runId, info, signal)
+        .finally(() => this.#verifying.delete(runId));
+      if (damaged.length === 0) return;
+      const text = `The result ${damaged[0]} is damaged, so this worker's copy counts as lost`;
+      this.#options.log.write("warning", text, { event: "result_damaged", job_id: runId });
+      this.#look();
+      this.#keeper.push({ type: "check_copies", ids: [id] });
+    });
   }
 
   /** Cancels the unfinished tasks of members who were removed from the room. */

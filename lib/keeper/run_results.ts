@@ -17,6 +17,7 @@ import { shownPass } from "../protocol/member/pass.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
 import type { Task } from "./core/task_record.ts";
 import { syncTree } from "./file_linking.ts";
+import { hasDigest } from "./input_check.ts";
 import type { CopyInfo } from "./job_copy.ts";
 import { runEndOf } from "./task_order.ts";
 
@@ -64,7 +65,7 @@ export class RunResults {
 
   /**
    * Returns what has become of the files of a run that has ended like that. It reads no result, because
-   * a download verifies the content. The answer is `undefined` if the run's verdict cannot be read.
+   * a transfer verifies the content. The answer is `undefined` if the run's verdict cannot be read.
    */
   copyState(runId: JobId, end: Run["end"]): CopyState | undefined {
     for (const { folder } of this.#storages) {
@@ -73,6 +74,25 @@ export class RunResults {
       if (found === "unreadable") return undefined;
     }
     return this.#storages.some((storage) => storage.hasRemoved(runId)) ? "removed" : "lost";
+  }
+
+  /**
+   * Reads a run's results, and renames each that fails its checksum, so that the copy counts as lost.
+   * Returns the paths of those that are damaged or missing.
+   */
+  async setAsideDamaged(runId: JobId, info: TaskInfo, signal: AbortSignal): Promise<string[]> {
+    const found = await this.find(runId, info);
+    if (found?.verdict.type !== "job_done") return [];
+    const damaged: string[] = [];
+    for (const entry of found.verdict.results.files) {
+      const path = join(found.folder.output, entry.path);
+      const isPresent = existsSync(path);
+      if (isPresent && await hasDigest(path, entry, signal)) continue;
+      // The worker's operator may still be able to save a part of it.
+      if (isPresent) await renamePath(path, `${path}.damaged`);
+      damaged.push(path);
+    }
+    return damaged;
   }
 
   /**
@@ -135,7 +155,7 @@ function inspect(
     const { state, digest } = runEndOf(verdict, 0);
     if (state !== end?.state || digest !== (end.digest ?? digest)) return "unusable";
     const files = verdict.type === "job_done" ? verdict.results.files : [];
-    // A power cut just after the verdict can leave a result empty or short.
+    // Earlier releases flush the verdict first, so a power cut can have left a result empty or short.
     const isCut = files.some(({ path, bytes }) => sizeOf(join(folder.output, path)) < bytes);
     return isCut ? "unusable" : "whole";
   } catch {

@@ -70,6 +70,8 @@ export class GuardedRun {
     const saved = stored ?? await rebuiltState(folder);
     const spec = saved && await folder.spec();
     if (saved === undefined || spec?.run === undefined) return undefined;
+    // A run whose owner a power cut has erased is never adopted, so it must not claim to be running.
+    if (await folder.owner() === undefined) return undefined;
     const run = new GuardedRun(self, folder, { ...spec, run: spec.run }, saved);
     if (stored !== undefined) run.#savedText = run.#text;
     const verdict = await folder.events.verdict();

@@ -86,6 +86,7 @@ export class GuardedRuns {
 
   /** Tracks runs from the job effects. Returns whether a run has started or ended. */
   observe(effect: JobEffect): boolean {
+    if (effect.type === "dismiss") return this.#runs.delete(effect.jobId);
     if (effect.type === "note") {
       const run = this.#runs.get(effect.event.job_id);
       run?.onEvent(effect.event);

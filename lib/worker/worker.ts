@@ -216,6 +216,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       failover.observe(effect);
     },
     delivered: (runId) => failover.delivered(runId),
+    undelivered: (runId) => failover.keeper.verifyResults(runId),
     keeper: () => failover.keeper,
     storedInputs: () => failover.keeper.storedInputs,
     queueRefusal: (client, { job_id, spec }, slot) =>

@@ -1,6 +1,7 @@
 /** Tests when a copy of a result may replace the folder that a worker has for its run. */
 
-import { equal } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describeFolder } from "../../lib/files/transfer/file_digest.ts";
 import { RunResults } from "../../lib/keeper/run_results.ts";
@@ -50,4 +51,23 @@ Deno.test("a result that a power cut has emptied counts as lost", () =>
     equal(state(), "stored");
     await Deno.truncate(join(job.output, "predictions.slp"));
     equal(state(), "lost");
+  }));
+
+Deno.test("a result that fails its checksum is set aside, and its copy counts as lost", () =>
+  withFolder(async (folder) => {
+    const job = new JobFolder(join(folder, "jobs"), INFO.id);
+    const path = join(job.output, "predictions.slp");
+    await job.create(SPEC, { ...INFO.owner, room_id: ROOM }, INPUTS);
+    await Deno.writeTextFile(path, "poses");
+    const verdict = { ...REPEATED, results: await describeFolder(job.output) };
+    job.events.append(verdict);
+    const results = new RunResults(folder, ROOM);
+    const verify = async () => [
+      await results.setAsideDamaged(INFO.id, INFO, new AbortController().signal),
+      results.copyState(INFO.id, runEndOf(verdict, 0)),
+    ];
+    deepEqual(await verify(), [[], "stored"]);
+    await Deno.writeFile(path, new Uint8Array(5));
+    deepEqual(await verify(), [[path], "lost"]);
+    equal(existsSync(`${path}.damaged`), true);
   }));

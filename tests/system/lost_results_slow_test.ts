@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync, globSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { DAY_MS } from "../../lib/base/time.ts";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
 import { parentJobId } from "../../lib/protocol/job/task.ts";
@@ -34,6 +34,7 @@ import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { assertWhole, trained } from "./harness/training_outcome.ts";
 import { WorkerClocks } from "./lab_day/clocks.ts";
+import { zeroFill } from "./lab_day/machines.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
@@ -79,6 +80,15 @@ async function finishedOnOne(stage: Stage) {
   await released(copyFolder(stage, jobId, worker));
   return { worker, jobId };
 }
+
+Deno.test("e2e: a finished job runs again if its only result fails its checksum", () =>
+  onStage("auto", async (stage) => {
+    const { worker, jobId } = await finishedOnOne(stage);
+    await zeroFill(globSync(join(runFolder(stage, worker, jobId), "output", "**", "*.csv")));
+    const result = await cameHome(onLaptop(stage, "follow", jobId));
+    assert.equal(result.resumed.run, 2);
+    await assertWhole(stage, result);
+  }));
 
 for (const loss of ["its folder", "the result's files"]) {
   const lose = (stage: Stage, worker: LabWorker, name: string, jobId: string) =>
@@ -162,6 +172,30 @@ for (const names of [["a.mp4"], ["a.mp4", "b.mp4"]]) {
       assert.equal(globSync("**/*predictions.slp", { cwd: stage.results }).length, names.length);
     }));
 }
+
+Deno.test("e2e: a damaged shard is predicted again, and the other is not", {
+  ignore: lacks("sleap-io"),
+}, () =>
+  onStage("auto", async (stage) => {
+    const program = await installPacedSleapNn(stage.folder, PYTHON);
+    const trainer = ["--runner", "sleap-nn", "--sleap-nn", program, "--untried"];
+    const worker = await stage.worker("a", trainer);
+    await pythonOutput(PYTHON, ANIMALS, "clips", stage.folder, "1", "100");
+    const job = ["clip1.mp4", "--model", await pacedModel(stage.folder, 1e9), "--shards", "2"];
+    const track = onLaptop(stage, "track", ...job, "--output", stage.results);
+    const jobs = join(folderOf(stage, worker), "jobs");
+    // The merge starts only after the second shard, which takes seconds.
+    const verdict = await eventually(
+      "the first shard's result",
+      () => globSync(join(jobs, "*", "verdict.json"))[0],
+      LONG_HANG_MS,
+    );
+    await zeroFill(globSync(join(dirname(verdict), "output", "*.slp")));
+    await endsWith(track, 0, LONG_HANG_MS);
+    assert.ok(existsSync(join(stage.results, "predictions.slp")));
+    const repeated = globSync("*t?run*", { cwd: jobs }).map((name) => name.replace(/run2.*/, ""));
+    assert.deepEqual(repeated, [basename(dirname(verdict))]);
+  }));
 
 Deno.test(
   "e2e: finished shards, a batch and a pair with its prediction run again after all workers are wiped",

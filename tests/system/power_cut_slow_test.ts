@@ -11,6 +11,11 @@ import { computersOfOnePerson, Workload } from "./harness/workload.ts";
 /** How the files are lost, and which of them happen to have reached the disk. */
 const LOSSES = [
   { state: "empty", lose: (path: string) => Deno.truncateSync(path), survivors: /events\.jsonl$/ },
+  {
+    state: "cut short",
+    lose: (path: string) => Deno.truncateSync(path, Math.floor(Deno.statSync(path).size / 2)),
+    survivors: /\/failover\.json$/,
+  },
   { state: "missing", lose: (path: string) => Deno.removeSync(path), survivors: /^$/ },
   {
     state: "full of zeros",

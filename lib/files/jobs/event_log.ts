@@ -149,16 +149,16 @@ export class EventLog {
 
   /**
    * Repairs the log after a crash, and returns its position and verdict. Truncated or damaged lines
-   * at the end are removed. A verdict found in only one of its two places is copied to the other,
+   * at the end are removed, and so is everything from the first hole on. A verdict found in only one of its two places is copied to the other,
    * and numbered after the last surviving event.
    *
    * @throws {Error} If the log cannot be read or written, or is damaged beyond that.
    */
   async recover(): Promise<LogPosition & { readonly verdict: VerdictEvent | undefined }> {
+    const standalone = await this.#verdictIfReadable();
     const { line, ...last } = this.#recoverLastEvent();
     const decoded = decodeJson(line, jobEventSchema);
     const logged = decoded.ok && isVerdict(decoded.value) ? decoded.value : undefined;
-    const standalone = await this.#verdictIfReadable();
     if (logged !== undefined) {
       if (standalone === undefined) this.#writeVerdict(logged);
       return { ...last, verdict: logged };
@@ -261,6 +261,10 @@ export class EventLog {
       filled += length;
       length = log.readSync(bytes.subarray(filled));
     }
+    if (bytes.subarray(0, filled).includes(0)) {
+      log.truncateSync(firstHole(log));
+      return this.#recoverLastEvent();
+    }
     let end = bytes.subarray(0, filled).lastIndexOf(LINE_FEED) + 1;
     const lastEnd = end;
     while (end > 0) {
@@ -278,5 +282,14 @@ export class EventLog {
     if (lastEnd > 0) throw new Error(`The event log in ${this.#folder} is damaged`);
     if (filled > 0) log.truncateSync(start);
     return { ...EMPTY_LOG, line: "" };
+  }
+}
+
+/** Returns the offset of the first zero. Pages reach the disk in any order, so lines may follow it. */
+function firstHole(log: Deno.FsFile): number {
+  for (let offset = 0;; offset += TAIL_BYTES) {
+    const bytes = readAtSync(log, offset, TAIL_BYTES);
+    const at = bytes.indexOf(0);
+    if (at >= 0 || bytes.length < TAIL_BYTES) return offset + (at >= 0 ? at : bytes.length);
   }
 }

@@ -1,9 +1,10 @@
 /** Reads and writes the small, unflushed JSON files in a job's folder. */
 
 import { statSync } from "node:fs";
-import type { z } from "zod";
+import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
 
 /** The files kept in memory. Lower: a worker with many GPUs reads its own records again. */
 const REMEMBERED_MAX = 128;
@@ -19,7 +20,7 @@ interface Remembered {
 /** The latest files that this process has written, oldest first. */
 const remembered = new Map<string, Remembered>();
 
-/** Replaces a record atomically. A power cut may leave it empty. */
+/** Replaces a record atomically. A power cut may leave it empty, cut short or full of zeros. */
 export function writeRecord(path: string, text: string): void {
   remembered.delete(path);
   writeWholeSync(path, text, { isFlushed: false });
@@ -31,7 +32,7 @@ export function writeRecord(path: string, text: string): void {
   }
 }
 
-/** Returns a record's text, or `undefined` if it is missing or a power cut has emptied it. */
+/** Returns a record's text, or `undefined` if it is missing or a power cut has damaged it. */
 export function recordText(path: string): string | undefined {
   const version = versionOf(path);
   const known = remembered.get(path);
@@ -41,7 +42,7 @@ export function recordText(path: string): string | undefined {
   try {
     const text = Deno.readTextFileSync(path);
     // Some file systems keep the size of a file whose data they have lost, and fill it with zeros.
-    return text === "" || text.includes("\0") ? undefined : text;
+    return text.includes("\0") || isCutShort(text) ? undefined : text;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;
@@ -62,6 +63,12 @@ export function readRecordFile<T>(path: string, schema: z.ZodType<T>, kind: stri
     decodeJsonFile(text, schema, `the ${kind} file ${path}`);
   decoded?.set(schema, value);
   return value;
+}
+
+/** Any other invalid text is not a power cut's work, and is reported when it is decoded. */
+function isCutShort(text: string): boolean {
+  return /^([{["]|$)/.test(text) && !/^(.*|[^]*\n\})\n$/.test(text) &&
+    !decodeJson(text, z.unknown()).ok;
 }
 
 /** Other processes replace and remove these files too, so memory is trusted only while this is equal. */

@@ -19,6 +19,8 @@ export const runPlanSchema = z.object({
   environment: z.record(z.string(), z.string()),
   /** The trainer's working directory. */
   folder: z.string(),
+  /** The folder of its results, which the supervisor flushes before it records their trainer's exit. */
+  results: z.string().optional(),
   /** The sandbox command that wraps the trainer's. */
   sandbox: z.array(z.string()).optional(),
   /** The command that runs next if the first runs out of GPU memory. */

@@ -7,6 +7,7 @@ import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
+import { syncTree } from "../../keeper/file_linking.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
@@ -53,7 +54,7 @@ import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
 import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
-import { addWarning, rewriteResultPaths } from "./result_paths.ts";
+import { addWarning, hasLostNames, rewriteResultPaths } from "./result_paths.ts";
 
 /** Limits on the notice about files omitted from the results: their count and name length. */
 const LEFT_OUT_MAX = 10;
@@ -283,6 +284,7 @@ export class JobRun {
       };
       const unpackaged = {
         ...planned,
+        results: folder.output,
         locks: locksOfPrograms(own.map(({ command }) => command.executable)),
         environment: {
           ...planned.environment,
@@ -392,6 +394,9 @@ export class JobRun {
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
+    if (request !== "cancel" && hasLostNames(this.#folder)) {
+      return this.#lost("A power cut has damaged the run's files");
+    }
     await this.#removeWorkFiles(spec);
     const outcomes = await takeOutcomes(this.#folder.output);
     // A cancelled job has no results.
@@ -447,6 +452,8 @@ export class JobRun {
       const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
       const device = this.#folder.run.devices().slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;
+      // The verdict vouches for the results, which the worker has edited since the supervisor's flush.
+      await syncTree(this.#folder.output);
       const exportRevision = (await this.#folder.run.plan())?.export_revision;
       return {
         ...verdict,

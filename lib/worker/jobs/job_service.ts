@@ -86,6 +86,7 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly serveMs?: number | undefined;
   /** Called when a job's owner has downloaded its files. */
   readonly delivered?: (jobId: JobId) => void;
+  readonly undelivered?: JobStoreParts["undelivered"];
   readonly diskFailed?: JobStoreParts["diskFailed"];
   /** Returns the worker's keeper, whose tasks decide which files are still needed. */
   readonly keeper?: () => KeptTasks;
@@ -184,6 +185,7 @@ export class JobService {
         tasks,
         cleaner,
         delivered: options.delivered,
+        undelivered: options.undelivered,
         diskFailed: options.diskFailed,
       },
       dispatch,

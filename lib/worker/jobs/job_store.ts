@@ -10,6 +10,7 @@ import { isVerdict } from "../../files/core/job_record.ts";
 import type { JobArchive } from "../../files/jobs/job_archive.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
+import { ReceiverDiskFault } from "../../files/transfer/file_sender.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
@@ -47,6 +48,8 @@ export interface JobStoreParts {
   readonly tasks: BackgroundTasks;
   readonly cleaner: StorageCleaner;
   readonly delivered?: ((jobId: JobId) => void) | undefined;
+  /** Called when a download has failed for a reason that may lie in the job's files. */
+  readonly undelivered?: ((jobId: JobId) => void) | undefined;
   /** Called when a job's inputs could not be written to disk. */
   readonly diskFailed?: ((jobId: JobId) => void) | undefined;
 }
@@ -199,8 +202,10 @@ export class JobStore {
         this.#parts.delivered?.(jobId);
         await job.markFetched();
       } catch (error) {
+        const isLinked = this.#parts.sessions.link(linkId) !== undefined;
+        if (isLinked && !(error instanceof ReceiverDiskFault)) this.#parts.undelivered?.(jobId);
         // A keeper abandons its copy as soon as the owner has the results.
-        if (isDelivery || this.#parts.sessions.link(linkId) !== undefined) throw error;
+        if (isDelivery || isLinked) throw error;
       } finally {
         this.#downloads.delete(download);
       }

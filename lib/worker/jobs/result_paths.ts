@@ -3,13 +3,14 @@
  * are removed when the job ends.
  */
 
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
 import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { recordText } from "../../files/jobs/record_file.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
@@ -63,6 +64,12 @@ export async function writeNames(
   }
   const pairs = [...names, ...videoNames].map(({ here, there }) => [here, there]);
   Deno.writeTextFileSync(folder.pathsWith(copies).names, JSON.stringify(pairs));
+}
+
+/** Returns whether a power cut has damaged that record, without which SLEAP cannot open the results. */
+export function hasLostNames(folder: JobFolder): boolean {
+  const { names } = folder.pathsWith(new Map());
+  return existsSync(names) && recordText(names) === undefined;
 }
 
 /**

@@ -18,6 +18,8 @@ export class JournalFollower {
   #rest = new Uint8Array();
   #bytes: number;
   #isOpen = true;
+  /** Set at a zero, which only a power cut leaves. The journal ends there. */
+  #isCut = false;
 
   /**
    * @param bytes Offset of the first unreported line.
@@ -44,8 +46,10 @@ export class JournalFollower {
   read(): boolean {
     for (let reads = 0; reads < READS_MAX; reads++) {
       const length = this.#file.readSync(this.#buffer);
-      if (length === null || length === 0) return true;
-      this.#take(this.#buffer.subarray(0, length));
+      if (length === null || length === 0 || this.#isCut) return true;
+      const hole = this.#buffer.subarray(0, length).indexOf(0);
+      this.#isCut = hole >= 0;
+      this.#take(this.#buffer.subarray(0, this.#isCut ? hole : length));
     }
     return false;
   }

@@ -12,6 +12,7 @@ import {
   type RunPlan,
   type StopRequest,
 } from "../../files/jobs/run_folder.ts";
+import { syncTree } from "../../keeper/file_linking.ts";
 import { systemClock } from "../../os/clock.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { writeTextSync } from "../../os/line_writer.ts";
@@ -24,6 +25,7 @@ import { identifyProcess } from "../../os/process_identity.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
+import { verdictByEnd } from "../core/jobs/verdict.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
 import { PlannedProcess } from "./planned_process.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
@@ -113,7 +115,25 @@ export async function superviseTrainer(
   if (plan.takeover !== undefined && ranOutOfMemory(end) && !await folder.stopRequest()) {
     end = await run({ ...plan, ...plan.takeover }, folder, { asked, stopLimitMs });
   }
-  await folder.writeEnd(end);
+  await folder.writeEnd(await flushResults(plan, end, await folder.stopRequest()));
+}
+
+/**
+ * A worker that finds a good exit takes the results for complete, also after a power cut. They must
+ * therefore reach the disk before the exit can.
+ */
+async function flushResults(
+  { results }: RunPlan,
+  end: RunEnd,
+  request: StopRequest | undefined,
+): Promise<RunEnd> {
+  if (results === undefined || verdictByEnd(end, request).type !== "finished") return end;
+  try {
+    await syncTree(results);
+    return end;
+  } catch (error) {
+    return { type: "broken", reason: `Cannot save the trainer's results: ${errorMessage(error)}` };
+  }
 }
 
 /** A process that survives keeps its GPU memory, and must stay on record as the trainer. */

@@ -68,6 +68,8 @@ Deno.test("event log: a log that a crash tore or corrupted is repaired", () =>
     const torn: [string, string][] = [
       ["half a word", '{"type":"job_log","jo'],
       ["zeros in the place of words", `${"\0".repeat(500)}\n\0\0`],
+      ["a hole before later words", `${"\0".repeat(500)}\n${line(word(9))}`],
+      ["a hole of megabytes", "\0".repeat(5 * 1024 ** 2)],
     ];
     for (const [what, tail] of torn) {
       Deno.writeTextFileSync(path, line(word(1)) + line(word(2)) + tail);
@@ -85,8 +87,9 @@ Deno.test("event log: a log that a crash tore or corrupted is repaired", () =>
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
     // An earlier version wrote the verdict in place, so a full disk cut it off.
     Deno.writeTextFileSync(path, [word(1), word(2), verdict(3)].map(line).join(""));
-    Deno.writeTextFileSync(join(folder, "verdict.json"), "{");
+    Deno.writeTextFileSync(join(folder, "verdict.json"), "{}\n");
     await rejects(new EventLog(folder).verdict(), /Cannot read the worker file/);
+    Deno.writeTextFileSync(join(folder, "verdict.json"), "{");
     deepEqual((await new EventLog(folder).recover()).verdict, verdict(3));
     deepEqual(await new EventLog(folder).verdict(), verdict(3));
     Deno.writeTextFileSync(path, "weights\n");

@@ -490,7 +490,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       if (run.end === undefined) {
         return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
       }
-      const isLost = refused.refusal?.cause instanceof UnknownRun;
+      // A worker verifies its copy after a corrupt download, and reports it as lost if it is damaged.
+      const isLost = refused.refusal?.cause instanceof UnknownRun ||
+        refused.refusal?.kind === "corrupt";
       return isLost && mayMove && task.hasInputs ? undefined : refused.refusal;
     }
     const isListed = refused === undefined && this.#sources().length > 0;

@@ -6,6 +6,7 @@ a checkpoint is a ZIP of the trainer's state, the models and the log. Writing ch
 most a twentieth of the time. A model that is already trained is only unpacked.
 """
 
+import errno
 import hashlib
 import os
 import sys
@@ -68,6 +69,13 @@ def make_resumable(trainer_class: Any) -> None:
             with zipfile.ZipFile(target / "part", "w") as archive:
                 for file in [*files, *target.glob("state")]:
                     archive.write(file, file.name)
+            # After a power cut, a checkpoint that has its name must be whole.
+            with open(target / "part", "rb+") as part:
+                try:
+                    os.fsync(part.fileno())
+                except OSError as error:
+                    if error.errno not in (errno.EINVAL, errno.ENOTSUP):
+                        raise
             older = list(target.glob(self.model + ".*"))
             (target / "part").replace(target / name)
             for file in older:
