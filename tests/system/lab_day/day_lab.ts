@@ -24,7 +24,7 @@ const NAMING_EVENTS: readonly unknown[] = [
   "detached",
 ];
 
-const postSchema = z.object({ job_id: z.string(), status: z.string() });
+const postSchema = z.object({ job_id: z.string(), status: z.string(), text: z.string() });
 
 /** What a command is for. */
 export interface Purpose {

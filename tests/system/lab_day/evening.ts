@@ -291,9 +291,14 @@ async function withDeliveries(job: JobRecord, lab: DayLab): Promise<JobRecord> {
   const outputs = lab.commands.flatMap(({ jobId, purpose: { plan, output } }) =>
     output !== undefined && plan?.name === job.plan && (jobId ?? job.id) === job.id ? output : []
   );
+  // A post with the same status and another text corrects a batch's count, and is no repetition.
+  const posts = lab.posts.filter(({ job_id }) => job_id === job.id)
+    .filter(({ status, text }, at, all) =>
+      all[at + 1]?.status !== status || all[at + 1]?.text === text
+    );
   return {
     ...job,
-    posts: lab.posts.filter(({ job_id }) => job_id === job.id).map(({ status }) => status),
+    posts: posts.map(({ status }) => status),
     folders: await Promise.all([...new Set(outputs)].map(readResults)),
   };
 }
