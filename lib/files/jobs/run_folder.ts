@@ -19,6 +19,8 @@ export const runPlanSchema = z.object({
   environment: z.record(z.string(), z.string()),
   /** The trainer's working directory. */
   folder: z.string(),
+  /** The folder of its results, which the supervisor flushes before it records their trainer's exit. */
+  results: z.string().optional(),
   /** The sandbox command that wraps the trainer's. */
   sandbox: z.array(z.string()).optional(),
   /** The command that runs next if the first runs out of GPU memory. */
@@ -47,8 +49,8 @@ export type StopRequest = z.infer<typeof stopRequestSchema>;
 const REQUESTS_NAME = "asked";
 const STOP_REQUEST_NAME = join(REQUESTS_NAME, "stop_request.json");
 
-/** The steps by which a run gives up its GPUs. Each is an empty file, which the worker writes. */
-export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | `device_${string}`;
+/** What the worker has learned about a run, such as the steps by which it gives up its GPUs. Each is an empty file. */
+export type RunMark = "gpu_unneeded" | "on_cpu" | "ignored_gpu" | "terminated" | `device_${string}`;
 
 /** What an ended run had left behind when it was last checked. */
 const leftoverSchema = z.object({ reason: z.string() });

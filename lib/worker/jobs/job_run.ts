@@ -2,11 +2,12 @@
 
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
-import type { Clock } from "../../base/time.ts";
+import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
-import type { PrintedLine, RunEnd, StopRequest } from "../../files/jobs/run_folder.ts";
+import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
+import { syncTree } from "../../keeper/file_linking.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
@@ -32,27 +33,46 @@ import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
 import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { digestVariables } from "../../sleap/runner/warm_command.ts";
-import { failed, verdictByEnd, verdictByResults } from "../core/jobs/verdict.ts";
+import {
+  failed,
+  TERMINATED,
+  verdictByEnd,
+  verdictByResults,
+  WORKER_STOPPED,
+} from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { JobProcess, type JobProcessOptions, runPlanOf } from "../trainer/job_process.ts";
 import { locksOfPrograms } from "../trainer/managed_trainers.ts";
 import { takeOutcomes } from "../trainer/outcome_file.ts";
 import type { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
+import { KILL_AFTER_MS } from "../trainer/stop_timing.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
+import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
 import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
-import { addWarning, rewriteResultPaths } from "./result_paths.ts";
+import { addWarning, hasLostNames, rewriteResultPaths } from "./result_paths.ts";
 
 /** Limits on the notice about files omitted from the results: their count and name length. */
 const LEFT_OUT_MAX = 10;
 const LEFT_OUT_NAME_MAX = 200;
 
+/** How long a trainer on a failed GPU may take to die. One that is stuck in the driver never does. */
+export const ABANDON_AFTER_MS = KILL_AFTER_MS + 5 * SECOND_MS;
+/** Maximum length of the reason for a GPU's failure. */
+const GPU_FAULT_LENGTH_MAX = 400;
+
 /** Maximum types of device in a verdict. Shards may differ in theirs. */
 const DEVICES_MAX = 3;
+
+/**
+ * Lightning logs this at SIGTERM, and then exits with code 0. The entry programs correct that code, but
+ * a trainer behind a wrapper script has none.
+ */
+const SIGTERM_NOTICE = /\bReceived SIGTERM: \d+$/;
 
 /** Callbacks for a run's events. */
 export interface JobRunHandlers {
@@ -119,12 +139,30 @@ export class JobRun {
   #needsGpu = true;
   /** Set from the trainer's start until `gpuUnneeded` is called. */
   #trainerPid: number | undefined;
+  /** The GPUs on which its trainer runs or will run. Empty once that has ended. */
+  #gpuUuids: readonly string[];
+  #heardAt: Instant;
+  /** Its verdict, once one of its GPUs has failed. */
+  #gpuLoss: Verdict | undefined;
+  #abandonTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** Starts or reattaches to the trainer of `spec`. `folder` has its inputs. */
   constructor(folder: JobFolder, spec: JobSpec, options: JobRunOptions) {
     this.#folder = folder;
     this.#options = options;
+    this.#gpuUuids = options.executables.gpuUuids ?? [];
+    this.#heardAt = options.clock.now();
     this.verdict = this.#run(spec);
+  }
+
+  /** When its trainer last printed a line or ended an epoch. */
+  get heardAt(): Instant {
+    return this.#heardAt;
+  }
+
+  /** Whether it was ended because one of its GPUs has failed. */
+  get isGpuLost(): boolean {
+    return this.#gpuLoss !== undefined;
   }
 
   /** The trainer's process, once it is known. */
@@ -144,12 +182,22 @@ export class JobRun {
 
   /**
    * Detaches from the trainer, which keeps running, and resolves `verdict` to `undefined`. A run
-   * whose trainer has not started fails instead.
+   * whose trainer has not started is lost instead.
    */
   leave(): void {
     this.#isLeft = true;
     this.#aborted.abort();
     this.#process?.leave();
+  }
+
+  /** Ends the run as lost if it still needs that GPU, even if its trainer cannot be killed. */
+  loseGpu(uuid: string, fault: string): void {
+    if (!this.#needsGpu || !this.#gpuUuids.includes(uuid) || this.isGpuLost) return;
+    const reason = fault.slice(0, GPU_FAULT_LENGTH_MAX);
+    this.#gpuLoss = { type: "lost", reason, suspect: uuid };
+    this.#options.handlers.remarked(`The worker ends this run, because ${reason}`);
+    this.end("quit");
+    this.#abandonTimer = setTimeout(() => this.#process?.leave(), ABANDON_AFTER_MS);
   }
 
   #forwardStop(): void {
@@ -160,8 +208,19 @@ export class JobRun {
   }
 
   async #run(spec: JobSpec): Promise<Verdict | undefined> {
+    const verdict = await this.#runTrainer(spec);
+    this.#gpuUuids = [];
+    clearTimeout(this.#abandonTimer);
+    if (this.#gpuLoss === undefined || verdict?.type === "done") return verdict;
+    return this.#stopRequest === "cancel" ? { type: "cancelled" } : this.#gpuLoss;
+  }
+
+  async #runTrainer(spec: JobSpec): Promise<Verdict | undefined> {
     const { from } = this.#options;
     try {
+      // An adopted run may have borrowed the slot of another GPU.
+      const plan = from.type === "adopted" ? await this.#folder.run.plan() : undefined;
+      if (plan !== undefined) this.#gpuUuids = uuidsIn(plan);
       this.#process = from.type === "adopted"
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
@@ -176,6 +235,7 @@ export class JobRun {
     if (this.#isLeft) this.#process.leave();
     try {
       const end = await this.#process.ended;
+      this.#gpuUuids = [];
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
       return failed(null, `Cannot monitor the trainer: ${errorMessage(error)}`);
@@ -224,6 +284,7 @@ export class JobRun {
       };
       const unpackaged = {
         ...planned,
+        results: folder.output,
         locks: locksOfPrograms(own.map(({ command }) => command.executable)),
         environment: {
           ...planned.environment,
@@ -259,7 +320,7 @@ export class JobRun {
   }
 
   #processOptions(spec: JobSpec): JobProcessOptions {
-    const { executables, handlers, labels, supervisors } = this.#options;
+    const { clock, executables, handlers, labels, supervisors } = this.#options;
     const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
     const job = runnerJobOf(spec);
     return {
@@ -275,14 +336,17 @@ export class JobRun {
           if (spec.kind === "track" || isRealTrainer) labels.begin();
         },
         printed: (line, reported) => {
+          this.#heardAt = clock.now();
           if (line.text === GPU_UNNEEDED) return this.#giveUpGpu();
           const request = memoryRequestIn(line.text);
           if (request !== undefined) return handlers.askedForMemory(request);
           const device = job.deviceIn?.(line.text);
           if (device !== undefined) this.#noteDevice(device);
+          if (SIGTERM_NOTICE.test(line.text)) this.#mark("terminated");
           handlers.printed(line, reported);
         },
         epoch: ({ epoch, trainLoss, valLoss, isDiverged, isOver }, reported) => {
+          this.#heardAt = clock.now();
           const row = { epoch, train_loss: trainLoss, val_loss: valLoss };
           if (isDiverged) return handlers.epoch({ ...row, is_diverged: true }, reported);
           const over = isOver && trainLoss === null ? { is_over: true } as const : {};
@@ -298,16 +362,18 @@ export class JobRun {
    * wrapper script gets that far, because the entry programs check the GPU first.
    */
   #noteDevice(device: string): void {
-    const { executables, handlers } = this.#options;
-    const { run } = this.#folder;
-    const isFallback = device === "cpu" && gpuCount(executables) > 0 && this.#needsGpu &&
-      !run.hasMark("gpu_unneeded");
-    try {
-      run.writeMark(isFallback ? "ignored_gpu" : `device_${device}`);
-    } catch (error) {
-      handlers.warned(`Cannot record the job's device: ${errorMessage(error)}`);
-    }
+    const isFallback = device === "cpu" && gpuCount(this.#options.executables) > 0 &&
+      this.#needsGpu && !this.#folder.run.hasMark("gpu_unneeded");
+    this.#mark(isFallback ? "ignored_gpu" : `device_${device}`);
     if (isFallback) this.end("quit");
+  }
+
+  #mark(mark: RunMark): void {
+    try {
+      this.#folder.run.writeMark(mark);
+    } catch (error) {
+      this.#options.handlers.warned(`Cannot record the trainer's state: ${errorMessage(error)}`);
+    }
   }
 
   /** The line may be read before the trainer's ID is known, and again after a restart. */
@@ -322,12 +388,15 @@ export class JobRun {
     if (this.#stopRequest === "cancel" || this.#stopRequest === "stop") {
       return { type: "cancelled" };
     }
-    return failed(null, "The worker was stopped");
+    return WORKER_STOPPED;
   }
 
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
+    if (request !== "cancel" && hasLostNames(this.#folder)) {
+      return this.#lost("A power cut has damaged the run's files");
+    }
     await this.#removeWorkFiles(spec);
     const outcomes = await takeOutcomes(this.#folder.output);
     // A cancelled job has no results.
@@ -340,7 +409,8 @@ export class JobRun {
     if (request !== "cancel" && this.#folder.run.hasMark("ignored_gpu")) {
       return failed(null, CPU_FALLBACK);
     }
-    const judged = verdictByEnd(end, request);
+    const isTerminated = end.type === "exited" && this.#folder.run.hasMark("terminated");
+    const judged = verdictByEnd(isTerminated ? { ...end, exit_code: TERMINATED } : end, request);
     const change = judged.type === "cancelled"
       ? undefined
       : await this.#options.trainerChanges?.check(spec);
@@ -382,6 +452,8 @@ export class JobRun {
       const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
       const device = this.#folder.run.devices().slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;
+      // The verdict vouches for the results, which the worker has edited since the supervisor's flush.
+      await syncTree(this.#folder.output);
       const exportRevision = (await this.#folder.run.plan())?.export_revision;
       return {
         ...verdict,
