@@ -46,6 +46,15 @@ export async function freeBytes(folder: string): Promise<number> {
  * leave quotas out of their free space. Other faults are left to the code that needs the disk.
  */
 export async function exceedsQuota(folder: string): Promise<boolean> {
+  return shortageOf(await writeErrorIn(folder)) === "quota";
+}
+
+/** Whether a small file can be written in `folder`. */
+export async function acceptsWrites(folder: string): Promise<boolean> {
+  return await writeErrorIn(folder) === undefined;
+}
+
+async function writeErrorIn(folder: string): Promise<unknown> {
   const path = join(folder, `.${randomUUID()}.probe`);
   try {
     using file = await Deno.open(path, { write: true, createNew: true, mode: 0o600 });
@@ -53,9 +62,9 @@ export async function exceedsQuota(folder: string): Promise<boolean> {
     // The bytes are random so that no disk compresses them. NFS reports a quota only at the flush.
     await writeFully(file, randomBytes(PROBE_BYTES));
     await flushFile(file);
-    return false;
+    return undefined;
   } catch (error) {
-    return shortageOf(error) === "quota";
+    return error;
   }
 }
 

@@ -8,7 +8,7 @@
  *  3. A run that fails while a mount with its inputs is away, or from losing one, ends as lost too.
  *  4. So does a run that exceeds a disk quota of which waiting tasks had taken a part.
  *  5. So does a run whose trainer is killed, until it has been killed again and again.
- *  6. Any other failure is final.
+ *  6. Any other failure is final. That includes a write that only the sandbox has refused.
  */
 
 import { QUOTA_ADVICE } from "../base/disk_shortage.ts";
@@ -39,6 +39,8 @@ const OBSTACLE_RUNS_MAX = 5;
 const KILLED_RUNS_MAX = 3;
 const CROWDED = "waiting jobs had filled the worker's disk quota";
 const KILLED_ADVICE = "the worker has probably run out of memory; its system log would say so";
+const OUTSIDE_ADVICE =
+  "a job can write only to its own folder; check the paths in its configuration";
 /** How a call fails if its network share was disconnected. The share may be back by then. */
 const DISCONNECTED =
   /Transport endpoint is not connected|Stale (NFS )?file handle|Host is down|Software caused connection abort/;
@@ -79,6 +81,9 @@ export async function reviewRun(
     remark("The job will run again, because its trainer was killed");
     // Another worker may have more memory.
     return { type: "lost", reason, suspect: self };
+  }
+  if (reason.includes("Read-only file system") && await run.couldWriteInSandbox?.()) {
+    return failed(exitCode, `${reason} (${OUTSIDE_ADVICE})`);
   }
   const fault: MachineFault | undefined = verdict.isReaderCrash
     ? { part: "worker", quote: errorQuote(reason), advice: READER_ADVICE }

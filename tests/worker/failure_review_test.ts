@@ -118,6 +118,27 @@ for (const [what, spec, wanted] of kills) {
   });
 }
 
+const writes: [string, couldWrite: boolean | undefined, wanted: RegExp][] = [
+  ["outside the sandbox's folder", true, /^failed .*only to its own folder/],
+  ["to a disk that has become read-only", false, /^lost /],
+  ["without a sandbox", undefined, /^lost /],
+];
+for (const [what, couldWrite, wanted] of writes) {
+  Deno.test(`a trainer is refused a write ${what}`, async () => {
+    const reason = "OSError: [Errno 30] Read-only file system: '/home/ada'";
+    const verdict = await reviewRun({
+      spec: { ...TRAINING, ...movable() },
+      inputs: () => Promise.resolve(undefined),
+      slots: [0],
+      gpuUuids: ["GPU-0"],
+      ...couldWrite !== undefined && { couldWriteInSandbox: () => Promise.resolve(couldWrite) },
+      verdict: { type: "failed", exitCode: 1, reason },
+      remark: () => {},
+    }, { self: peerIdSchema.parse("box"), mounts: MountTable.none, watch: undefined });
+    match(`${verdict.type} ${"reason" in verdict && verdict.reason}`, wanted);
+  });
+}
+
 Deno.test("a crash of the worker's reader moves the job, and is known by its code", async () => {
   const review = (code: object) =>
     reviewRun({

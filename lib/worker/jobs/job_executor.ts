@@ -12,6 +12,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { ownEntries } from "../../files/jobs/own_entries.ts";
 import type { RunFolder, RunMark } from "../../files/jobs/run_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
+import { acceptsWrites } from "../../os/disk_space.ts";
 import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -93,6 +94,8 @@ export interface EndedRun extends Pick<ExecutedJob, "spec" | "slots"> {
   readonly isOnCpu?: boolean;
   /** Whether it has exceeded a disk quota, of which waiting tasks had taken a part. */
   readonly isCrowdedOut?: boolean;
+  /** Tests whether it could write to its own folder. Only a run in a sandbox has this. */
+  readonly couldWriteInSandbox?: () => Promise<boolean>;
   readonly verdict: Verdict;
   /** Adds a line to the job's log. */
   readonly remark: (text: string) => void;
@@ -411,6 +414,7 @@ export class JobExecutor {
         slots,
         gpuUuids,
         isOnCpu,
+        ...sandbox && { couldWriteInSandbox: () => acceptsWrites(folder.path) },
         verdict,
         remark,
       });
