@@ -46,7 +46,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "5f49df7c"
+LAST_RELEASE = "173351a1"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 
