@@ -127,15 +127,14 @@ export class CognitoPool implements UserPool {
   /**
    * Checks an app client with a sign-in that must fail, which needs no permission and creates nothing.
    *
-   * @throws {PoolRefused} If the client does not exist, or does not allow passwords.
+   * @throws {PoolRefused} If the client does not exist, has a secret, or does not allow passwords.
    */
   async checkClient(clientId: string, unusedName: string): Promise<void> {
     const attempt = this.#client.send(signInCommand(clientId, unusedName, "none")).catch(
       (error: unknown) => {
         // A client can be set to hide which users exist.
-        if (!(error instanceof UserNotFoundException || error instanceof NotAuthorizedException)) {
-          throw error;
-        }
+        const isWrongPassword = error instanceof NotAuthorizedException && !needsSecret(error);
+        if (!(isWrongPassword || error instanceof UserNotFoundException)) throw error;
       },
     );
     await this.#translateErrors(attempt, clientId);
@@ -231,6 +230,13 @@ export class CognitoPool implements UserPool {
           { cause },
         );
       }
+      if (needsSecret(cause) && clientId !== undefined) {
+        throw new PoolRefused(
+          `The Cognito app client ${clientId} has a secret. Create one without a secret, and set ` +
+            "COGNITO_APP_CLIENT_ID to its ID.",
+          { cause },
+        );
+      }
       if (cause instanceof ResourceNotFoundException || REFUSED.has(name)) {
         throw new PoolRefused(
           `Access to the Cognito user pool ${this.#userPoolId} was denied. ` +
@@ -255,6 +261,11 @@ export class CognitoPool implements UserPool {
       throw new PoolLost(`Cannot reach Cognito. Check the network.${proxyAdvice()}`, { cause });
     }
   }
+}
+
+/** Cognito gives this refusal the same code as a wrong password, so only its message differs. */
+function needsSecret(error: unknown): boolean {
+  return error instanceof NotAuthorizedException && /secret/i.test(error.message);
 }
 
 function signInCommand(ClientId: string, USERNAME: string, PASSWORD: string): InitiateAuthCommand {
