@@ -191,9 +191,13 @@ export class Sandbox {
       }).output();
       if (success) return;
       const complaint = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
+      // Linux refuses a new /proc while a mount covers part of the old one, as NVIDIA's runtime does.
+      const advice = complaint?.includes("mount proc")
+        ? "this container covers part of /proc, so run the worker outside it, or rely on the " +
+          "container alone with --sandbox off"
+        : "allow it to create user namespaces";
       throw new Error(
-        `${complaint || `${PROGRAM} timed out`}; allow it to create user namespaces (see ` +
-          "docs/worker_deployment.md)",
+        `${complaint || `${PROGRAM} timed out`}; ${advice} (see docs/worker_deployment.md)`,
       );
     } finally {
       clearTimeout(timer);

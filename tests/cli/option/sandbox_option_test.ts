@@ -50,6 +50,18 @@ Deno.test({
     }),
 });
 
+Deno.test({
+  name: "in a container that covers part of /proc, the advice is not about user namespaces",
+  ignore: Deno.build.os !== "linux",
+  fn: () =>
+    withFolder(async (folder) => {
+      const refusal = "bwrap: Can't mount proc on /newroot/proc: Operation not permitted";
+      const script = `#!/bin/sh\necho "${refusal}" >&2\nexit 1\n`;
+      await Deno.writeTextFile(join(folder, "bwrap"), script, { mode: 0o755 });
+      match((await said(folder)).join(), /not permitted; this container covers part of \/proc/);
+    }),
+});
+
 Deno.test("the files that hold the room's secrets are known", () => {
   const flags = {
     server: undefined,
