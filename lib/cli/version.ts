@@ -34,9 +34,8 @@ export const versionCommand = defineCommand({
       io.out(`Commit    ${info.commit?.slice(0, 8) ?? "unknown"}`);
       io.out(`Deno      ${info.deno}, V8 ${info.v8}`);
       io.out(`Platform  ${info.platform}`);
-      io.out(
-        `WebRTC    ${info.rtc}${info.rtc_reason === "" ? "" : ` (${cleanText(info.rtc_reason)})`}`,
-      );
+      const reason = info.rtc_reason === "" ? "" : ` (${cleanText(info.rtc_reason)})`;
+      io.out(`WebRTC    ${info.mesh_rtc} for the mesh, ${info.rtc} for files${reason}`);
       io.out(`Trainer   ${cleanText(trainerText(trainer))}`);
       for (const line of gpus?.lines ?? []) io.out(line);
     }
@@ -51,7 +50,7 @@ export async function versionJson(io: Io): Promise<Readonly<Record<string, unkno
 
 async function programInfo() {
   const { PROTOCOL_VERSION, SOFTWARE_VERSION } = await import("../protocol/name/version.ts");
-  const { selectBackend } = await import("../net/link/webrtc/backend.ts");
+  const { meshBackendName, selectBackend } = await import("../net/link/webrtc/backend.ts");
   const reasons: string[] = [];
   const backend = await selectBackend("auto", {
     write: (_level, _sentence, { why } = {}) => {
@@ -68,6 +67,7 @@ async function programInfo() {
     platform: `${Deno.build.os} ${Deno.build.arch}`,
     rtc: backend.name,
     rtc_reason: reasons.join("; "),
+    mesh_rtc: meshBackendName("auto"),
   };
 }
 

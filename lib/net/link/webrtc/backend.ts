@@ -49,6 +49,11 @@ export async function selectBackend(
   }
 }
 
+/** Names the backend that {@linkcode selectMeshBackend} returns. */
+export function meshBackendName(choice: BackendChoice): WebRtcName {
+  return choice === "auto" ? "werift" : choice;
+}
+
 /**
  * Loads the backend of a worker's links to other workers, which carry no files.
  *
@@ -60,7 +65,7 @@ export async function selectMeshBackend(
   log: Log,
   loaders: BackendLoaders = LOADERS,
 ): Promise<LinkBackend> {
-  if (choice !== "auto" || selected.name === "werift") return selected;
+  if (meshBackendName(choice) === selected.name) return selected;
   const backend = await loaders.werift(log);
   log.write("info", "The mesh between workers uses the werift WebRTC backend");
   return backend;
