@@ -85,7 +85,9 @@ jobs:
         with:
           name: release
           path: release
+      # A private repository has attestations only with GitHub Enterprise Cloud.
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        if: ${{ !github.event.repository.private }}
         with:
           subject-path: release/*
 
