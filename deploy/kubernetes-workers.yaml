@@ -16,11 +16,16 @@ spec:
     metadata: { labels: { app: sleap } }
     spec:
       terminationGracePeriodSeconds: 120 # more than --drain-timeout
-      securityContext: { fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
+      securityContext: # with the container's, this meets the Pod Security level "restricted"
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: worker
           image: registry.example.org/sleap-rtc-worker
           args: [worker, --drain-timeout, "60"]
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           env:
             - name: SLEAP_RTC_INVITE
               valueFrom: { secretKeyRef: { name: sleap-rtc, key: invite } }
