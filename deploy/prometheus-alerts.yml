@@ -10,6 +10,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: Running jobs go on, but nobody can join by this server. Check its service, and the token of /metrics.
+      - alert: SleapRtcNoWorkers
+        expr: sum(sleap_rtc_workers) == 0 and sum(max_over_time(sleap_rtc_workers[7d])) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: All workers have left
+          description: No room has a worker, although one had in the last week. New jobs wait. Check the workers' services and their network.
       - alert: SleapRtcOutOfCluster
         expr: sleap_rtc_servers == 0
         for: 1m

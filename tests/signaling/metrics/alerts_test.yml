@@ -60,3 +60,17 @@ tests:
           - { labels: '{alertname="SleapRtcSlowReaders", instance="sick"}', value: 1 }
           - { labels: '{alertname="SleapRtcSlowDiscovery", instance="sick"}', value: 1 }
           - { labels: '{alertname="SleapRtcMemory", instance="sick"}', value: 1 }
+  - name: the last worker leaves for a restart, and later for good
+    interval: 1m
+    input_series:
+      - series: sleap_rtc_workers{job="sleap-rtc", instance="first"}
+        values: 0+0x19 2+0x9 0+0x4 1+0x9 0+0x20
+      - series: sleap_rtc_workers{job="sleap-rtc", instance="second"}
+        values: 0+0x65
+    promql_expr_test:
+      # A server that has never had a worker.
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 19m, exp_samples: [] }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 34m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: [{ labels: '{alertname="SleapRtcNoWorkers"}', value: 1 }]
