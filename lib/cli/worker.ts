@@ -212,7 +212,8 @@ export async function serveRoom(
       await using services = new AsyncDisposableStack();
       const atExit: AtExit = (subject, stop, limitMs) =>
         services.defer(() => waits.step(subject, stop(), limitMs));
-      const executables = await withReportedVersion(setup.executables, { log, signal });
+      const query = { log, signal, spareFolder: home };
+      const executables = await withReportedVersion(setup.executables, query);
       const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
       if (limits !== undefined) log.write("warning", limits);
       const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;

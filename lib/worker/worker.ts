@@ -183,6 +183,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   const left = new AbortController();
   const trainerChanges = new TrainerChanges({
     executables,
+    folder: options.folder,
     log,
     changed: () => describe(),
     ended: left.signal,

@@ -29,6 +29,8 @@ const READ_MS = 30 * SECOND_MS;
 
 export interface TrainerChangesOptions {
   readonly executables: Omit<Executables, "self">;
+  /** The worker's folder. */
+  readonly folder: string;
   readonly log: Log;
   /** Called when an installation is found changed. */
   readonly changed: () => void;
@@ -74,8 +76,8 @@ export class TrainerChanges {
     if (trainer === undefined) return changeText(version, first.version);
     await withinOr(this.#readMetadata(trainer), READ_MS, undefined);
     if (trainer.answersVersion && !this.#changes.has(version)) {
-      const { executables: { passedVariables = [] }, ended: signal } = this.#options;
-      const answer = await askVersion(trainer, passedVariables, { signal });
+      const { executables: { passedVariables = [] }, ended: signal, folder } = this.#options;
+      const answer = await askVersion(trainer, passedVariables, { signal, spareFolder: folder });
       if ("version" in answer) this.#compare(trainer, { ...trainer, ...answer });
     }
     return this.#changes.get(version);

@@ -29,6 +29,8 @@ const INSPECTS = /^\s*(?:#|(?:for|case|echo|printf)\b)/;
 export interface VersionQuery {
   readonly log: Log;
   readonly signal: AbortSignal;
+  /** A writable folder, for a computer without a temporary one, such as a read-only container. */
+  readonly spareFolder: string;
   readonly limitMs?: number;
 }
 
@@ -96,7 +98,7 @@ async function reported(
 export async function askVersion(
   { path }: InstalledProgram,
   passedVariables: readonly string[],
-  { signal, limitMs = ANSWER_MS }: Omit<VersionQuery, "log">,
+  { signal, spareFolder, limitMs = ANSWER_MS }: Omit<VersionQuery, "log">,
 ): Promise<{ readonly version: string } | { readonly reason: string }> {
   if (!mayAskForVersion(basename(path), await programHead(path))) {
     return { reason: "it does not seem to pass its arguments to sleap-nn" };
@@ -109,7 +111,10 @@ export async function askVersion(
   await using stack = new AsyncDisposableStack();
   let process: PlannedProcess;
   try {
-    const folder = stack.adopt(await Deno.makeTempDir({ prefix: "sleap-rtc-" }), removeTree);
+    const prefix = "sleap-rtc-";
+    const made = Deno.makeTempDir({ prefix })
+      .catch(() => Deno.makeTempDir({ prefix, dir: spareFolder }));
+    const folder = stack.adopt(await made, removeTree);
     process = new PlannedProcess(runPlanOf({ ...command, environment }, folder, 0));
   } catch (error) {
     return { reason: `it cannot be started (${errorMessage(error)})` };

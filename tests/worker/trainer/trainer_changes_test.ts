@@ -29,7 +29,13 @@ async function install(folder: string, ...versions: string[]): Promise<string> {
 
 function changesOf(trainers: InstalledProgram[], ended = new AbortController()): TrainerChanges {
   const executables = rankInstallations(trainers);
-  return new TrainerChanges({ executables, log: SILENT_LOG, changed() {}, ended: ended.signal });
+  return new TrainerChanges({
+    executables,
+    folder: ".",
+    log: SILENT_LOG,
+    changed() {},
+    ended: ended.signal,
+  });
 }
 
 const cases: [what: string, now: string[], change: string | undefined][] = [
@@ -96,7 +102,7 @@ for (const beside of ["0.3.4", "0.1.0"]) {
       await wrap("0.3.4");
       const { programs } = await withReportedVersion(
         rankInstallations([{ path, version: beside }]),
-        { log: SILENT_LOG, signal: new AbortController().signal },
+        { log: SILENT_LOG, signal: new AbortController().signal, spareFolder: "." },
       );
       const changes = changesOf(Object.values(programs));
       equal(await changes.check(JOB), undefined);

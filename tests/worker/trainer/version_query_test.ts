@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { existsSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { InstalledProgram } from "../../../lib/sleap/runner/runner_command.ts";
 import {
@@ -39,6 +40,7 @@ async function query(
   const { programs } = await withReportedVersion({ programs: { "sleap-nn": { path, ...known } } }, {
     log: { write: (_level, message) => void warnings.push(message) },
     signal: new AbortController().signal,
+    spareFolder: folder,
     ...(limitMs && { limitMs }),
   });
   return { version: programs["sleap-nn"]?.version, warnings };
@@ -55,6 +57,15 @@ Deno.test({
         const { version, warnings } = await query(folder, ANSWERS);
         deepEqual([version, warnings.length], ["0.3.4", 1]);
         match(warnings.join(), /^Cannot tell which Python runs .* no shards/);
+      });
+      await test.step("it needs no temporary folder", async () => {
+        const temporary = tmpdir();
+        Deno.env.set("TMPDIR", join(folder, "absent"));
+        try {
+          equal((await query(folder, ANSWERS)).version, "0.3.4");
+        } finally {
+          Deno.env.set("TMPDIR", temporary);
+        }
       });
       await test.step("its answer beats metadata beside it", async () => {
         equal((await query(folder, ANSWERS, { version: "0.2.0" })).version, "0.3.4");
