@@ -31,6 +31,10 @@ export async function enter(args: readonly string[], io: Io): Promise<number> {
   if (STAND_IN_NAMES.includes(first)) {
     return await (await import("./drop_in.ts")).dropIn(first, others, io);
   }
+  if (first === "--status-file") {
+    const service = await (await import("./service/service_start.ts")).startService(args, io);
+    return await enter(service.command, service.io);
+  }
   const { entry, unknownWord, rest } = chooseCommand(args);
   if (entry !== undefined) return await start(entry, rest, io);
   // Only if the line has no command, so that `--name queue jobs` still means `jobs`.

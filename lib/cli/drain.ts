@@ -6,14 +6,23 @@ import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import { isPeerId, type PeerId } from "../base/id.ts";
 import { msBetween, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { haveOneKey } from "../protocol/name/identity.ts";
+import { systemClock } from "../os/clock.ts";
+import { asOwnerOf } from "../os/folder_owner.ts";
+import { pause } from "../os/pause.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
-import type { PeerIdentity } from "../settings/credentials.ts";
-import type { HandoverReport } from "../worker/handover_report.ts";
+import {
+  HANDED_OVER,
+  HandoverFile,
+  type HandoverReport,
+  lossWarning,
+} from "../worker/handover_report.ts";
+import { MAINTENANCE_REASON_MAX, MaintenanceNote } from "../worker/maintenance_note.ts";
+import { isWorkerRunning } from "../worker/worker_folder.ts";
 import { defineCommand } from "./command/command.ts";
+import { findDrainedFolder } from "./service/drained_folder.ts";
+import { serviceFolders } from "./service/this_host.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 
@@ -26,7 +35,7 @@ const POLL_MS = 100;
 const parser = object("Drain", {
   name: optional(option("--name", string({ metavar: "NAME" }), {
     description:
-      message`The --name that the worker was started with (default: this computer's name)`,
+      message`The --name that the worker was started with (default: this computer's worker, or its service's)`,
   })),
   folder: optional(option("--folder", path({ metavar: "FOLDER", type: "directory" }), {
     description: message`The --folder that the worker was started with`,
@@ -53,41 +62,16 @@ export const drainCommand = defineCommand({
   exits: [],
   parser,
   async run(flags, io) {
-    const { installationFolder, loadConfig } = await import("../settings/config.ts");
-    const { loadIdentity } = await import("../settings/credentials.ts");
-    const { MAINTENANCE_REASON_MAX, MaintenanceNote } = await import(
-      "../worker/maintenance_note.ts"
-    );
-    const { name, folder, reason } = flags;
+    const { reason } = flags;
     if (reason.trim() === "" || reason.length > MAINTENANCE_REASON_MAX) {
       throw new UsageError(
         `--reason must have 1 to ${MAINTENANCE_REASON_MAX} characters, but it has ` +
           `${reason.length}.`,
       );
     }
-    const config = await loadConfig({
-      ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
-      ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),
-    }, io.env);
-    const identity = await loadIdentity(installationFolder(io.env));
-    const { findPlace } = await import("./option/worker_place.ts");
-    const { folder: workerFolder } = await findPlace({
-      gpus: flags.gpus,
-      config,
-      home: installationFolder(io.env),
-      identity: { peerIdOf: (one) => workerOf(one, identity) },
-    });
+    const workerFolder = await findDrainedFolder(flags, serviceFolders(io));
+    using _owner = await asOwnerOf(workerFolder);
     const note = new MaintenanceNote(workerFolder);
-    try {
-      await Deno.stat(workerFolder);
-    } catch (cause) {
-      if (!(cause instanceof Deno.errors.NotFound)) throw cause;
-      throw new UsageError(
-        `No worker folder found at ${workerFolder}. ` +
-          "Use the same --name, --gpu or --folder that the worker was started with.",
-        { cause },
-      );
-    }
     if (flags.end) await note.remove();
     else await note.write(reason);
     const handover = flags.end ? undefined : await awaitHandover(workerFolder, io.interruption());
@@ -107,7 +91,7 @@ export const drainCommand = defineCommand({
           : `The worker in ${workerFolder} no longer accepts jobs. Running jobs will finish. ` +
             "To undo this, add --end.",
       );
-      if (!flags.end) io.out(cleanText(await handoverText(handover)));
+      if (!flags.end) io.out(cleanText(handoverText(handover)));
     }
     return EXIT.ok;
   },
@@ -118,10 +102,6 @@ async function awaitHandover(
   folder: string,
   ended: AbortSignal,
 ): Promise<HandoverReport | undefined> {
-  const { systemClock } = await import("../os/clock.ts");
-  const { pause } = await import("../os/pause.ts");
-  const { HandoverFile } = await import("../worker/handover_report.ts");
-  const { isWorkerRunning } = await import("../worker/worker_folder.ts");
   const file = new HandoverFile(folder);
   await file.remove();
   if (!await isWorkerRunning(folder)) return undefined;
@@ -132,8 +112,7 @@ async function awaitHandover(
   }
 }
 
-async function handoverText(report: HandoverReport | undefined): Promise<string> {
-  const { HANDED_OVER, lossWarning } = await import("../worker/handover_report.ts");
+function handoverText(report: HandoverReport | undefined): string {
   if (report === undefined) {
     return "It has handed nothing over, because it is not running or has not answered. " +
       "Start or update it, and run this again before you delete its folder.";
@@ -143,10 +122,4 @@ async function handoverText(report: HandoverReport | undefined): Promise<string>
   return `It is still copying its data to other workers. ${
     warning ?? "Each item has one copy there."
   }`;
-}
-
-/** Returns the peer ID of this installation's worker with the given name or ID. */
-function workerOf(name: string, identity: Pick<PeerIdentity, "peerIdOf">): PeerId {
-  const isOwnId = isPeerId(name) && haveOneKey(name, identity.peerIdOf("self"));
-  return isOwnId ? name : identity.peerIdOf(name);
 }

@@ -55,6 +55,7 @@ async function watchFolders(
     const folders = cleanText(plan.files.join(", "));
     const rule = `A video is tracked once it has not changed for ${formatDuration(settleMs)}.`;
     io.err(`Watching ${folders}. ${rule}`);
+    io.reportService?.({ phase: { type: "ready" } });
     const report = (event: FolderWatchEvent) => printEvent(event, flags.json, io);
     return room.watchFolders(plan, { settleMs, report });
   });

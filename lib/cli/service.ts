@@ -1,8 +1,6 @@
 /** The `service` command: runs a long-lived command under the system's service manager. */
 
-import { homedir, userInfo } from "node:os";
 import { resolve } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { object } from "@optique/core/constructs";
 import { formatMessage, message } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
@@ -12,13 +10,13 @@ import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
 import { planWatch } from "../api/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { windowsAccount } from "../os/platform/windows_session.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
 import { planContext } from "./job/job_submission.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { checkWatchFlags } from "./option/watch_option.ts";
 import {
+  hasWorker,
   MANAGERS,
   renderService,
   SERVICE_KINDS,
@@ -33,7 +31,8 @@ import {
   uninstallService,
 } from "../service/service_manager.ts";
 import { planService, prepareServiceTrainer, type ServiceRequest } from "./service/service_plan.ts";
-import { signalCommand } from "./signal.ts";
+import { NATIVE_MANAGER, thisHost } from "./service/this_host.ts";
+import { signalParser } from "./signal.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
@@ -104,10 +103,13 @@ const command = defineCommand({
     }
     if (problems.length > 0) throw new UsageError(problems.join(" "));
     await prepareServiceTrainer(request, service, { host, io });
-    await installService(service, host);
+    const isReady = await installService(service, host) === "ready";
+    const endsAtLogout = hasWorker(id.kind) && id.scope === "user" && id.manager !== "systemd";
     return report(
-      { installed: true },
+      { installed: true, ready: isReady },
       `Installed and started ${name} (${cleanText(path)}).`,
+      ...(isReady ? [] : ["It is installing sleap-nn, and will take jobs when that is done."]),
+      ...(endsAtLogout ? ["Logging out interrupts its jobs. To avoid that, use --system."] : []),
       `To check on it: ${inspectCommand(service)}`,
       ...(id.kind === "up" ? ["To invite someone: sleap-rtc invite --for NAME --role user"] : []),
       ...(id.kind === "dashboard" ? ["To get its link: sleap-rtc dashboard --link"] : []),
@@ -133,25 +135,12 @@ export function separateOptions(args: readonly string[]): readonly string[] {
   return others.length === 0 ? args : [...args.filter(isOwn), "--", ...others];
 }
 
-function thisHost({ env, err }: Io): Host {
-  return {
-    root: "/",
-    env,
-    cwd: Deno.cwd(),
-    user: Deno.build.os === "windows" ? windowsAccount() : userInfo().username,
-    home: env("HOME") || homedir(),
-    uid: Deno.uid(),
-    warn: (sentence) => err(`Warning: ${cleanText(sentence)}`),
-    pause,
-  };
-}
-
 function identify(flags: InferValue<typeof parser>, { uid }: Host): ServiceId {
-  const { os } = Deno.build;
-  const native = os === "darwin" ? "launchd" : os === "windows" ? "windows" : "systemd";
-  const { kind, manager = native, runAs } = flags;
-  if (manager !== native && !flags.print) {
-    throw new UsageError(`This system uses ${native}. Add --print to see the file for ${manager}.`);
+  const { kind, manager = NATIVE_MANAGER, runAs } = flags;
+  if (manager !== NATIVE_MANAGER && !flags.print) {
+    throw new UsageError(
+      `This system uses ${NATIVE_MANAGER}. Add --print to see the file for ${manager}.`,
+    );
   }
   if (manager === "windows" && runAs !== undefined) {
     throw new UsageError("--run-as is not available on Windows. Sign in as that user instead.");
@@ -167,7 +156,10 @@ function identify(flags: InferValue<typeof parser>, { uid }: Host): ServiceId {
 function parseOptions(
   kind: ServiceId["kind"],
   args: readonly string[],
-): Pick<ServiceRequest, "args" | "usage" | "ports" | "worker" | "room" | "pinInputs"> {
+): Pick<
+  ServiceRequest,
+  "args" | "usage" | "ports" | "worker" | "room" | "pinInputs" | "data" | "output"
+> {
   const parse = <T>(options: Parser<"sync", T, unknown>): T => {
     const result = parseSync(options, args);
     if (result.success) return result.value;
@@ -175,7 +167,8 @@ function parseOptions(
     throw new UsageError(`${reason} See \`sleap-rtc ${kind} --help\`.`);
   };
   if (kind === "signal") {
-    return { args, usage: signalCommand.parser.usage, ports: portsOf(parse(signalCommand.parser)) };
+    const server = parse(signalParser);
+    return { args, usage: signalParser.usage, ports: portsOf(server), data: server.data };
   }
   if (kind === "track") {
     const watch = parse(trackParser);
@@ -183,6 +176,7 @@ function parseOptions(
       args,
       usage: trackParser.usage,
       room: watch,
+      output: watch.output,
       pinInputs: (typed, io) => pinWatch(watch, typed, io),
     };
   }

@@ -35,7 +35,8 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 
-const parser = merge(
+/** The options of `signal`. */
+export const signalParser = merge(
   object({
     host: withDefault(
       option("--host", string({ metavar: "ADDRESS" }), {
@@ -75,7 +76,7 @@ export const signalCommand = defineCommand({
     "sleap-rtc signal --port 0 --store memory --json",
   ],
   exits: ["serverUnreachable"],
-  parser,
+  parser: signalParser,
   isLongRunning: () => true,
   async run(flags, io) {
     const { host, port, data, json, isProxied, roomsMax, pendingPerAddressMax, relayRate } = flags;
@@ -118,6 +119,7 @@ export const signalCommand = defineCommand({
         const isOnAws = flags.store === "dynamodb" || options.identity !== undefined;
         if (!isOnAws) await dropPermissions();
         await logPermissions(log);
+        io.reportService?.({ phase: { type: "ready" } });
         announce(publicUrl ?? server.url, json, io);
         await aborted(interruption);
       } finally {

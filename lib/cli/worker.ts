@@ -21,7 +21,7 @@ import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
 import type { ShutdownPolicy } from "../worker/jobs/shutdown_policy.ts";
 import type { AtExit } from "../worker/shutdown_waits.ts";
-import { defineCommand } from "./command/command.ts";
+import { defineCommand, printError } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { secondsValue } from "./option/duration_value.ts";
 import { lifetimeOptions } from "./option/lifetime_option.ts";
@@ -36,7 +36,7 @@ import { installTrainerOption, offerTrainer } from "./option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue } from "./option/typed_value.ts";
 import { workerLayer } from "./option/worker_layer.ts";
 import { runnerSetup } from "./option/worker_setup.ts";
-import { EXIT } from "./terminal/exit_code.ts";
+import { EXIT, exitCodeOf } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 
@@ -199,6 +199,7 @@ export async function serveRoom(
     });
     const request = { gpus: flags.gpus, config, home, identity, listWorkers };
     const { name, folder } = await claimPlace(request, log);
+    io.reportService?.({ phase: { type: "starting" }, worker: { name, folder } });
     const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),
@@ -247,12 +248,17 @@ export async function serveRoom(
         directPort: flags.noDirect ? undefined : flags.directPort,
         ready: (ready: ReadyInfo) => {
           onReady?.();
+          io.reportService?.({ phase: { type: "ready" } });
           printReady({ ...ready, ...info }, name, flags.json, io);
         },
         log,
         signal,
         insistence: io.insistence(),
         waits,
+        abandon: ({ kind, message }) => {
+          printError(cleanText(message), io);
+          return Deno.exit(exitCodeOf(kind));
+        },
       });
     };
     await waits.guard(serve(), signal);

@@ -1,5 +1,6 @@
-/** Tells a folder that was deleted from one on a share that is not mounted. */
+/** Finds mount points, and tells a folder that was deleted from one on a share that is not mounted. */
 
+import { dirname } from "node:path";
 import { Failure } from "../base/failure.ts";
 import { namesIn, pathKind } from "./folder_content.ts";
 import { ancestorsOf } from "./platform/paths.ts";
@@ -20,4 +21,24 @@ export async function requireMounted(folder: string): Promise<void> {
         "Mount it, or create the folder again.",
     );
   }
+}
+
+/** Whether a file system is mounted at `path`, and responds. Not for Windows. */
+export async function isMountPoint(path: string): Promise<boolean> {
+  // The dot makes an automounter mount it.
+  const [own, outer] = await Promise.allSettled([Deno.stat(`${path}/.`), Deno.stat(dirname(path))]);
+  return own.status === "fulfilled" && outer.status === "fulfilled" &&
+    own.value.dev !== outer.value.dev;
+}
+
+/** Returns the mount point of the disk that holds `folder`, or will. `undefined` for the root's. */
+export async function mountPointOf(folder: string): Promise<string | undefined> {
+  for (const given of ancestorsOf(folder)) {
+    // It may not exist yet, or be closed to this user.
+    const real = await Deno.realPath(given).catch(() => undefined);
+    if (real === undefined) continue;
+    for (const path of ancestorsOf(real)) if (await isMountPoint(path)) return path;
+    break;
+  }
+  return undefined;
 }

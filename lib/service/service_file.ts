@@ -35,6 +35,10 @@ export interface Service extends ServiceId {
   readonly dynamic?: DynamicAccount;
   /** Not used by systemd, which has its journal. */
   readonly logFile: string;
+  /** The file that the command reports its state to. */
+  readonly statusFile: string;
+  /** The folders in which it keeps files open. A system unit starts after their mounts. */
+  readonly heldFolders?: readonly string[];
   /** How long running jobs get after a stop request. Without it, they outlive the worker. */
   readonly drainSeconds?: number | undefined;
   /** The ports that the command's options name. 0 picks a free one. */
@@ -63,9 +67,9 @@ export function serviceName({ kind, manager }: ServiceId): string {
 
 /** @throws {UsageError} If the format cannot represent a value. */
 export function renderService(service: Service): string {
-  const { command, environment, directory, user, logFile, dynamic } = service;
+  const { command, environment, directory, user, logFile, dynamic, heldFolders = [] } = service;
   const values = Object.values({ ...environment, ...dynamic?.credentials });
-  const bad = [...command, ...values, directory, user, logFile].find((text) =>
+  const bad = [...command, ...values, ...heldFolders, directory, user, logFile].find((text) =>
     /\p{Cc}/u.test(text)
   );
   if (bad !== undefined) {
@@ -73,6 +77,17 @@ export function renderService(service: Service): string {
   }
   const render = { systemd: systemdUnit, launchd: launchdPlist, windows: windowsTask };
   return render[service.manager](service).join("\n");
+}
+
+/** Returns the status file that a service file names. Those of earlier releases have none. */
+export function statusFileIn(text: string): string | undefined {
+  const [, path] = /^\s*(?:#|<!--) Status file: (\S+)/m.exec(text) ?? [];
+  return path && decodeURIComponent(path);
+}
+
+/** Encoded to fit each format's comments. Those of XML cannot contain two hyphens in a row. */
+function statusComment({ statusFile }: Service): string {
+  return `Status file: ${encodeURI(statusFile).replace(/(?<=-)-/g, "%2D")}`;
 }
 
 /** Returns why the service manager would kill the worker before its `--drain-timeout` has passed. */
@@ -92,7 +107,7 @@ export function privilegedPort(
   return ports.find((port) => port > 0 && port < unprivilegedMin);
 }
 
-function hasWorker(kind: Service["kind"]): boolean {
+export function hasWorker(kind: Service["kind"]): boolean {
   return kind === "up" || kind === "worker";
 }
 
@@ -118,15 +133,18 @@ function when(condition: boolean, ...lines: string[]): string[] {
 }
 
 function systemdUnit(service: Service): string[] {
-  const { kind, command, dynamic } = service;
+  const { kind, command, dynamic, heldFolders = [] } = service;
   const isSystem = service.scope === "system";
   // systemd refuses or misreads these characters in the program's own path, but not in arguments.
   const words = [...when(/["'\\$]/.test(command[0] ?? ""), "/usr/bin/env"), ...command];
   return [
     `# ${MARKER}. Use \`systemctl edit\` for local changes.`,
+    `# ${statusComment(service)}`,
     "[Unit]",
     `Description=${DESCRIPTIONS[kind]}`,
     ...when(isSystem, "Wants=network-online.target", "After=network-online.target"),
+    // A user's systemd does not know the system's mounts before they appear.
+    ...when(isSystem, ...heldFolders.map((path) => `RequiresMountsFor=${systemdWord(path)}`)),
     "# Keep trying while the network, a mount or the GPU driver is not ready.",
     "StartLimitIntervalSec=0",
     "",
@@ -139,6 +157,7 @@ function systemdUnit(service: Service): string[] {
       .map(([name, value]) => `Environment=${systemdWord(`${name}=${value}`)}`),
     "# Optional, for secrets and proxies. Make it readable by its owner only.",
     `EnvironmentFile=-%E/sleap-rtc/${kind}.env`,
+    `SyslogIdentifier=${serviceName(service)}`,
     "Restart=always",
     `RestartSec=${kind === "signal" ? 1 : 5}`,
     ...when(
@@ -240,11 +259,13 @@ function launchdPlist(service: Service): string[] {
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">',
     `<!-- ${MARKER}. -->`,
+    `<!-- ${statusComment(service)} -->`,
     ...parent('plist version="1.0"', parent("dict", settings)),
   ];
 }
 
-function windowsTask({ kind, scope, command, directory, user }: Service): string[] {
+function windowsTask(service: Service): string[] {
+  const { kind, scope, command, directory, user } = service;
   const [program = "", ...args] = command;
   const variable = [...command, directory].find((text) => /%[^%]+%/.test(text));
   if (variable !== undefined) {
@@ -257,6 +278,7 @@ function windowsTask({ kind, scope, command, directory, user }: Service): string
   const isSystem = scope === "system";
   const task = [
     `<!-- ${MARKER}. -->`,
+    `<!-- ${statusComment(service)} -->`,
     ...parent("RegistrationInfo", [element("Description", DESCRIPTIONS[kind])]),
     ...parent("Triggers", [
       ...(isSystem ? ["<BootTrigger/>"] : parent("LogonTrigger", [element("UserId", user)])),

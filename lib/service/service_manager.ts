@@ -5,40 +5,51 @@ import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { readText } from "../os/disk/text_file.ts";
+import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { makeWhole } from "../os/disk/whole_file.ts";
 import { findExecutable } from "../os/executable.ts";
 import { isServiceHosted } from "../os/hosted_service.ts";
 import { shellWord } from "../os/shell_word.ts";
 import { type Environment, installationFolder } from "../settings/config.ts";
+import { endLeftTrainers } from "./left_trainers.ts";
 import {
+  hasWorker,
   MARKER,
   renderService,
   type Service,
+  SERVICE_KINDS,
   type ServiceId,
   serviceName,
+  statusFileIn,
 } from "./service_file.ts";
+import { awaitStart, type ServiceStart } from "./service_readiness.ts";
+import { readServiceStatus, type ServiceStatus } from "./service_status.ts";
 
-/** How long a new service must stay alive to count as started. */
-const SETTLE_MS = 4 * SECOND_MS;
-/** How long launchd gets to stop the previous instance. */
+/** launchd and Task Scheduler start a program in the background, and a virus scanner may delay it. */
+const LAUNCH_MS = 30 * SECOND_MS;
+/** How long launchd and Task Scheduler get to stop the previous instance. */
 const UNLOAD_SECONDS = 70;
 
-/** The machine and the user who runs the command. */
-export interface Host {
+/** What the paths of service files depend on. */
+export interface ServiceFolders {
   /** The folder that contains `etc` and `var`. */
   readonly root: string;
   readonly env: Environment;
+  readonly home: string;
+}
+
+/** The machine and the user who runs the command. */
+export interface Host extends ServiceFolders {
   readonly cwd: string;
   readonly user: string;
-  readonly home: string;
   readonly uid: number | null;
+  tell(sentence: string): void;
   warn(sentence: string): void;
   pause(ms: number): Promise<void>;
 }
 
 /** Where the service file is installed. */
-export function servicePath(id: ServiceId, { root, home, env }: Host): string {
+export function servicePath(id: ServiceId, { root, home, env }: ServiceFolders): string {
   const name = serviceName(id);
   const isSystem = id.scope === "system";
   if (id.manager === "windows") return join(installationFolder(env), "services", `${name}.xml`);
@@ -61,12 +72,55 @@ export function inspectCommand(service: Service): string {
   }[service.manager];
 }
 
-/** Writes the file, then starts or restarts the service. */
-export async function installService(service: Service, host: Host): Promise<void> {
-  const [name, path] = [serviceName(service), servicePath(service, host)];
+/**
+ * Writes the file, starts or restarts the service, and waits until it is ready.
+ *
+ * @throws {UsageError} If it cannot be installed, or fails to start.
+ */
+export async function installService(
+  service: Service,
+  host: Host,
+): Promise<"ready" | "installing_trainer"> {
   const text = `${renderService(service)}\n`;
   requireRights(service, host);
-  const isUpdate = await isInstalled(path);
+  const earlier = await readInstalled(servicePath(service, host));
+  const earlierFolder = (await workerIn(earlier))?.folder;
+  const [name, inspect] = [serviceName(service), inspectCommand(service)];
+  const start = await launch(service, { text, isUpdate: earlier !== undefined }, host);
+  const outcome = await awaitStart({
+    ...start,
+    statusFile: service.statusFile,
+    pause: host.pause,
+    onSlow: () => host.tell(`Waiting for ${name} to be ready. Ctrl-C ends only this wait.`),
+  });
+  const folder = (await workerIn(text))?.folder;
+  // A worker with another folder does not reattach to the earlier one's trainers.
+  if (earlierFolder && folder && folder !== earlierFolder) {
+    await endLeftTrainers(earlierFolder, host);
+  }
+  if (outcome.type !== "failed" && outcome.type !== "gone") return outcome.type;
+  const problem = outcome.type === "failed"
+    ? outcome.message
+    : await explainExit(service, start.requestedAtMs, host);
+  const retrying = service.manager === "windows" ? "Task Scheduler" : service.manager;
+  throw new UsageError(
+    `${name} is installed but not ready. ${problem.replace(/\.$/, "")}. ` +
+      `${retrying} keeps trying. See \`${inspect}\`.`,
+  );
+}
+
+/** Hands the file to the service manager, and has it start the service. */
+async function launch(
+  service: Service,
+  { text, isUpdate }: { readonly text: string; readonly isUpdate: boolean },
+  host: Host,
+): Promise<Pick<ServiceStart, "requestedAtMs" | "launchMs" | "isRunning">> {
+  const [name, path] = [serviceName(service), servicePath(service, host)];
+  const request = async (command: readonly string[]) => {
+    const requestedAtMs = Date.now();
+    await mustRun(host, command);
+    return requestedAtMs;
+  };
   switch (service.manager) {
     case "systemd": {
       const systemctl = ["systemctl", `--${service.scope}`];
@@ -75,17 +129,12 @@ export async function installService(service: Service, host: Host): Promise<void
       await write(path, Buffer.from(text));
       await mustRun(host, [...systemctl, "daemon-reload"]);
       await mustRun(host, [...systemctl, "enable", name]);
-      await mustRun(host, [...systemctl, "restart", name]);
-      const linger = ["loginctl", "--no-ask-password", "enable-linger", host.user];
-      if (service.scope === "user" && !(await run(host, linger)).ok) {
-        host.warn(
-          `The service stops when you log out. To keep it running: sudo loginctl enable-linger ${
-            shellWord(host.user)
-          }`,
-        );
-      }
-      const isActive = async () => (await run(host, [...systemctl, "is-active", name])).ok;
-      return await requireRunning(service, host, isActive);
+      await enableLingering(service, host);
+      return {
+        requestedAtMs: await request([...systemctl, "restart", name]),
+        launchMs: 0,
+        isRunning: async () => (await run(host, [...systemctl, "is-active", name])).ok,
+      };
     }
     case "launchd": {
       const domain = launchdDomain(service, host);
@@ -95,44 +144,53 @@ export async function installService(service: Service, host: Host): Promise<void
         await Deno.mkdir(dirname(service.logFile), { recursive: true });
       }
       await write(path, Buffer.from(text));
-      await mustRun(host, ["launchctl", "bootstrap", domain, path]);
-      return await requireRunning(service, host, async () => {
-        const { output } = await run(host, ["launchctl", "print", `${domain}/${name}`]);
-        return /^\s*state = running$/m.test(output);
-      });
+      return {
+        requestedAtMs: await request(["launchctl", "bootstrap", domain, path]),
+        launchMs: LAUNCH_MS,
+        isRunning: async () => {
+          const { output } = await run(host, ["launchctl", "print", `${domain}/${name}`]);
+          return /^\s*state = running$/m.test(output);
+        },
+      };
     }
-    case "windows":
+    case "windows": {
       await write(path, Buffer.from(`\ufeff${text}`, "utf16le"));
-      await mustRun(host, ["schtasks", "/Create", "/F", "/TN", name, "/XML", path]);
-      if (isUpdate) await mustRun(host, ["schtasks", "/End", "/TN", name]);
+      // The task's timer may start it before `/Run` does.
+      const requestedAtMs = await request(["schtasks", "/Create", "/F", "/TN", name, "/XML", path]);
+      if (isUpdate) await endTask(service, host);
       await mustRun(host, ["schtasks", "/Run", "/TN", name]);
-      return await requireRunning(service, host, () => isServiceHosted(service.logFile));
+      return {
+        requestedAtMs,
+        launchMs: LAUNCH_MS,
+        isRunning: () => isServiceHosted(service.logFile),
+      };
+    }
   }
   return service.manager satisfies never;
 }
 
-async function requireRunning(
-  service: Service,
-  host: Host,
-  isRunning: () => Promise<boolean>,
-): Promise<void> {
-  await host.pause(SETTLE_MS);
-  if (await isRunning()) return;
-  const [name, inspect] = [serviceName(service), inspectCommand(service)];
-  if (service.manager !== "windows") {
-    throw new UsageError(
-      `${name} is installed but exited after starting. ${service.manager} keeps retrying. See \`${inspect}\`.`,
-    );
+/** At an account's last logout, logind stops its user services and deletes its shared memory. */
+async function enableLingering({ kind, scope, user }: Service, host: Host): Promise<void> {
+  if (scope === "system" && (!hasWorker(kind) || user === "root")) return;
+  if ((await run(host, ["loginctl", "--no-ask-password", "enable-linger", user])).ok) return;
+  const harm = scope === "user"
+    ? "The service stops when you log out"
+    : `A job without a sandbox may fail when ${user} logs out`;
+  host.warn(`${harm}. To prevent that: sudo loginctl enable-linger ${shellWord(user)}`);
+}
+
+/** Describes a start that has ended before the program could report an error. */
+async function explainExit(service: Service, sinceMs: number, host: Host): Promise<string> {
+  if (service.manager === "windows" && service.scope === "user") {
+    return "It is not running. Without --system, it runs only while you are signed in to the desktop.";
   }
-  // A virus scanner may delay the first start.
-  await host.pause(SETTLE_MS);
-  if (await isRunning()) return;
-  const signIn = service.scope === "user"
-    ? " Without --system, it runs only while you are signed in to the desktop."
-    : "";
-  throw new UsageError(
-    `${name} is installed but not running. Task Scheduler retries every minute. See \`${inspect}\`.${signIn}`,
-  );
+  if (service.manager !== "systemd") return "It is not running.";
+  const { ok, output } = await run(host, [
+    ...["journalctl", `--${service.scope}`, "--unit", serviceName(service), "--quiet"],
+    ...["--since", `@${Math.floor(sinceMs / SECOND_MS)}`, "--lines=5", "--output=cat"],
+  ]);
+  const log = ok ? output.replace(/\.?\n/g, "; ") : "";
+  return log === "" ? "It has exited." : `It has exited, and its log ends with: ${log}`;
 }
 
 /** Returns why SELinux would keep systemd from starting `program` as a system service. */
@@ -145,10 +203,11 @@ export async function selinuxProblem(program: string, host: Host): Promise<strin
     "Install sleap-rtc system-wide with `sudo sh install.sh --to /usr/local/bin`, or use --user.";
 }
 
-/** Stops the service and removes its file. Returns false if it was not installed. */
+/** Stops the service and its trainers, and removes its file. Returns false if it was not installed. */
 export async function uninstallService(id: ServiceId, host: Host): Promise<boolean> {
   const [name, path] = [serviceName(id), servicePath(id, host)];
-  if (!await isInstalled(path)) {
+  const text = await readInstalled(path);
+  if (text === undefined) {
     const scope = id.scope === "user" ? "system" : "user";
     if (!existsSync(servicePath({ ...id, scope }, host))) return false;
     throw new UsageError(`${name} is installed as a ${scope} service. Add --${scope}.`);
@@ -161,9 +220,44 @@ export async function uninstallService(id: ServiceId, host: Host): Promise<boole
     await mustRun(host, ["schtasks", "/End", "/TN", name]);
     await mustRun(host, ["schtasks", "/Delete", "/F", "/TN", name]);
   }
+  const worker = await workerIn(text);
+  if (worker !== undefined) await endLeftTrainers(worker.folder, host);
+  else if (statusFileIn(text) === undefined && text.includes("--leave-jobs")) {
+    host.warn(
+      "An earlier release installed this service, so a job that it has started may still run. " +
+        "To end such a job, install the service with the same options, and uninstall it again.",
+    );
+  }
   await Deno.remove(path);
   if (id.manager === "systemd") await mustRun(host, [...systemctl, "daemon-reload"]);
   return true;
+}
+
+/** Returns the workers of the installed services, except those that this user may not inspect. */
+export async function serviceWorkers(
+  manager: ServiceId["manager"],
+  folders: ServiceFolders,
+): Promise<NonNullable<ServiceStatus["worker"]>[]> {
+  const paths = SERVICE_KINDS.filter(hasWorker).flatMap((kind) =>
+    (["user", "system"] as const).map((scope) => servicePath({ kind, manager, scope }, folders))
+  );
+  const workers = [];
+  for (const path of new Set(paths)) {
+    try {
+      workers.push(await workerIn(await readServiceFile(path)) ?? []);
+    } catch (error) {
+      const isDenied = error instanceof TextFileError ||
+        error instanceof Deno.errors.PermissionDenied;
+      if (!isDenied) throw error;
+    }
+  }
+  return workers.flat();
+}
+
+/** Returns the worker that the service with this file has last started. */
+async function workerIn(text = ""): Promise<ServiceStatus["worker"]> {
+  const statusFile = statusFileIn(text);
+  return statusFile === undefined ? undefined : (await readServiceStatus(statusFile))?.worker;
 }
 
 /** Looks up another account's home folder. */
@@ -182,11 +276,15 @@ function requireRights({ manager, scope }: ServiceId, { uid }: Host): void {
   throw new UsageError("A system service needs root. Run this with sudo, or leave out --system.");
 }
 
+async function readServiceFile(path: string): Promise<string | undefined> {
+  if (!existsSync(path)) return undefined;
+  return await readText(path, { what: "service file", bytesMax: 1024 * 1024 });
+}
+
 /** @throws {UsageError} If the file exists but was not generated by `service install`. */
-async function isInstalled(path: string): Promise<boolean> {
-  if (!existsSync(path)) return false;
-  const text = await readText(path, { what: "service file", bytesMax: 1024 * 1024 });
-  if (text.includes(MARKER)) return true;
+async function readInstalled(path: string): Promise<string | undefined> {
+  const text = await readServiceFile(path);
+  if (text === undefined || text.includes(MARKER)) return text;
   throw new UsageError(
     `${path} was not written by \`sleap-rtc service\`. Stop that service and move the file away first.`,
   );
@@ -207,6 +305,15 @@ async function unload(id: ServiceId, host: Host): Promise<void> {
   throw new UsageError(
     `${target} has not stopped. Try again when its jobs have finished. ${output}`,
   );
+}
+
+/** `/End` may return before the program exits, and `/Run` does nothing until it has. */
+async function endTask(service: Service, host: Host): Promise<void> {
+  await mustRun(host, ["schtasks", "/End", "/TN", serviceName(service)]);
+  for (let seconds = 0; seconds < UNLOAD_SECONDS; seconds++) {
+    if (!await isServiceHosted(service.logFile)) return;
+    await host.pause(SECOND_MS);
+  }
 }
 
 async function write(path: string, bytes: Uint8Array): Promise<void> {

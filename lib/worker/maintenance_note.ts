@@ -3,6 +3,7 @@
  * and accepts no jobs while it exists, also after a restart.
  */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
@@ -30,6 +31,10 @@ export class MaintenanceNote {
   /** @throws {Error} If the folder does not exist. */
   async write(reason: string): Promise<void> {
     await writeWhole(this.#path, `${JSON.stringify({ reason })}\n`);
+  }
+
+  exists(): boolean {
+    return existsSync(this.#path);
   }
 
   async remove(): Promise<void> {

@@ -32,6 +32,7 @@ import { dropScratch, isAllocationFolder } from "./allocation_folder.ts";
 import { EntryPublisher } from "./entry_publisher.ts";
 import { FailoverService } from "./failover_service.ts";
 import { reviewRun } from "./failure_review.ts";
+import { FolderGuard, type FolderGuardOptions } from "./folder_guard.ts";
 import { JobService } from "./jobs/job_service.ts";
 import { ProgressReports } from "./jobs/progress_reports.ts";
 import { shutdownMessage, shutdownNotice, type ShutdownPolicy } from "./jobs/shutdown_policy.ts";
@@ -90,6 +91,8 @@ export interface WorkerOptions extends WorkerInfo {
   readonly insistence: AbortSignal;
   /** Limits and logs the waits of the shutdown. The caller runs the worker under its `guard`. */
   readonly waits: ShutdownWaits;
+  /** Exits the process if its folder is replaced. Without it, the folder is not watched. */
+  readonly abandon?: FolderGuardOptions["abandon"];
 }
 
 /** A worker that has joined its room. */
@@ -189,6 +192,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     ended: left.signal,
   });
   const management = new Management(options.manager, over);
+  const { abandon } = options;
+  const folderGuard = abandon && new FolderGuard({ folder, abandon, pids: () => jobService.pids });
   const jobService: JobService = new JobService({
     folder: options.folder,
     roomId: room.roomId,
@@ -208,8 +213,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     cpuSlotCount: slots.cpuSlotCount,
     runnerFault: (runner, version) => watchOf(runner)?.fault ?? watchOf(runner)?.faultOf(version),
     trainerChanges,
-    review: (run) =>
-      reviewRun(run, { self: peerId, mounts: options.mounts, watch: watchOf(run.spec.runner) }),
+    review: async (run) => {
+      await folderGuard?.check();
+      const watch = watchOf(run.spec.runner);
+      return await reviewRun(run, { self: peerId, mounts: options.mounts, watch });
+    },
     diskFailed: (jobId) => trainerWatch?.failed(slots.positionsOf(jobId), true),
     observe: (effect) => {
       books.observe(effect);
@@ -365,8 +373,9 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     jobService.maintain(reason);
     departure.setDrained(hasNote);
   }, async () => await upgradeNotice() ?? trainerChanges.notice);
-  // Nothing waits for its end, because it may be reading from a share that hangs.
+  // Nothing waits for their end, because they may be reading from a share that hangs.
   trainerChanges.watch();
+  folderGuard?.watch(left.signal);
   const reporting = departure.report(left.signal);
   const { leaving, insistence } = options;
   const stop = () => {

@@ -1,4 +1,4 @@
-/** Locks a worker's persistent folder and counts its incarnations. */
+/** Locks a worker's persistent folder, counts its incarnations and notices if it is replaced. */
 
 import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
@@ -20,6 +20,8 @@ export interface WorkerFolder extends Disposable {
   readonly incarnation: number;
   /** Whether its file system has no locks, so that a worker on another computer could take it too. */
   readonly isLockLocal: boolean;
+  /** Whether its path now leads to another folder or to none, as after a mount or a removal. */
+  isReplaced(): Promise<boolean>;
 }
 
 /**
@@ -40,7 +42,20 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
   }
   try {
     const incarnation = await nextIncarnation(path, nowMs);
-    return { path, incarnation, isLockLocal: lock.isLocal, [Symbol.dispose]: lock[Symbol.dispose] };
+    const held = await Deno.stat(path);
+    return {
+      path,
+      incarnation,
+      isLockLocal: lock.isLocal,
+      // The open lock file keeps the folder's inode in use, so no other folder can get its number.
+      isReplaced: () =>
+        Deno.stat(path).then(
+          ({ dev, ino }) => dev !== held.dev || ino !== held.ino,
+          // A share that fails to answer may come back. Windows cannot remove an open file's folder.
+          (error: unknown) => error instanceof Deno.errors.NotFound && Deno.build.os !== "windows",
+        ),
+      [Symbol.dispose]: lock[Symbol.dispose],
+    };
   } catch (error) {
     lock[Symbol.dispose]();
     throw error;

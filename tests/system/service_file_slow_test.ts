@@ -25,6 +25,8 @@ function services(manager: Service["manager"]): Service[] {
       user: "ann",
       ports: [443],
       logFile: `/${TEXT}.log`,
+      statusFile: `/${TEXT}--.json`,
+      heldFolders: [`/${TEXT}jobs`],
       drainSeconds: kind === "up" ? 600 : undefined,
       ...(kind === "signal" && scope === "system" && {
         dynamic: { stateDirectory: "sleap-rtc-signal", credentials: { "tls-key": `/${TEXT}.key` } },
@@ -56,6 +58,7 @@ Deno.test("e2e: systemd accepts every unit and reads its text unchanged", {
       const dump = verify("debug").stdout;
       ok(dump.includes(`Environment: NOTE=${TEXT}\n`), dump);
       ok(dump.includes(`WorkingDirectory: /${TEXT}\n`), dump);
+      equal(dump.includes(`RequiresMountsFor: /${TEXT}jobs `), service.scope === "system", dump);
       // The dump quotes like a shell. systemd turns `$$` into `$` only when it starts the program.
       const words = /Command Line: (.*)/.exec(dump)?.[1]?.match(/"(\\.|[^"\\])*"|\S+/g) ?? [];
       deepEqual(

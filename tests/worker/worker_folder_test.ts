@@ -1,7 +1,9 @@
-/** Tests the lock on a worker's folder, and its incarnation counter. */
+/** Tests the lock on a worker's folder, its incarnation counter and its replacement. */
 
 import { equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { startGroup } from "../../lib/os/platform/process_group.ts";
+import { FolderGuard } from "../../lib/worker/folder_guard.ts";
 import { holdWorkerFolder } from "../../lib/worker/worker_folder.ts";
 import { withFolder } from "../support/condition.ts";
 
@@ -28,6 +30,31 @@ Deno.test("worker folder: each incarnation is higher than the last, even if the 
       last = life.incarnation;
     }
     equal(last, 9_003);
+  }));
+
+Deno.test("worker folder: a removal or a replacement ends its worker", {
+  ignore: Deno.build.os === "windows",
+}, () =>
+  withFolder(async (root) => {
+    const path = join(root, "worker");
+    using folder = await holdWorkerFolder(path, 1_000);
+    const trainer = startGroup("sleep", { args: ["600"], stdin: "null", stdout: "null" });
+    await trainer.stderr.cancel();
+    const guard = new FolderGuard({
+      folder,
+      pids: () => [trainer.pid],
+      abandon: (failure) => {
+        throw failure;
+      },
+    });
+    // A scratch disk's cleanup may remove old files.
+    await Deno.remove(join(path, "lock"));
+    await guard.check();
+    await Deno.rename(path, `${path}.old`);
+    await rejects(guard.check(), /was removed or replaced/);
+    equal((await trainer.status).signal, "SIGKILL");
+    await Deno.mkdir(path);
+    ok(await folder.isReplaced());
   }));
 
 for (const text of ["", "nonsense", "-5", "1e400"]) {

@@ -5,6 +5,7 @@ import { runParser } from "@optique/core/facade";
 import type { Parser } from "@optique/core/parser";
 import { formatUsage, type Usage, type UsageTerm } from "@optique/core/usage";
 import { containsInvite, safeMessage } from "../../base/text.ts";
+import { journalPrefix } from "../../os/journal.ts";
 import { expandPath } from "../../os/platform/wildcards.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { expandPathArguments, resolvePathArguments } from "../option/path_arguments.ts";
@@ -165,7 +166,8 @@ export async function printFailure(error: unknown, flags: object, io: Io): Promi
     }
     : withHint(await failureReportOf(error), flags);
   if (isJson) io.out(errorObject(report));
-  io.err(interruption.aborted ? report.message : `Error: ${report.message}`);
+  if (interruption.aborted) io.err(report.message);
+  else printError(report.message, io);
   const isVerbose = "verbose" in flags && flags.verbose === true;
   if (
     isVerbose && report.kind === "fault" && error instanceof Error && error.stack !== undefined
@@ -173,6 +175,12 @@ export async function printFailure(error: unknown, flags: object, io: Io): Promi
     for (const line of safeMessage(error.stack).split("\n")) io.err(cleanText(line));
   }
   return report.exitCode;
+}
+
+/** Prints the error that ends a command. */
+export function printError(message: string, io: Io): void {
+  io.reportService?.({ phase: { type: "failed", message } });
+  io.err(`${journalPrefix("error", io.env)}Error: ${message}`);
 }
 
 /** Adds this command's room flags to the commands that the message suggests. */

@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import type { Log, LogLevel } from "../../base/log.ts";
+import { journalPrefix } from "../../os/journal.ts";
 import type { Notice } from "../../os/logging.ts";
 import { cleanText, escapeHarmful, paint, type Style } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
@@ -51,9 +52,9 @@ export async function openLog(
   const isJson = wanted === "json" || (wanted !== "pretty" && !io.isErrTerminal);
   const { log, stop } = startLogging({
     level: flags.verbose ? "debug" : flags.logLevel ?? defaultLevel,
-    render: isJson
-      ? (notice) => escapeHarmful(jsonLine(notice))
-      : (notice) => prettyLogLine(notice, io.isColored),
+    render: (notice) =>
+      journalPrefix(notice.level, io.env) +
+      (isJson ? escapeHarmful(jsonLine(notice)) : prettyLogLine(notice, io.isColored)),
     write: io.err,
   });
   if (isJson || flags.verbose || flags.logLevel !== undefined) return { log, stop };

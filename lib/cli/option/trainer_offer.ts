@@ -62,6 +62,7 @@ export async function offerTrainer(flags: TrainerFlags, config: Config, io: Io):
     });
     if (!/^y(es)?$/i.test(answer ?? "")) return;
   }
+  io.reportService?.({ phase: { type: "installing_trainer" } });
   io.err(installedText(await runInstallation(plan, config, io)));
 }
 

@@ -1,14 +1,15 @@
 /** Works out a service's account, command and environment, and checks that it could start. */
 
 import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
-import { dirname, isAbsolute, join, resolve } from "node:path";
+import { basename, delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
+import { mountPointOf } from "../../os/mount_point.ts";
 import { selfCommand, selfPlaces } from "../../os/self_command.ts";
 import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
-import { ConfigError, loadConfig } from "../../settings/config.ts";
+import { type Config, ConfigError, installationFolder, loadConfig } from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
 import { isSavedUser, roomAccessOf, roomSetting } from "../../settings/room_access.ts";
 import { expandPathArguments } from "../option/path_arguments.ts";
@@ -56,6 +57,10 @@ export interface ServiceRequest extends ServiceId {
   readonly args: readonly string[];
   readonly usage: Usage;
   readonly ports?: Service["ports"];
+  /** The `--data` of `signal`. */
+  readonly data?: string | undefined;
+  /** The `--output` of a watch. */
+  readonly output?: string | undefined;
   /** The parsed options of `worker` or `up`. */
   readonly worker?: Parameters<typeof workerLayer>[0] & TrainerFlags & {
     readonly leaveJobs: boolean;
@@ -109,6 +114,7 @@ export async function planService(
     ...Object.fromEntries(folders),
     ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
   };
+  if (environment["PATH"]) environment["PATH"] = withoutNodeShim(environment["PATH"]);
   let args = mapPaths(request, host, (_option, path) => path);
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
@@ -132,8 +138,17 @@ export async function planService(
     }
   }
   const needsCwd = kind !== "signal" && await settingsNeedCwd(env, host);
+  const data = resolve(host.cwd, request.data ?? installationFolder(env));
+  const heldFolders = [data, ...await workerFolders(request, env, host)];
+  // A watch itself waits for its videos' folders, and serves the others meanwhile. Its output is no
+  // dependency of the unit, because systemd would stop it whenever an idle share is unmounted.
+  const output = request.output === undefined ? [] : [resolve(host.cwd, request.output)];
+  // On Windows, a drive that is not there cannot be written to.
+  const written = manager === "windows" ? [] : [...heldFolders, ...output];
+  const mounts = (await Promise.all(written.map(mountPointOf))).flatMap((path) => path ?? []);
   const service = {
-    ...baseService(request, args, { ...host, user, home }),
+    ...baseService(request, { args, data, mounts }, { ...host, user, home }),
+    heldFolders,
     environment,
     directory: needsCwd ? host.cwd : home,
     drainSeconds: worker?.drainTimeout,
@@ -142,16 +157,37 @@ export async function planService(
   return { service, problems: cutShort === undefined ? problems : [...problems, cutShort] };
 }
 
+/** If there is no `node`, Deno puts its own on `PATH`, from the cache of the user who runs it. */
+function withoutNodeShim(path: string): string {
+  return path.split(delimiter).filter((folder) => basename(folder) !== "node_compat_bin")
+    .join(delimiter);
+}
+
+/** Returns the folder that the options or settings give a worker, if any. */
+async function workerFolders(
+  { worker }: ServiceRequest,
+  env: Io["env"],
+  host: Host,
+): Promise<string[]> {
+  if (worker === undefined) return [];
+  const folder = worker.folder ?? (await loadSettings(env))?.get("worker.folder")?.value;
+  return folder === undefined ? [] : [resolve(host.cwd, folder)];
+}
+
 /** Whether the settings are in the current folder, or have a path that is relative to it. */
 async function settingsNeedCwd(env: Io["env"], host: Host): Promise<boolean> {
   if (!env("SLEAP_RTC_CONFIG")) return existsSync(join(host.cwd, LOCAL_CONFIG));
+  const config = await loadSettings(env);
+  return config === undefined || [config.get("ca"), config.get("worker.folder")]
+    .some((path) => path !== undefined && !isAbsolute(path.value));
+}
+
+/** Returns `undefined` if the settings are invalid, which the plan already lists as a problem. */
+async function loadSettings(env: Io["env"]): Promise<Config | undefined> {
   try {
-    const config = await loadConfig({}, env);
-    return [config.get("ca"), config.get("worker.folder")]
-      .some((path) => path !== undefined && !isAbsolute(path.value));
+    return await loadConfig({}, env);
   } catch (error) {
-    // The plan already lists it as a problem.
-    if (error instanceof ConfigError) return true;
+    if (error instanceof ConfigError) return undefined;
     throw error;
   }
 }
@@ -177,7 +213,12 @@ function serviceEnv(environment: Service["environment"], host: Host): Io["env"] 
 
 function baseService(
   { kind, manager, scope, ports }: ServiceRequest,
-  args: readonly string[],
+  { args, data, mounts }: {
+    readonly args: readonly string[];
+    /** The service's data folder. */
+    readonly data: string;
+    readonly mounts: readonly string[];
+  },
   host: Host,
 ): Omit<Service, "environment" | "directory"> {
   const { executable, leading } = selfCommand();
@@ -187,8 +228,13 @@ function baseService(
   const logFile = join(logs, `sleap-rtc-${kind}.log`);
   const hosting = isTask ? ["service-host", "--log-file", logFile, "--"] : [];
   const words = kind === "dashboard" ? ["top", "--web", "--share"] : [kind];
-  const command = [executable, ...leading, ...hosting, ...words, ...args];
-  return { ...id, user: host.user, logFile, command, ports };
+  const statusFile = join(data, "services", `sleap-rtc-${kind}.${scope}.json`);
+  const start = [
+    ...["--status-file", statusFile],
+    ...[...new Set(mounts)].flatMap((mount) => ["--await-mount", mount]),
+  ];
+  const command = [executable, ...leading, ...hosting, ...start, ...words, ...args];
+  return { ...id, user: host.user, logFile, statusFile, command, ports };
 }
 
 function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
@@ -220,7 +266,8 @@ function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
     );
   }
   const service = {
-    ...baseService(request, [...args, "--data", data], host),
+    // systemd waits for the mount of a state directory.
+    ...baseService(request, { args: [...args, "--data", data], data, mounts: [] }, host),
     environment: {
       HOME: data,
       SLEAP_RTC_HOME: data,

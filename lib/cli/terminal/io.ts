@@ -8,6 +8,7 @@ import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
 import { keepHangupIgnored } from "../../os/platform/hangup.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { leaveStartFolder } from "../../os/start_folder.ts";
+import type { StatusChange } from "../../service/service_status.ts";
 import { onStopRequest } from "./stop_requests.ts";
 import { holdTerminal, type TerminalHold, type TerminalListener } from "./terminal_hold.ts";
 
@@ -93,6 +94,8 @@ export interface Io extends Writers {
   leaveStartFolder(): void;
   /** Records the job's progress for `--notify`. */
   reached?(milestone: JobMilestone): void;
+  /** Present in a service: records its state for `service` and `drain`. */
+  reportService?(change: StatusChange): void;
   /** Present with `--detach`: the command hands its job over instead of following it. */
   readonly detacher?: Detacher;
 }

@@ -55,7 +55,9 @@ export async function shareDashboard(flags: TopWebFlags & ShareFlags, io: Io): P
     else if (io.isTerminal) io.out(`Anyone with this link can view the dashboard:\n${link.url()}`);
     // A service's log is no place for the token.
     else io.out(`Serving ${origin}. To get its link, run: sleap-rtc dashboard --link`);
-    return await runDashboard(server, room, { mayAct: false, maySave: !flags.readOnly, computer });
+    const routes = { mayAct: false, maySave: !flags.readOnly, computer };
+    const ready = () => io.reportService?.({ phase: { type: "ready" } });
+    return await runDashboard(server, room, routes, ready);
   });
 }
 

@@ -42,6 +42,7 @@ export async function runDashboard(
   server: PageServer,
   room: Room,
   routeOptions: RouteOptions,
+  onFirstPage?: () => void,
 ): Promise<number> {
   const { log, signal } = room.options;
   // The browser was the last program to run. Drop the permissions before any input from the room
@@ -51,7 +52,12 @@ export async function runDashboard(
   const feed = new RoomFeed(room);
   await using routes = new JobRoutes(room, feed, routeOptions);
   server.serveApi((request) => routes.answer(request));
-  await feed.run((model) => server.show(model));
+  let isFirst = true;
+  await feed.run((model) => {
+    server.show(model);
+    if (isFirst) onFirstPage?.();
+    isFirst = false;
+  });
   return signal.reason === "SIGTERM" ? EXIT.terminated : EXIT.ok;
 }
 

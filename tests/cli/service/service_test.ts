@@ -4,7 +4,13 @@ import { deepEqual, doesNotMatch, equal, match, ok, rejects } from "node:assert/
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { enter } from "../../../lib/cli/dispatch.ts";
-import { renderService } from "../../../lib/service/service_file.ts";
+import { findDrainedFolder } from "../../../lib/cli/service/drained_folder.ts";
+import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
+import { renderService, type Service, statusFileIn } from "../../../lib/service/service_file.ts";
+import { type StatusChange, writeServiceStatus } from "../../../lib/service/service_status.ts";
+import { loadIdentity } from "../../../lib/settings/credentials.ts";
+import { MaintenanceNote } from "../../../lib/worker/maintenance_note.ts";
+import { holdWorkerFolder } from "../../../lib/worker/worker_folder.ts";
 import {
   type Host,
   installService,
@@ -27,6 +33,8 @@ const INVITE = {
   secret: "s".repeat(26),
 };
 
+const READY = { phase: { type: "ready" } } as const;
+
 /** A launchd whose service is in `state` while it is loaded. */
 function launchctl(state: string): string {
   return `case $1 in
@@ -46,6 +54,7 @@ async function machine(root: string) {
   for (const name of ["systemctl", "loginctl", "schtasks"]) await standIn(name);
   await standIn("launchctl", launchctl("running"));
   const warnings: string[] = [];
+  const told: string[] = [];
   const host: Host = {
     root,
     env: (name) => env[name],
@@ -53,6 +62,7 @@ async function machine(root: string) {
     user: "ann",
     home: join(root, "ann"),
     uid: 0,
+    tell: (sentence) => told.push(sentence),
     warn: (sentence) => warnings.push(sentence),
     pause: () => Promise.resolve(),
   };
@@ -67,7 +77,19 @@ async function machine(root: string) {
     return { code, out: io.outLines.join("\n"), err: io.errLines.join("\n") };
   };
   const calls = () => existsSync(log) ? readFileSync(log, "utf8").trim().split("\n") : [];
-  return { host, env, warnings, standIn, plan, run, calls };
+  /** Installs a service that reports one more of its `changes` during each pause. */
+  const install = (service: Service, ...changes: StatusChange[]) =>
+    installService(service, {
+      ...host,
+      pause: () => {
+        const change = changes.shift();
+        if (change) {
+          writeServiceStatus(service.statusFile, { started_at_ms: Date.now(), ...change });
+        }
+        return Promise.resolve();
+      },
+    });
+  return { host, env, told, warnings, standIn, plan, install, run, calls };
 }
 
 function test(name: string, body: (on: Awaited<ReturnType<typeof machine>>) => Promise<void>) {
@@ -84,7 +106,7 @@ for (
       "systemd",
       "user",
       "ann/.config/systemd/user/NAME.service",
-      /--user daemon-reload;.* enable NAME;.* restart NAME;.*enable-linger ann;.*disable --now NAME;.*daemon-reload$/,
+      /--user daemon-reload;.* enable NAME;.*enable-linger ann;.* restart NAME;.*disable --now NAME;.*daemon-reload$/,
     ],
     [
       "systemd",
@@ -96,13 +118,13 @@ for (
       "launchd",
       "user",
       "ann/Library/LaunchAgents/local.NAME.plist",
-      /bootstrap gui\/0 FILE;launchctl print [^;]*;launchctl bootout gui\/0\/local.NAME/,
+      /bootstrap gui\/0 FILE;(launchctl print [^;]*;)+launchctl bootout gui\/0\/local.NAME/,
     ],
     [
       "launchd",
       "system",
       "Library/LaunchDaemons/local.NAME.plist",
-      /bootstrap system FILE;launchctl print [^;]*;launchctl bootout system\/local.NAME/,
+      /bootstrap system FILE;(launchctl print [^;]*;)+launchctl bootout system\/local.NAME/,
     ],
     [
       "windows",
@@ -112,15 +134,15 @@ for (
     ],
   ] as const
 ) {
-  test(`${manager} ${scope} is installed, updated and removed`, async ({ host, plan, calls }) => {
+  test(`${manager} ${scope} is installed, updated and removed`, async ({ host, plan, install, calls }) => {
     const path = join(host.root, file.replace("NAME", "sleap-rtc-signal"));
     const first = await plan({ manager, scope });
     await Deno.mkdir(dirname(first.logFile), { recursive: true });
     // Held by a running Windows service.
     using _running = await lockFile(`${first.logFile}.lock`);
-    await installService(first, host);
+    await install(first, READY);
     const service = await plan({ manager, scope, args: ["--port=9001"] });
-    await installService(service, host);
+    equal(await install(service, READY), "ready");
     match(readFileSync(path, manager === "windows" ? "utf16le" : "utf8"), /--port=9001/);
     equal(await uninstallService(service, host), true);
     ok(!existsSync(path));
@@ -134,12 +156,16 @@ for (
 
 test("failures of the manager are reported", async ({ host, plan, standIn, warnings }) => {
   const service = await plan({});
+  await standIn("journalctl", "echo Started.; echo Failed at step EXEC: Permission denied");
   await standIn("systemctl", "echo No bus >&2; exit 1");
   await rejects(installService(service, host), /failed \(No bus\)/);
   ok(!existsSync(servicePath(service, host)));
   await standIn("systemctl", '[ "$2" != is-active ]');
   await standIn("loginctl", "exit 1");
-  await rejects(installService(service, host), /exited after starting.*journalctl --user/);
+  await rejects(
+    installService(service, host),
+    /has exited.*Started; Failed at step EXEC.*journalctl --user/,
+  );
   match(warnings.join(), /sudo loginctl enable-linger ann/);
   await rejects(installService({ ...service, scope: "system" }, { ...host, uid: 1000 }), /sudo/);
   await rejects(uninstallService({ ...service, scope: "system" }, host), /Add --user/);
@@ -149,11 +175,11 @@ test("launchd and Task Scheduler must have the service running", async ({ host, 
   await standIn("launchctl", launchctl("spawn scheduled"));
   await rejects(
     installService(await plan({ manager: "launchd" }), host),
-    /exited after starting\. launchd keeps retrying.*sleap-rtc-signal\.log/,
+    /not running\. launchd keeps trying.*sleap-rtc-signal\.log/,
   );
   await rejects(
     installService(await plan({ manager: "windows" }), host),
-    /not running.*services.sleap-rtc-signal\.log.*signed in/,
+    /not running.*signed in.*services.sleap-rtc-signal\.log/,
   );
 });
 
@@ -161,7 +187,10 @@ test("launchd does not throttle a service, and a Windows task has a log", async 
   const print = async (manager: string) =>
     (await run(`install signal --print --manager ${manager} --port 9001`)).out;
   match(await print("launchd"), /<key>ProcessType<\/key><string>Interactive</);
-  match(await print("windows"), /service-host --log-file \S+signal\.log -- signal --port 9001</);
+  match(
+    await print("windows"),
+    /service-host --log-file \S+signal\.log -- --status-file \S+ signal --port 9001</,
+  );
 });
 
 test("SELinux's refusal of a program from a home folder is predicted", async ({ host, standIn }) => {
@@ -337,4 +366,111 @@ test("a user unit warns of a port that the system reserves", async ({ host, plan
   await Deno.writeTextFile(join(settings, "ip_unprivileged_port_start"), "443\n");
   await plan({ ports: [443] });
   deepEqual(warnings, []);
+});
+
+test("an installation ends with the service's own report", async ({ plan, install }) => {
+  const service = await plan({});
+  const starting: StatusChange[] = Array(30).fill({ phase: { type: "starting" } });
+  const failed = { phase: { type: "failed", message: "Port 8080 is in use." } } as const;
+  // The report of an earlier start does not count.
+  writeServiceStatus(service.statusFile, { started_at_ms: 0, ...READY });
+  await rejects(install(service, ...starting, failed), /not ready. Port 8080 is in use. systemd/);
+  await Deno.remove(service.statusFile);
+  equal(await install(service, { phase: { type: "installing_trainer" } }), "installing_trainer");
+});
+
+test("a system service's jobs survive their user's logout", async (on) => {
+  const lingers = async (kind: "worker" | "signal") => {
+    await on.install(await on.plan({ kind, scope: "system", runAs: "ann" }), READY);
+    return on.calls().includes("loginctl --no-ask-password enable-linger ann");
+  };
+  deepEqual([await lingers("signal"), await lingers("worker")], [false, true]);
+});
+
+test("a service waits for the disks that it writes to", async ({ host, env }) => {
+  const print = async (line: string) => {
+    const io = fakeIo({ env });
+    await enter(["service", "install", "--print", ...line.split(" ")], io);
+    return io.outLines.join("\n");
+  };
+  // Every Linux has a mount at /proc.
+  const worker = await print("worker --system --run-as root --folder /proc/rtc");
+  match(worker, /^RequiresMountsFor=\S+sleap-rtc\nRequiresMountsFor=\/proc\/rtc$/m);
+  for (
+    const line of [
+      "up --user --folder /proc/rtc",
+      "up --manager launchd --folder /proc/rtc",
+      "signal --user --data /proc/rtc",
+      `track ${host.root} --user --model run --output /proc/rtc`,
+    ]
+  ) match(await print(line), /--await-mount\W+(string\W+string>)?\/proc\b/, line);
+  doesNotMatch(await print("up --manager windows --folder /proc/rtc"), /--await-mount/);
+});
+
+test("Deno's stand-in for node is not put on a service's PATH", async ({ env, plan }) => {
+  env["PATH"] = "/root/.cache/deno/node_compat_bin:/usr/bin";
+  equal((await plan({ kind: "up" })).environment["PATH"], "/usr/bin");
+});
+
+test("each format names its status file", async ({ plan }) => {
+  const statusFile = "/Mäuse --- 100% <a>/status.json";
+  for (const manager of ["systemd", "launchd", "windows"] as const) {
+    equal(statusFileIn(renderService({ ...await plan({ manager }), statusFile })), statusFile);
+  }
+});
+
+test("uninstalling ends the trainers that the worker has left", async (on) => {
+  const folder = join(on.host.root, "scratch");
+  const service = await on.plan({ kind: "worker" });
+  await on.install(service, { ...READY, worker: { name: "box", folder } });
+  const supervise = async (job: string) => {
+    const run = new RunFolder(join(folder, "jobs", job, "run"));
+    await Deno.mkdir(run.requestsFolder, { recursive: true });
+    await Deno.writeTextFile(join(folder, "jobs", job, "job.json"), "{}");
+    return { run, lock: await run.lock() };
+  };
+  const [training, hung] = [
+    await supervise("job-aaaaaaaaaaaa"),
+    await supervise("job-bbbbbbbbbbbb"),
+  ];
+  using _hung = hung.lock;
+  await hung.run.writeStopRequest("cancel");
+  await hung.run.writeProcess("trainer", { pid: 4321, start_ticks: null, boot_id: null });
+  using supervisor = new DisposableStack();
+  supervisor.use(training.lock);
+  await uninstallService(service, {
+    ...on.host,
+    pause: () => Promise.resolve(supervisor.dispose()),
+  });
+  deepEqual([await training.run.stopRequest(), await hung.run.stopRequest()], ["quit", "cancel"]);
+  match(on.told.join(), /^Ended the run of job-a{12}\./);
+  match(on.warnings.join(), /job-b{12} is still running as process 4321/);
+});
+
+test("uninstalling an earlier release's worker warns of its jobs", async ({ host, warnings }) => {
+  const id = { kind: "worker", manager: "systemd", scope: "user" } as const;
+  const path = servicePath(id, host);
+  await Deno.mkdir(dirname(path), { recursive: true });
+  const unit =
+    "# Generated by `sleap-rtc service install`.\nExecStart=sleap-rtc worker --leave-jobs";
+  await Deno.writeTextFile(path, unit);
+  equal(await uninstallService(id, host), true);
+  match(warnings.join(), /may still run/);
+});
+
+test("drain finds a service's worker, unless this user's own is meant", async (on) => {
+  const data = join(on.host.home, ".local/share/sleap-rtc");
+  const own = join(data, "workers", (await loadIdentity(data)).peerIdOf(Deno.hostname()));
+  const folder = join(on.host.root, "scratch");
+  for (const path of [own, folder]) await Deno.mkdir(path, { recursive: true });
+  const service = await on.plan({ kind: "worker", scope: "system" });
+  await on.install(service, { ...READY, worker: { name: "box", folder } });
+  const find = (name?: string, end = false) =>
+    findDrainedFolder({ name, folder: undefined, gpus: [], end }, on.host);
+  deepEqual([await find(), await find("box"), await find(Deno.hostname())], [folder, folder, own]);
+  await rejects(find("other"), /No worker folder found/);
+  await new MaintenanceNote(own).write("A new driver");
+  deepEqual([await find(), await find(undefined, true)], [folder, own]);
+  using _running = await holdWorkerFolder(own, 0);
+  equal(await find(), own);
 });

@@ -1,0 +1,73 @@
+/** Tests what a command does as a service: its status file, its wait for disks, and the journal. */
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { existsSync, fstatSync } from "node:fs";
+import { join } from "node:path";
+import { enter } from "../../../lib/cli/dispatch.ts";
+import { openLog } from "../../../lib/cli/option/log_option.ts";
+import { startService } from "../../../lib/cli/service/service_start.ts";
+import { awaitStart } from "../../../lib/service/service_readiness.ts";
+import { readServiceStatus, writeServiceStatus } from "../../../lib/service/service_status.ts";
+import { until, withFolder } from "../../support/condition.ts";
+import { fakeIo } from "../fake_io.ts";
+
+const ON_LINUX = { ignore: Deno.build.os !== "linux" };
+
+Deno.test("service: a failed start records its error, and keeps the last worker", () =>
+  withFolder(async (home) => {
+    const [path, worker] = [join(home, "status.json"), { name: "box", folder: "/scratch" }];
+    writeServiceStatus(path, { started_at_ms: 0, phase: { type: "ready" }, worker });
+    const io = fakeIo({ env: { SLEAP_RTC_HOME: home } });
+    equal(await enter(["--status-file", path, "worker"], io), 2);
+    const message = io.errLines.at(-1)?.replace("Error: ", "");
+    match(message ?? "", /Not in a room/);
+    deepEqual(await readServiceStatus(path), {
+      started_at_ms: performance.timeOrigin,
+      phase: { type: "failed", message },
+      worker,
+    });
+  }));
+
+Deno.test("service: a start that never ends is reported", () =>
+  withFolder(async (folder) => {
+    let notices = 0;
+    const outcome = await awaitStart({
+      statusFile: join(folder, "status.json"),
+      requestedAtMs: 0,
+      launchMs: 0,
+      isRunning: () => Promise.resolve(true),
+      pause: () => Promise.resolve(),
+      onSlow: () => notices++,
+    });
+    deepEqual([outcome.type, notices], ["failed", 1]);
+  }));
+
+Deno.test(
+  "service: nothing is written before its disk is mounted",
+  ON_LINUX,
+  () =>
+    withFolder(async (folder) => {
+      const [disk, path] = [join(folder, "disk"), join(folder, "status.json")];
+      await Deno.mkdir(disk);
+      const io = fakeIo();
+      const start = startService(["--status-file", path, "--await-mount", disk, "worker"], io);
+      await until("the notice", () => io.errLines.length > 0);
+      match(io.errLines.join(), /Waiting for \S+disk to be mounted/);
+      equal(existsSync(path), false);
+      // Like a mount, this puts another file system at the path.
+      await Deno.remove(disk);
+      await Deno.symlink("/proc", disk);
+      deepEqual((await start).command, ["worker"]);
+    }),
+);
+
+Deno.test("service: lines get a priority only if the journal reads them", ON_LINUX, async () => {
+  const { dev, ino } = fstatSync(2);
+  for (const [stream, start] of [[`${dev}:${ino}`, /^<4>\{/], ["0:0", /^\{/]] as const) {
+    const io = fakeIo({ env: { JOURNAL_STREAM: stream } });
+    const { log, stop } = await openLog({ verbose: false, logLevel: undefined }, io, "info");
+    log.write("warning", "The disk is nearly full");
+    stop();
+    match(io.errLines.join(), start);
+  }
+});
