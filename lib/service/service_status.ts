@@ -30,8 +30,14 @@ export type StatusChange = Pick<ServiceStatus, "phase" | "worker">;
  * @throws {Error} If the file is unreadable or invalid.
  */
 export async function readServiceStatus(path: string): Promise<ServiceStatus | undefined> {
-  using _owner = await asOwnerOf(path);
-  return readJsonFileSync(path, statusSchema, `the service's status in ${path}`);
+  const read = () => readJsonFileSync(path, statusSchema, `the service's status in ${path}`);
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof Deno.errors.PermissionDenied)) throw error;
+    using _owner = await asOwnerOf(path);
+    return read();
+  }
 }
 
 /** @throws {Error} If the file cannot be written. */
