@@ -35,6 +35,7 @@ jobs:
           - installs
           - compat
           - release
+          - deployment
           - slow --shard 1/6
           - slow --shard 2/6
           - slow --shard 3/6
