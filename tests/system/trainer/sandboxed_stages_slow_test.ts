@@ -117,6 +117,6 @@ print(np.linalg.norm(np.subtract(labels, found), axis=-1).max())`,
       48,
     );
     equal((await run("track day.mp4 --model trained --shards 2 --output e")).frames, 48);
-    await run("track e/predictions.slp --tracking --filter-min-visible-nodes 2 --output f");
+    await run("track e/predictions.slp --tracking --filter-overlapping --output f");
     deepEqual([...programs].sort(), SANDBOXED_STAGES);
   }));
