@@ -77,11 +77,10 @@ Deno.test("services under systemd", async (t) => {
   });
 
   await step("a dashboard and a watch report that they are ready", async () => {
-    await machine.run(
-      "ann",
-      "sleap-rtc train animal.pkg.slp --runner demo --epochs 1; mkdir videos",
-    );
-    const watch = "track videos --runner demo --model latest";
+    // No video arrives, so the model is never loaded.
+    await machine.run("ann", "mkdir videos model; echo weights >model/best.ckpt");
+    await machine.run("ann", "echo 'model_config: {}' >model/training_config.yaml");
+    const watch = "track videos --model model";
     for (const [kind, line] of [["dashboard", "dashboard --port 8082"], ["track", watch]]) {
       assert.match(
         (await machine.run("ann", `sleap-rtc service install ${line} --json`)).stdout,
