@@ -40,7 +40,10 @@ Deno.test("version reports the program, the platform and a missing trainer", asy
   deepEqual([version, deno, v8], [SOFTWARE_VERSION, Deno.version.deno, Deno.version.v8]);
   equal(sleap_nn, null);
   equal(facts.mesh_rtc, "werift");
-  ok(lines[4]?.startsWith(`WebRTC    werift for the mesh, ${facts.rtc} for files`), lines[4]);
+  ok(
+    lines[4]?.startsWith(`WebRTC    werift for the mesh, ${facts.rtc} for files`),
+    lines.join("\n"),
+  );
   // Git is not on this PATH.
   deepEqual([facts.commit, lines[1]], [null, "Commit    unknown"]);
   match(sleap_nn_reason, /^Cannot find sleap-nn on PATH, .*: install it/);

@@ -149,7 +149,7 @@ function test(name: string, body: (on: OnMachine, driver: Driver) => Promise<voi
 async function listed(offered: readonly OfferedSlot[]): Promise<WorkerView> {
   const options = { clock: systemClock, log: SILENT_LOG, changed: () => {}, tested: () => ({}) };
   await using watched = new WorkerSlots(offered, options);
-  await watched.watch(() => [], () => false);
+  await watched.watch(() => [], () => false, () => {});
   const slots = watched.properties
     .map((properties) => ({ status: "available", current_job: null, properties }));
   return workerViewSchema.parse({
