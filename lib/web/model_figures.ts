@@ -9,7 +9,7 @@ import {
   validationText,
   withoutParts,
 } from "../sleap/labels/core/metrics_overview.ts";
-import type { Figures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
+import type { ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
 import { type Overlap, overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
 import type { PageMetrics } from "./page/job_model.ts";
 
@@ -39,7 +39,7 @@ export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
 
 function shown(
   name: string,
-  measured: Figures,
+  measured: ModelFigures,
   files: readonly string[],
   overlap: Overlap,
 ): PageMetrics {
@@ -57,7 +57,7 @@ function shown(
   };
 }
 
-function otherFigures(metrics: Figures): PageMetrics["figures"] {
+function otherFigures(metrics: ModelFigures): PageMetrics["figures"] {
   const counted = metrics.counted === "animals" ? "animals" : "body parts";
   const weakest = metrics.weakest_parts
     .map((part) => `${part.name} ${formatPixels(part.error_median_px)}`);

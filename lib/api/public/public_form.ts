@@ -12,7 +12,7 @@ import { isOver } from "../../protocol/link/job_message.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
 import type {
   Accuracy,
-  Figures,
+  ModelFigures,
   ModelMetrics,
   PredictionAccuracy,
 } from "../../sleap/labels/core/metrics_row.ts";
@@ -238,7 +238,9 @@ function publicAccuracy(accuracy: Accuracy): PublicAccuracy {
   return { files: accuracy.files, frames: accuracy.frames, ...publicFigures(accuracy) };
 }
 
-function publicFigures(figures: Omit<Figures, "frames">): Omit<PublicAccuracy, "files" | "frames"> {
+function publicFigures(
+  figures: Omit<ModelFigures, "frames">,
+): Omit<PublicAccuracy, "files" | "frames"> {
   const { map, precision, recall, counted } = figures;
   return {
     errorMedianPx: figures.error_median_px,

@@ -9,7 +9,7 @@ import {
   withoutParts,
 } from "../../sleap/labels/core/metrics_overview.ts";
 import type {
-  Figures,
+  ModelFigures,
   ModelMetrics,
   PredictionAccuracy,
 } from "../../sleap/labels/core/metrics_row.ts";
@@ -29,7 +29,7 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
     const { model, type, all_sets: total, test } = first;
     const isAmbiguous = all.some((other) => other.type === type && other.model !== model);
     const name = type === null || isAmbiguous ? `the model in ${model}` : `the ${type} model`;
-    const block = (frames: string, figures: Figures) => [
+    const block = (frames: string, figures: ModelFigures) => [
       `Quality of ${name} on ${frames}:`,
       ...figureLines(figures).map((line) => `  ${line}`),
     ];
@@ -66,13 +66,13 @@ function framesText(metrics: ModelMetrics, sets: readonly ModelMetrics[]): strin
   return sets.length > 1 ? `validation set ${metrics.validation_set}` : "the validation frames";
 }
 
-function errorLine({ error_median_px: median, error_p95_px: p95, frames }: Figures): string {
+function errorLine({ error_median_px: median, error_p95_px: p95, frames }: ModelFigures): string {
   if (median === null) return "Error: unknown, because no predicted point matches a label";
   const basis = frames ? `, measured on ${count(frames, "frame")}` : "";
   return `Error: median ${formatPixels(median)}, 95th percentile ${formatPixels(p95)}${basis}`;
 }
 
-function figureLines(metrics: Figures): string[] {
+function figureLines(metrics: ModelFigures): string[] {
   const { map, precision, recall, counted } = metrics;
   const weakest = metrics.weakest_parts
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);

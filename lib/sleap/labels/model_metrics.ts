@@ -11,7 +11,7 @@ import { readSavedTraining, type SavedTraining } from "../config/saved_training.
 import { writerVersion } from "../config/writer_version.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
 import { distinctSets } from "./core/metrics_overview.ts";
-import type { Figures, ModelMetrics, ValidationFigures } from "./core/metrics_row.ts";
+import type { ModelFigures, ModelMetrics, ValidationFigures } from "./core/metrics_row.ts";
 import {
   type EvaluatedSet,
   figuresOf,
@@ -174,7 +174,7 @@ class ModelReader {
   }
 }
 
-function onValidation({ frames, ...figures }: Figures): ValidationFigures {
+function onValidation({ frames, ...figures }: ModelFigures): ValidationFigures {
   return { ...figures, validation_frames: frames };
 }
 

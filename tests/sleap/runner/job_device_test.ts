@@ -35,7 +35,8 @@ def init():
 backends = Module(mps=Module(is_available=lambda: machine == "mps"))
 cuda = Module(init=init, is_available=lambda: True, device_count=lambda: int(machine))
 `,
-  "lightning/pytorch.py": "class Callback: pass\nclass Trainer: fit = None",
+  "lightning/pytorch/__init__.py": "class Callback: pass\nclass Trainer: fit = None",
+  "lightning/pytorch/callbacks.py": "class ModelCheckpoint: on_fit_end = None",
   "sleap_nn/cli.py": "def cli(): print('computed')",
 };
 const TRACK = { kind: "track", run_name: "a", runner: "sleap-nn", package: "a.h5", models: ["m"] };
@@ -63,7 +64,9 @@ for (const [what, spec, given, machine, wanted] of runs) {
     { ignore: lacks("python") },
     () =>
       withFolder(async (folder) => {
-        for (const name of ["lightning", "sleap_nn"]) await Deno.mkdir(join(folder, name));
+        for (const name of ["lightning/pytorch", "sleap_nn"]) {
+          await Deno.mkdir(join(folder, name), { recursive: true });
+        }
         const job = runnerJobOf(spec);
         const texts = job.texts.map(({ name, text }) => [name, text] as const);
         for (const [name, text] of [...Object.entries(PACKAGES), ...texts]) {

@@ -2,7 +2,7 @@
 
 import { count } from "../../../base/text/amount.ts";
 import { nameOf } from "../../runner/foreign_path.ts";
-import type { Figures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
+import type { ModelFigures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
 
 /** What is said of a model whose evaluation has found nothing to measure. */
 export const UNMEASURED_REASON =
@@ -36,7 +36,7 @@ export function overallFigures(rows: readonly ModelMetrics[]): OverallFigures | 
 }
 
 /** Returns the total of `rows` in the form that views take. Body parts are listed only for each set. */
-export function withoutParts(total: TotalFigures, rows: readonly ModelMetrics[]): Figures {
+export function withoutParts(total: TotalFigures, rows: readonly ModelMetrics[]): ModelFigures {
   const counted = rows.find((row) => row.counted !== null)?.counted ?? null;
   const frames = total.validation_frames;
   return { ...total, frames, counted, weakest_parts: [], unmatched_parts: [] };

@@ -3,7 +3,7 @@
 import type { Overlap } from "./validation_overlap.ts";
 
 /** How well predictions agree with labels. */
-export interface Figures {
+export interface ModelFigures {
   /** The frames that the error was measured in. Frames in which the model found nothing do not count. */
   readonly frames: number | null;
   /** Of the distances between predicted and labelled points. */
@@ -22,7 +22,7 @@ export interface Figures {
 }
 
 /** Figures on labels that were not used for validation. */
-export interface Accuracy extends Figures {
+export interface Accuracy extends ModelFigures {
   readonly files: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export interface PredictionAccuracy extends Accuracy {
 }
 
 /** Figures on validation frames. */
-export interface ValidationFigures extends Omit<Figures, "frames"> {
+export interface ValidationFigures extends Omit<ModelFigures, "frames"> {
   readonly validation_frames: number | null;
 }
 

@@ -1,7 +1,7 @@
 /** Turns the metrics that sleap-nn saves as JSON into figures, for one labels file or several together. */
 
 import { z } from "zod";
-import type { Figures } from "./metrics_row.ts";
+import type { ModelFigures } from "./metrics_row.ts";
 
 const WEAKEST_MAX = 3;
 
@@ -61,7 +61,7 @@ export function labelledAnimals(saved: SavedMetrics): number | undefined {
  *
  * @param names The body parts, in the order of the skeleton.
  */
-export function figuresOf(saved: SavedMetrics, names: readonly string[]): Figures {
+export function figuresOf(saved: SavedMetrics, names: readonly string[]): ModelFigures {
   const { distance_metrics: distances, detection_metrics: animals, visibility_metrics } = saved;
   const rates = animals ?? visibility_metrics;
   const rows = distances?.dists.filter((row) => Array.isArray(row)) ?? [];
@@ -86,7 +86,10 @@ export function figuresOf(saved: SavedMetrics, names: readonly string[]): Figure
 }
 
 /** Returns the figures of all points and animals of several files, as sleap-nn computes them for one. */
-export function pooledFigures(sets: readonly EvaluatedSet[], names: readonly string[]): Figures {
+export function pooledFigures(
+  sets: readonly EvaluatedSet[],
+  names: readonly string[],
+): ModelFigures {
   const [first, second] = sets;
   if (second === undefined) return figuresOf(first?.saved ?? {}, names);
   const measured = sets.flatMap(({ saved }) => saved.distance_metrics ? saved : []);
@@ -112,7 +115,7 @@ function pooledMap(sets: readonly EvaluatedSet[]): number | null {
 
 function pooledRates(
   sets: readonly EvaluatedSet[],
-): Pick<Figures, "precision" | "recall" | "counted"> {
+): Pick<ModelFigures, "precision" | "recall" | "counted"> {
   const countsAnimals = sets.some(({ saved }) => saved.detection_metrics);
   // Body parts count only in the animals that were found.
   const counts = sets.flatMap(({ saved, animals = null }) =>
