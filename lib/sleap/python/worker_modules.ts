@@ -17,6 +17,7 @@ import FORK_SAFETY from "./sleap_rtc_worker/fork_safety.py" with { type: "text" 
 import FRAME_CACHE from "./sleap_rtc_worker/frame_cache.py" with { type: "text" };
 import FRAME_SCORES from "./sleap_rtc_worker/frame_scores.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/gpu_unneeded.py" with { type: "text" };
+import HDF5_AXES from "./sleap_rtc_worker/hdf5_axes.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/kept_labels.py" with { type: "text" };
 import KEPT_MODEL from "./sleap_rtc_worker/kept_model.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/live_progress.py" with { type: "text" };
@@ -79,6 +80,7 @@ export const WORKER_MODULES = {
   frame_cache: FRAME_CACHE,
   frame_scores: FRAME_SCORES,
   gpu_unneeded: GPU_UNNEEDED,
+  hdf5_axes: HDF5_AXES,
   kept_labels: KEPT_LABELS,
   kept_model: KEPT_MODEL,
   live_progress: LIVE_PROGRESS,

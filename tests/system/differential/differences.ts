@@ -17,6 +17,7 @@ export const DIFFERENCES = [
   "Packed videos",
   "Several checkpoints",
   "Norpix videos",
+  "HDF5 axes",
   "`track` in the drop-in",
   "Predictions in the drop-in",
   "`sleap-track` in the drop-in",

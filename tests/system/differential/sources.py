@@ -56,17 +56,18 @@ class Source:
             return noise.astype(np.float32)
         return (noise * np.iinfo(self.pixel_type).max).astype(self.pixel_type)
 
-    def write(self, folder: Path, name: str, is_large: bool = False) -> Any:
+    def write(self, folder: Path, name: str, is_large: bool = False, may_transpose: bool = True) -> Any:
         """Writes the recording, and returns it as a video of sleap-io."""
+        is_transposed = may_transpose and self.kind == "channels_first.h5"
         pictures = self.pictures(name)
         paths = [folder / f"{name}.{self.kind}"]
         if self.kind in SEQUENCES:
             paths = [folder / name / f"{frame}.{self.kind}" for frame in range(FRAMES)]
         paths[0].parent.mkdir(parents=True, exist_ok=True)
-        write_files(paths, pictures)
+        write_files(paths, pictures.transpose(0, 3, 2, 1) if is_transposed else pictures)
         if is_large:
             enlarge(paths[0])
-        options = {"input_format": "channels_first"} if self.kind == "channels_first.h5" else {}
+        options = {"input_format": "channels_first"} if is_transposed else {}
         files = [str(path) for path in paths] if len(paths) > 1 else str(paths[0])
         return sio.Video.from_filename(files, grayscale=self.colour != "colour", **options)
 
@@ -84,8 +85,7 @@ def write_files(paths: list[Path], pictures: Any) -> None:
                 stack.write(picture.squeeze())
     elif path.suffix == ".h5":
         with h5py.File(path, "w") as file:
-            is_transposed = "channels_first" in path.name
-            file["frames"] = pictures.transpose(0, 3, 2, 1) if is_transposed else pictures
+            file["frames"] = pictures
     elif path.suffix == ".seq":
         write_norpix(path, reversed_channels)
     else:

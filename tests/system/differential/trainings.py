@@ -44,8 +44,10 @@ class LabelsFile:
         return self.name + (".pkg.slp" if self.is_package else ".slp")
 
     def write(self, folder: Path, animals: int, is_large: bool) -> None:
+        # The difference "HDF5 axes": sleap-nn alone gets the same pictures in the order that it can read.
+        may_transpose = folder.name != "reference"
         videos = [
-            source.write(folder / "videos", f"{self.name}{number}", is_large and number == 0)
+            source.write(folder / "videos", f"{self.name}{number}", is_large and number == 0, may_transpose)
             for number, source in enumerate(self.sources)
         ]
         labels = label(videos, self.frames, animals)
@@ -141,12 +143,13 @@ def generate(seed: int) -> dict[str, Any]:
     outcome = "Uploading only these frames" if "u" in pixel_type else f"Cannot pack .*{pixel_type}"
     is_packed = size == "large" and not all(file.is_package for file in files)
     traits = {form, head, role, size, pixel_type, sample.colour, *kinds}
+    corrected = {"seq": "Norpix videos", "channels_first.h5": "HDF5 axes"}
     return {
         "direct": [{"args": ["train", "config.yaml"], "reading": "plain"}],
         "remote": ["train", *inputs, "--run-name", "model"],
         "said": [outcome] * is_packed,
         "traits": sorted(traits | {"package" for file in files if file.is_package}),
-        "differences": ["Worker settings", "Frame cache", *["Norpix videos"] * ("seq" in kinds)],
+        "differences": ["Worker settings", "Frame cache", *(corrected[one] for one in corrected if one in kinds)],
     }
 
 

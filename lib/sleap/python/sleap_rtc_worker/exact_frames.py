@@ -14,6 +14,7 @@ import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from .hdf5_axes import keep_hdf5_axes
 from .program_state import PROCESS, patch, retire_process
 
 # Clients print the lines that begin with this.
@@ -352,6 +353,7 @@ def run_sleap_nn(args: Sequence[str]) -> None:
     from sleap_nn.cli import cli
 
     describe_every_video()
+    keep_hdf5_axes()
     sys.argv = ["sleap-nn", *args]
     try:
         cli()

@@ -18,6 +18,7 @@ import numpy as np
 
 from .exact_frames import LAST_FRAME, open_exactly
 from .flat_tables import read_rows
+from .hdf5_axes import keep_hdf5_axes
 from .memory_request import QUALITY_COST, admit_stage
 from .possible_swaps import PLACES_MAX, find_possible_swaps
 from .shown_poses import LABELLED, shown_rows
@@ -605,6 +606,7 @@ def main(text: str) -> None:
         # A track is stored as its first frame and its name, which may be a number.
         tracks = file["tracks_json"][:] if "tracks_json" in file else ()
         track_names = [str(json.loads(one)[1])[:TRACK_NAME_MAX] for one in tracks]
+    keep_hdf5_axes()
     videos = read_videos(predictions, open_backend=False)
     if order.range is not None:
         # Predictions without frames may list no video.

@@ -13,6 +13,7 @@ import sys
 from .best_checkpoint import name_best_checkpoint
 from .exact_frames import describe_every_video
 from .frame_cache import cache_frames_by_default
+from .hdf5_axes import keep_hdf5_axes
 from .live_progress import make_live
 from .ordered_videos import save_videos_in_order
 from .quick_exit import run_and_exit
@@ -47,6 +48,7 @@ def train(args: list[str]) -> None:
     cache_frames_by_default()
     save_videos_in_order()
     describe_every_video()
+    keep_hdf5_axes()
     gc.freeze()
     gc.enable()
     sys.argv = ["sleap-nn", *args]

@@ -15,6 +15,7 @@ from typing import Any
 from .best_checkpoint import name_best_checkpoint
 from .exact_frames import describe_every_video
 from .frame_cache import cache_frames_by_default
+from .hdf5_axes import keep_hdf5_axes
 from .live_progress import make_live
 from .missing_weights import naming_missing_weights
 from .ordered_videos import save_videos_in_order
@@ -61,6 +62,7 @@ def main(*args: str) -> None:
     cache_frames_by_default()
     save_videos_in_order()
     describe_every_video()
+    keep_hdf5_axes()
     sys.argv = ["sleap-nn", *args]
     with naming_missing_weights():
         sys.exit(cli())
