@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
@@ -17,7 +18,7 @@ from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
 from stored_data import STAND_INS, InstalledRoom, stored
 from stored_records import QUALITY, STAGES, ProofreadingRoom, records
-from transcript import Entry, Transcript, entry_changes
+from transcript import Entry, Transcript, entry_changes, type_name
 from verdict import FAULTS, fault_text
 
 Scenario = Callable[[JobRoom], None]
@@ -137,8 +138,20 @@ def with_model_streams(entry: Entry) -> Entry:
     return Entry(entry.code, list(map(in_stream, entry.objects)))
 
 
+def with_masked_inodes(entry: Entry) -> Entry:
+    """Provenance records have the inode of each input, which differs between two runs."""
+
+    def mask(each: Json) -> Json:
+        return {**each, "inode": type_name(each["inode"])} if "inode" in each else each
+
+    return Entry(entry.code, json.loads(json.dumps(entry.objects), object_hook=mask))
+
+
 def step_changes(old: Entry, new: Entry | None) -> list[str]:
-    return entry_changes(with_model_streams(old), with_model_streams(new) if new else None)
+    def comparable(entry: Entry) -> Entry:
+        return with_masked_inodes(with_model_streams(entry))
+
+    return entry_changes(comparable(old), comparable(new) if new else None)
 
 
 def compare(release: Release, title: str, old: Outcome, new: Outcome) -> None:
