@@ -149,8 +149,8 @@ export class EventLog {
 
   /**
    * Repairs the log after a crash, and returns its position and verdict. Truncated or damaged lines
-   * at the end are removed, and so is everything from the first hole on. A verdict found in only one of its two places is copied to the other,
-   * and numbered after the last surviving event.
+   * at the end are removed, and so is everything from the first hole on. A verdict found in only one
+   * of its two places is copied to the other, and numbered after the last surviving event.
    *
    * @throws {Error} If the log cannot be read or written, or is damaged beyond that.
    */

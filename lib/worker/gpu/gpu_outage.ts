@@ -1,6 +1,6 @@
 /**
- * Decides when a GPU's fault ends the runs on it. A trainer on a failed GPU often waits in the driver
- * forever, but one whose driver merely cannot be queried, as after an upgrade, usually goes on.
+ * Decides when a GPU's fault ends the runs on it. A trainer on a failed GPU often hangs in the driver.
+ * If only the driver's queries fail, as they do after an upgrade, the trainer usually continues.
  */
 
 import { type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";
@@ -22,7 +22,7 @@ export interface GpuFault {
 
 /** An unbroken series of such polls. */
 export interface GpuOutage {
-  /** The last poll's. */
+  /** The reason that the last poll gave. */
   readonly reason: string;
   readonly since: Instant;
   /** How many of the last polls have found the GPU dead. */

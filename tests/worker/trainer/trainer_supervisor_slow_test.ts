@@ -4,7 +4,7 @@
  */
 
 import { deepEqual, equal } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { identifyProcess, isPidReused, isSafeToSignal } from "../../../lib/os/process_identity.ts";
@@ -175,6 +175,43 @@ test("a trainer that ignores the stop request is terminated", async (folder) => 
   const end = await run.end();
   equal(end?.type === "exited" && end.signal, "SIGTERM");
   equal(await run.stopRequest(), "stop");
+});
+
+/** Runs a trainer that writes one result, and calls `onFlush` when that file is flushed. */
+async function superviseFlush(folder: string, onFlush: (run: RunFolder) => void) {
+  const run = new RunFolder(join(folder, "run"));
+  const environment = { inherit: ["PATH"], set: {} };
+  const args = ["-c", "mkdir output; echo weights > output/best.ckpt"];
+  const results = join(folder, "output");
+  await run.create({ ...runPlanOf({ executable: SHELL, args, environment }, folder, 0), results });
+  const { syncData } = Deno.FsFile.prototype;
+  Deno.FsFile.prototype.syncData = function () {
+    const result = statSync(join(results, "best.ckpt"), { throwIfNoEntry: false });
+    if (this.statSync().ino === result?.ino) onFlush(run);
+    return syncData.call(this);
+  };
+  try {
+    await superviseTrainer(run, new AbortController().signal);
+  } finally {
+    Deno.FsFile.prototype.syncData = syncData;
+  }
+  return await run.end();
+}
+
+test("the results are flushed before a good exit is recorded", async (folder) => {
+  const hadEnded: boolean[] = [];
+  const end = await superviseFlush(folder, ({ path }) => {
+    hadEnded.push(existsSync(join(path, "end.json")));
+  });
+  deepEqual([hadEnded, end?.type], [[false], "exited"]);
+});
+
+test("a good exit does not count if the results cannot be flushed", async (folder) => {
+  const end = await superviseFlush(folder, () => {
+    throw new Error("Input/output error");
+  });
+  const reason = "Cannot save the trainer's results: Input/output error";
+  deepEqual(end, { type: "broken", reason });
 });
 
 test("a supervisor that comes after the end was written starts nothing", async (folder) => {
