@@ -4,6 +4,7 @@
 
 import {
   BasicConstraintsExtension,
+  PemConverter,
   SubjectAlternativeNameExtension,
   X509CertificateGenerator,
 } from "@peculiar/x509";
@@ -37,9 +38,9 @@ export async function makePortCertificate(nowMs: number): Promise<PortCertificat
       new SubjectAlternativeNameExtension([{ type: "dns", value: PORT_NAME }]),
     ],
   });
-  const key = new Uint8Array(await crypto.subtle.exportKey("pkcs8", keys.privateKey)).toBase64();
+  const key = await crypto.subtle.exportKey("pkcs8", keys.privateKey);
   return {
     cert: certificate.toString("pem"),
-    key: `-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`,
+    key: `${PemConverter.encode(key, PemConverter.PrivateKeyTag)}\n`,
   };
 }

@@ -184,3 +184,8 @@ Deno.test("direct port: dialling a closed port gives no path, and a port in use 
       /Cannot listen on port \d+: .*\. Choose another --direct-port/,
     );
   }));
+
+Deno.test("a port's key has the short lines that strict PEM parsers require", async () => {
+  const { key } = await makePortCertificate(Date.now());
+  equal(Math.max(...key.split("\n").map(({ length }) => length)), 64);
+});
