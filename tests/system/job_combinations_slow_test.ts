@@ -14,10 +14,12 @@ import { pairTrainer } from "../web/pair_trainer.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { noisyPackage } from "./harness/copy_trainer.ts";
 import {
+  cameHome,
   copyFolder,
   killMachine,
   onLaptop,
   pathExists,
+  released,
   runFolder,
   said,
 } from "./harness/failover_scene.ts";
@@ -245,7 +247,7 @@ Deno.test("a damaged result is downloaded from the other keeper", () =>
     await backgroundEnded(stage);
   }));
 
-Deno.test("a prediction fails if the only copy of its training's model is damaged", () =>
+Deno.test("a prediction has its training repeated if the only copy of the model is damaged", () =>
   onStage("auto", async (stage) => {
     const demo = ["--runner", "demo"];
     const worker = await stage.worker("a", demo);
@@ -256,12 +258,14 @@ Deno.test("a prediction fails if the only copy of its training's model is damage
     train.signal("SIGKILL");
     const folder = runFolder(stage, worker, trainingId);
     await pathExists(join(folder, "verdict.json"), true);
+    await released(copyFolder(stage, trainingId, worker));
     const model = join(folder, "output", "best_model.json");
     await Deno.writeFile(model, (await Deno.readFile(model)).reverse());
 
-    const track = onLaptop(stage, "track", file, ...demo, "--after", trainingId);
-    const reason = new RegExp(`needs the results of ${trainingId}, but .* is damaged`);
-    assert.match(JSON.stringify(await lastLine(track, 1)), reason);
+    const after = ["--after", trainingId, "--output", stage.results];
+    await lastLine(onLaptop(stage, "track", file, ...demo, ...after));
+    assert.ok(existsSync(join(stage.results, "predictions.slp")));
+    assert.equal((await cameHome(onLaptop(stage, "follow", trainingId))).resumed.run, 2);
   }));
 
 for (const damaged of ["original", "backup"]) {
