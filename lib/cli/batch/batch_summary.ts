@@ -116,8 +116,10 @@ export function printBatchQuality(
 ): void {
   const { rows, file, studyFile, advice, jobId, videos = [] } = quality;
   if (!isJson) {
+    const hasAccuracy = videos.length > 0 && videos.every(({ accuracy }) => accuracy);
+    const options = { file: studyFile ?? file, jobId, isExport: isExport(videos), hasAccuracy };
     [
-      ...qualityLines(rows, { file: studyFile ?? file, jobId, isExport: isExport(videos) }),
+      ...qualityLines(rows, options),
       ...advice ? [advice] : [],
     ]
       .forEach((line) => io.err(line));

@@ -94,7 +94,7 @@ export async function printResults<Result extends LocalResults>(
       ...metricsLines(metrics),
       ...accuracy ? accuracyLines(accuracy) : [],
       ...await lacksAccuracy(result) ? [NO_ACCURACY] : [],
-      ...qualityLines(quality, { jobId: result.jobId }),
+      ...qualityLines(quality, { jobId: result.jobId, hasAccuracy: accuracy !== undefined }),
       ...advice ? [advice] : [],
       ...adviceLines(result, found),
     ]

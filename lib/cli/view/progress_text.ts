@@ -107,10 +107,10 @@ export function framesLines(before: Progress | undefined, after: Progress | unde
   ];
 }
 
-/** Returns a line when a stage begins that works on the saved results. */
+/** Returns a line when a stage begins that works on the saved results, unless it repeats the last. */
 export function resultStageLines(before: JobProgress, after: JobProgress): string[] {
   const { resultStage } = after;
-  if (resultStage === undefined || resultStage === before.resultStage) return [];
+  if (resultStage === undefined || resultStage.name === before.resultStage?.name) return [];
   return [`Now ${resultStage.name}`];
 }
 

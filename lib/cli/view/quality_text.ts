@@ -27,7 +27,9 @@ export function flaggedLines(rows: readonly VideoQuality[]): string[] {
 /** Returns the lines that end a summary. `file` is the saved table. */
 export function qualityLines(
   rows: readonly VideoQuality[],
-  { file, jobId, isExport }: {
+  { file, jobId, isExport, hasAccuracy }: {
+    /** Whether the predictions were compared with labels. */
+    readonly hasAccuracy?: boolean;
     readonly isExport?: boolean | undefined;
     readonly file?: string | undefined;
     readonly jobId?: string | undefined;
@@ -58,7 +60,7 @@ export function qualityLines(
       "blank or frozen, which may only be dark or quiet. Upgrade it and track again for full figures.",
     ],
     ...hasVerdict ? [`Quality: ${verdict}${file === undefined ? "" : `, table in ${file}`}`] : [],
-    ...measured > 0 && flagged === 0 ? [UNCHECKED] : [],
+    ...measured > 0 && flagged === 0 && !hasAccuracy ? [UNCHECKED] : [],
   ];
 }
 

@@ -65,6 +65,8 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
   for (const event of [started(), predicted(12)]) screen.watch(event);
   for (now of [10 * MINUTE, 20 * MINUTE]) timers.ring();
   screen.watch({ type: "output", stream: "stdout", text: "Writing csv" });
+  // A second stage of the same title gets no line.
+  screen.watch({ type: "output", stream: "stdout", text: "Writing csv" });
   now = 21 * MINUTE;
   timers.ring();
   screen.watch({ type: "trained", durationMs: 21 * MINUTE });

@@ -258,6 +258,11 @@ Deno.test("the summary names the worst video first, and says what was not measur
   equal(verdict, "Quality: 2 of 3 videos flagged, table in /out/quality.csv");
 });
 
+Deno.test("a summary does not call a measured accuracy unchecked", () => {
+  const lines = qualityLines(assessQuality([measured("a.mp4")]), { hasAccuracy: true });
+  equal(lines.at(-1), "Quality: no flags");
+});
+
 Deno.test("a summary without flags has the doubts that remain, which an older worker lacks", () => {
   const change = {
     animal_counts: [counted(2, 60, 999), counted(1, 0, 59)],
