@@ -43,6 +43,7 @@ import REQUIRED_GPUS from "./sleap_rtc_worker/required_gpus.py" with { type: "te
 import RESTORE_VIDEOS from "./sleap_rtc_worker/restore_videos.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/resumable_fit.py" with { type: "text" };
 import SHARD_FRAMES from "./sleap_rtc_worker/shard_frames.py" with { type: "text" };
+import SHORTCUTS from "./sleap_rtc_worker/shortcuts.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/shown_poses.py" with { type: "text" };
 import SLEAP_NN_ENTRY from "./sleap_rtc_worker/sleap_nn_entry.py" with { type: "text" };
 import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "text" };
@@ -57,7 +58,6 @@ import TRACK_CONFLICTS from "./sleap_rtc_worker/track_conflicts.py" with { type:
 import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
 import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
-import TRAINER_RELEASE from "./sleap_rtc_worker/trainer_release.py" with { type: "text" };
 import WARM_CLIENT from "./sleap_rtc_worker/warm_client.py" with { type: "text" };
 import WARM_FORK from "./sleap_rtc_worker/warm_fork.py" with { type: "text" };
 import WARM_LINK from "./sleap_rtc_worker/warm_link.py" with { type: "text" };
@@ -106,6 +106,7 @@ export const WORKER_MODULES = {
   restore_videos: RESTORE_VIDEOS,
   resumable_fit: RESUMABLE_FIT,
   shard_frames: SHARD_FRAMES,
+  shortcuts: SHORTCUTS,
   shown_poses: SHOWN_POSES,
   sleap_nn_entry: SLEAP_NN_ENTRY,
   sleap_rtc_rank: SLEAP_RTC_RANK,
@@ -120,7 +121,6 @@ export const WORKER_MODULES = {
   tracker_input: TRACKER_INPUT,
   tracking_entry: TRACKING_ENTRY,
   tracking_forks: TRACKING_FORKS,
-  trainer_release: TRAINER_RELEASE,
   warm_client: WARM_CLIENT,
   warm_fork: WARM_FORK,
   warm_link: WARM_LINK,

@@ -3,11 +3,10 @@
 import enum
 import sys
 
+from .shortcuts import is_on
 from .stage_order import Reuse
-from .trainer_release import is_release_among
 
-# Add a version or a model only after `kept_model_slow_test.ts` has passed with it.
-COMPARED_VERSIONS = ("0.3.5",)
+# Add a model only after `kept_model_slow_test.ts` has passed with it.
 COMPARED_MODELS = (
     "single_instance",
     "centroid",
@@ -37,7 +36,7 @@ def choose_role(reuse: "Reuse | None") -> "tuple[Role, str | None]":
     """Also returns the option that keeps a prediction from reusing its model, if any."""
     # If the imports have failed, the program must report that, and not the server.
     is_imported = "sleap_nn.inference.loaders" in sys.modules
-    if reuse is None or not is_imported or not is_release_among(COMPARED_VERSIONS):
+    if reuse is None or not is_imported or not is_on("kept_model"):
         return Role.SINGLE, None
     if "obstacle" in reuse:
         return Role.SINGLE, reuse["obstacle"]

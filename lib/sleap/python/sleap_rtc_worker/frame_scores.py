@@ -10,10 +10,9 @@ from collections.abc import Callable
 from typing import Any
 
 from .program_state import PROCESS, patch
-from .trainer_release import is_release_among
+from .shortcuts import is_on
 
-# Add a version or a method only after `frame_scores_slow_test.ts` has passed with it.
-COMPARED_TRACKERS = ("0.3.3", "0.3.4", "0.3.5")
+# Add a method only after `frame_scores_slow_test.ts` has passed with it.
 COMPARED_METHODS = (
     ("keypoints", "oks"),
     ("keypoints", "euclidean_dist"),
@@ -101,7 +100,7 @@ def collect_garbage_rarely() -> None:
 
 def score_frames_at_once() -> None:
     """Patches the trackers of this process and of its later forks. The log says how they score."""
-    if not is_release_among(COMPARED_TRACKERS):
+    if not is_on("fast_scoring"):
         print("Scoring pose by pose: fast scoring is untested with this sleap-nn", flush=True)
         return
     import numpy as np
