@@ -2,6 +2,7 @@
 
 import INIT from "./sleap_rtc_worker/__init__.py" with { type: "text" };
 import BEST_CHECKPOINT from "./sleap_rtc_worker/best_checkpoint.py" with { type: "text" };
+import CHECKED_CALLS from "./sleap_rtc_worker/checked_calls.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/compile_package.py" with { type: "text" };
 import CONVERT_LEGACY_CONFIG from "./sleap_rtc_worker/convert_legacy_config.py" with {
   type: "text",
@@ -67,6 +68,7 @@ import WARM_SERVER from "./sleap_rtc_worker/warm_server.py" with { type: "text" 
 export const WORKER_MODULES = {
   __init__: INIT,
   best_checkpoint: BEST_CHECKPOINT,
+  checked_calls: CHECKED_CALLS,
   compile_package: COMPILE_PACKAGE,
   convert_legacy_config: CONVERT_LEGACY_CONFIG,
   exact_frames: EXACT_FRAMES,
