@@ -22,7 +22,9 @@ import cv2
 import numpy as np
 import sleap_io as sio
 from sleap_rtc_worker import measure_quality
-from sleap_rtc_worker.exact_frames import predict_exactly, run_sleap_nn
+from sleap_rtc_worker.exact_frames import run_sleap_nn
+from sleap_rtc_worker.exact_prediction import predict_exactly
+from sleap_rtc_worker.program_state import undo_patches
 
 CLEAN, SPOILED = 5, 3
 SIZE, FRAMES = 96, 120
@@ -263,6 +265,7 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
             # A video that cannot be opened has no predictions, which the table flags too.
             with contextlib.suppress(Exception, SystemExit):
                 predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
+            undo_patches()
         if predictions.exists():
             files = {"predictions": predictions, "names": folder / "names.json", "record": record}
             measure_quality.main(json.dumps({**order, "source": "", **files}, default=str))

@@ -25,7 +25,7 @@ export async function requestOf(path: string): Promise<RequestInfo | undefined> 
 
 /**
  * Returns whether a prediction counted its frames from the video's start. Those that labels name are
- * found by seeking, as in SLEAP (`follows_labels` in `exact_frames.py`).
+ * found by seeking, as in SLEAP (`follows_labels` in `exact_prediction.py`).
  */
 export function countsFrames(input: string, request: RequestInfo | undefined): boolean {
   if (!/\.slp$/i.test(request?.inputs.files[0]?.path ?? input)) return true;

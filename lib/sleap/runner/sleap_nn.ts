@@ -23,7 +23,12 @@ import {
   type RunnerCommand,
   type RunnerPaths,
 } from "./runner_command.ts";
-import { convertedName, PARTIAL_COPY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
+import {
+  convertedName,
+  PARTIAL_COPY_NAME,
+  SURVEY_NAME,
+  TRACKER_INPUT_NAME,
+} from "./result_files.ts";
 import { shardFolders, shardStage } from "./shard_command.ts";
 import {
   DEFAULT_BATCH_SIZE,
@@ -231,7 +236,11 @@ function trainingJob(spec: Training): RunnerJob {
       return [...trainings, ...predictions, ...after];
     },
     deviceIn,
-    workFiles: [TRACKER_INPUT_NAME, ...models.map(({ config }) => convertedName(config.name))],
+    workFiles: [
+      TRACKER_INPUT_NAME,
+      SURVEY_NAME,
+      ...models.map(({ config }) => convertedName(config.name)),
+    ],
     // A stopped training keeps its models, but not a prediction that was cut short, or its exports.
     mayBeUnfinished: (name) => name.startsWith(PREDICTIONS_NAME.replace(/slp$/, "")),
     lacking: (files) => {
@@ -291,7 +300,7 @@ function trackingJob(spec: Tracking): RunnerJob {
     },
     deviceIn,
     needsCleanExit: true,
-    workFiles: [TRACKER_INPUT_NAME, PARTIAL_COPY_NAME],
+    workFiles: [TRACKER_INPUT_NAME, SURVEY_NAME, PARTIAL_COPY_NAME],
     lacking: ({ length }) => length === 0 ? "file" : undefined,
   };
 }

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok, partialDeepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
+import { z } from "zod";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import { likeliestFirst, type VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
@@ -14,6 +15,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import { PATHS } from "../runner/runner_scene.ts";
 import LONG_TRACKS from "./long_tracks.py" with { type: "text" };
 import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
+import SURVEYED_VIDEOS from "./surveyed_videos.py" with { type: "text" };
 import SWAPPED_TRACKS from "./swapped_tracks.py" with { type: "text" };
 
 const JOB: Tracking = {
@@ -75,6 +77,21 @@ Deno.test(
         const [row] = await measure(join(folder, "picture"));
         deepEqual(worstRanges(row), { blank: [103, 109], frozen: [200, 260] });
         partialDeepStrictEqual(row?.figures, { framesRead: 400, jumps: null, trackBreaks: null });
+      });
+
+      await test.step("a prediction's survey gives the same faults, and saves the decoding", async () => {
+        const ranges = z.array(z.array(z.int()));
+        const found = z.object({ blank: ranges, frozen: ranges, read: z.int() });
+        const ways = z.record(z.enum(["plain", "whole", "shards", "one_shard"]), found);
+        const videos = z.object({ good: ways, spoiled: ways }).catchall(ways)
+          .parse(JSON.parse(await sleapPython(SURVEYED_VIDEOS, folder)));
+        for (const [name, { plain, ...surveyed }] of Object.entries(videos)) {
+          for (const one of Object.values(surveyed)) {
+            deepEqual([name, one.blank, one.frozen], [name, plain.blank, plain.frozen]);
+          }
+        }
+        deepEqual([videos.good.whole.read, videos.good.shards.read], [0, 0]);
+        deepEqual(videos.spoiled.whole, { blank: [[117, 128]], frozen: [[320, 344]], read: 12 });
       });
 
       await test.step("dark, quiet and empty scenes are told from faults of the picture", async () => {

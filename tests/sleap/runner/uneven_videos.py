@@ -25,9 +25,9 @@ from sleap_rtc_worker.exact_frames import (
     LAST_FRAME,
     open_exactly,
     parse_frames,
-    predict_exactly,
     value_of,
 )
+from sleap_rtc_worker.exact_prediction import predict_exactly
 
 LENGTH = 120
 B_FRAMES = {"g": "25", "bf": "2"}

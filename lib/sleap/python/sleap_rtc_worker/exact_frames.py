@@ -46,11 +46,15 @@ class OpenCvDecoder:
     def claimed_frames(self) -> int:
         return int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT))
 
-    def packet_times(self) -> Iterator[float]:
+    def packet_times(self, key_times: list[float]) -> Iterator[float]:
+        """Adds the times of key frames to `key_times`."""
         cv2 = self._cv2
         packets = cv2.VideoCapture(self._path, cv2.CAP_FFMPEG, [cv2.CAP_PROP_FORMAT, -1])
         while self._advance(packets):
-            yield packets.get(cv2.CAP_PROP_POS_MSEC)
+            time = packets.get(cv2.CAP_PROP_POS_MSEC)
+            if packets.get(cv2.CAP_PROP_LRF_HAS_KEY_FRAME):
+                key_times.append(time)
+            yield time
 
     def grab(self) -> "float | None":
         """Decodes the next frame and returns its time, or None at the end."""
@@ -87,11 +91,14 @@ class PyAvDecoder:
         self._frames = self._decode()
         self._frame: Any = None
 
-    def packet_times(self) -> Iterator[float]:
+    def packet_times(self, key_times: list[float]) -> Iterator[float]:
         with self._av.open(self._path) as container:
             for packet in container.demux(video=0):
                 if packet.size > 0:
-                    yield (packet.pts or 0) * self._tick
+                    time = (packet.pts or 0) * self._tick
+                    if packet.is_keyframe:
+                        key_times.append(time)
+                    yield time
 
     def grab(self) -> "float | None":
         self._frame = next(self._frames, None)
@@ -129,7 +136,9 @@ class ExactVideo:
         # The time and image of these frames are kept once they are read. sleap-io often reads 0.
         self.kept: dict[int, Any] = {0: None}
         self.notes: list[str] = []
+        self.on_decoded: Callable[[int, Any], None] = lambda _frame, _image: None
         self._times: list[float] = []
+        self._key_times: list[float] = []
         self._last: tuple[int, Any] = (-1, None)
         # sleap-nn reads on several threads.
         self._lock = threading.Lock()
@@ -150,7 +159,8 @@ class ExactVideo:
         """Sets `stop`, or the end of the video if that comes first."""
         start = [self._first_time] if self._probe else []
         probe, self._probe = self._probe or self._open(), None
-        packets = sorted(itertools.islice(probe.packet_times(), stop + EXTRA_PACKETS))
+        packets = sorted(itertools.islice(probe.packet_times(self._key_times), stop + EXTRA_PACKETS))
+        self._key_times.sort()
         # Reading past the end is slow, and needless if the header and the packets agree on it.
         end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
         decoded = [*start, *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start))]
@@ -184,6 +194,7 @@ class ExactVideo:
                     self.stop = min(self.stop, self._position)
                     return None
                 self._last = (frame, self._decoder.image())
+                self.on_decoded(*self._last)
                 if frame in self.kept:
                     self.kept[frame] = (time, self._last[1])
             return self._last[1]
@@ -210,12 +221,19 @@ class ExactVideo:
     def _move_to(self, frame: int) -> None:
         """Moves to `frame`, or to a position before it."""
         known = min(frame, len(self._times))
-        if frame >= self._position and known - self._position <= NEAR_FRAMES:
+        if frame >= self._position and not self._is_seek_shorter(known):
             return
         if known > NEAR_FRAMES and self._seek_past(self._times[known - 1]):
             self._position = known
         else:
             self._rewind()
+
+    def _is_seek_shorter(self, frame: int) -> bool:
+        """A seek decodes from the last key frame that is at least `NEAR_FRAMES` before its goal."""
+        if frame - self._position <= NEAR_FRAMES:
+            return False
+        here, there = (bisect.bisect(self._key_times, self._times[at]) for at in (self._position, frame - NEAR_FRAMES))
+        return there > here or not self._key_times
 
     def _seek_past(self, time: float) -> bool:
         for margin in SEEK_MARGINS:
@@ -376,55 +394,3 @@ def with_frames(args: Sequence[str], frames: Sequence[int]) -> list[str]:
     text = f"{frames[0]}-{frames[-1]}" if is_range else ",".join(map(str, frames))
     at = args.index("--frames") if "--frames" in args else len(args)
     return [*args[:at], "--frames", text, *args[at + 2 :]]
-
-
-def follows_labels(args: Sequence[str], frames: "Sequence[int] | None") -> bool:
-    """Returns whether the frames of a labels file must be the pictures that SLEAP shows for them.
-
-    SLEAP's window seeks as sleap-io does, so labels were drawn on those pictures, and predictions
-    that the window asks for are drawn on them.
-    """
-    is_from_start = frames is None or (isinstance(frames, range) and frames[0] == 0)
-    is_selected = any(arg.startswith("--only_") for arg in args) or "--video_index" not in args
-    return is_selected or ("--gui" in args and not is_from_start)
-
-
-def predict_exactly(
-    args: Sequence[str],
-    on_attempt: Callable[[ExactVideo], None] = lambda _video: None,
-    opened: "ExactVideo | None" = None,
-) -> None:
-    """Runs a prediction of sleap-nn, whose frames are in ascending order. `opened` is its video."""
-    path, text = value_of(args, "--data_path") or "", value_of(args, "--frames")
-    frames = None if text is None else parse_frames(text)
-    is_labels = path.endswith(".slp")
-    video = None
-    if not is_labels:
-        video = opened or open_exactly(path)
-    elif "--model_paths" in args and not follows_labels(args, frames):
-        video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
-    if video is None:
-        run_sleap_nn(args)
-        return
-    wanted = range(LAST_FRAME + 1) if frames is None else frames
-    # SLEAP takes a video of another length for another video, so labels keep the header's.
-    stop = min(wanted[-1] + 1, video.claimed) if is_labels else wanted[-1] + 1
-    video.limit(stop)
-    replace_reader(video, compares=True)
-    while True:
-        note_length(video, stop)
-        video.ended_early = False
-        if video.stop < min(stop, video.claimed):
-            if wanted[0] >= video.stop:
-                sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
-            args = with_frames(args, wanted[: bisect.bisect_left(wanted, video.stop)])
-        on_attempt(video)
-        try:
-            run_sleap_nn(args)
-        except IndexError:
-            if not video.ended_early:
-                raise
-        else:
-            return
-        retire_process(DAMAGED)
-        video.note("Some frames are damaged and do not decode. Predicting again without them.")

@@ -1,9 +1,10 @@
 """Detects that the programs of a reused fork have left too much behind."""
 
-import ctypes
 import os
 import sys
 import threading
+
+from .heap_trimming import trim_heap
 
 MB = 2**20
 # The growth that is allowed after the first program. Lower: videos of mixed sizes cause more loads.
@@ -61,9 +62,7 @@ class GrowthWatch:
             self._baseline = {**used, "memory": min(used["memory"], self._baseline_max)}
         if used["memory"] > self._baseline["memory"] + GROWTH_MAX["memory"]:
             # glibc keeps freed memory, which is no reason to load the model again.
-            libc = ctypes.CDLL(None)
-            if hasattr(libc, "malloc_trim"):
-                libc.malloc_trim(0)
+            trim_heap()
             used["memory"] = used_memory()
         for name, growth in GROWTH_MAX.items():
             if used[name] > self._baseline[name] + growth:

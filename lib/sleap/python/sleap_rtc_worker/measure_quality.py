@@ -20,6 +20,18 @@ from .exact_frames import LAST_FRAME, open_exactly
 from .flat_tables import read_rows
 from .hdf5_axes import keep_hdf5_axes
 from .memory_request import QUALITY_COST, admit_stage
+from .picture_sample import (
+    CLIPPED_LEVELS,
+    DARK_LEVELS,
+    FROZEN_CHANGE,
+    FROZEN_LEVELS,
+    SAMPLES,
+    Sample,
+    even_positions,
+    gray_of,
+    take_sample,
+)
+from .picture_survey import load_surveys
 from .possible_swaps import PLACES_MAX, find_possible_swaps
 from .shown_poses import LABELLED, shown_rows
 from .stage_order import QualityOrder
@@ -44,27 +56,17 @@ WINDOW_BREAKS = 3
 OMITTED_FRAMES_MAX = 100
 # Jumps or track breaks that are at most this many frames apart form one stretch.
 CLUSTER_FRAMES = 30
-# Evenly spaced samples. Each may cost a seek, which decodes up to a few hundred frames.
-SAMPLES = 32
 # Stretches of still animals, and of an unusual count, that are sampled too.
 SUSPECTS = 6
 # Each whole window adds as many, up to this number. Higher: a long video takes longer to measure.
 MORE_SUSPECTS_MAX = 60
+# A stretch with this share of ordinary frames is no suspect. Cameras repeat a frame now and then.
+ORDINARY_SHARE = 0.9
 STILL_PX = 0.25
-THUMBNAIL_PX = 128
-# Gray levels. A featureless thumbnail spans at most so many, and frozen ones differ by so many.
-FLAT_LEVELS, FROZEN_LEVELS = 10, 3
 # A key frame encodes a frozen picture anew, which changes its thumbnail by up to so many levels.
 KEY_FRAME_LEVELS = 8
-# A small or faint animal differs from the floor by so many gray levels, and so many times the noise.
-SPOT_LEVELS, SPOT_NOISES = 4, 8
-# Gray levels. A picture is black or white within the first, and dark below the second.
-CLIPPED_LEVELS, DARK_LEVELS = 2, 50
 # The standard deviation of a dark picture that still comes from a sensor.
 GRAIN_MIN = 0.3
-# The mean change between two frames of a frozen picture. Lower: an encoder that still refines a
-# frozen picture hides it. Sensor noise changes each part of the picture by at least the second.
-FROZEN_CHANGE, NOISE_CHANGE = 0.01, 0.05
 # After a frozen picture, animals move by so many of their next steps at once. They also move by so
 # many pixels and this share of their size, since a sleeping animal twitches.
 LEAP_STEPS, LEAP_PX, LEAP_SHARE = 3, 4, 0.2
@@ -86,21 +88,6 @@ class Animals(NamedTuple):
 
     def where(self, mask: Any) -> "Animals":
         return Animals(*(column[mask] for column in self))
-
-
-class Sample(NamedTuple):
-    thumbnail: Any
-    sharpness: float
-    # The mean difference from the next frame.
-    change: float
-    # Whether all parts of the picture differ from the next frame, as they do with sensor noise.
-    is_noisy: bool
-    # The median gray level, and the standard deviation.
-    floor: float
-    grain: float
-    has_features: bool
-    # Whether it is black but for its top and bottom margins, where a recorder writes the time.
-    is_caption: bool
 
 
 def describe_poses(instances: Any, table: Any) -> Any:
@@ -249,62 +236,6 @@ def is_file_cut(path: str) -> bool:
     return False
 
 
-def has_spot(image: Any) -> bool:
-    """Returns whether anything stands out from the noise, even if a thumbnail would lose it."""
-    import cv2
-
-    # The median removes hot pixels.
-    smooth = cv2.blur(cv2.medianBlur(image, 3).astype(np.float32), (5, 5))
-    deviations = np.abs(smooth - np.median(smooth[::4, ::4]))
-    noise = 1.5 * np.median(deviations[::4, ::4])
-    return bool(deviations.max() > max(SPOT_LEVELS, SPOT_NOISES * noise))
-
-
-def read_gray(read: Callable[[int], Any], frame: int) -> Any:
-    import cv2
-
-    image = read(frame)
-    if image is None or image.dtype != np.uint8:
-        return None
-    if image.shape[-1] != 3:
-        return np.ascontiguousarray(image)[..., 0]
-    # OpenCV's pictures are reversed views, which are slow to copy.
-    if image.strides[-1] < 0:
-        return cv2.cvtColor(image[..., ::-1], cv2.COLOR_BGR2GRAY)
-    return cv2.cvtColor(np.ascontiguousarray(image), cv2.COLOR_RGB2GRAY)
-
-
-def take_sample(gray: Callable[[int], Any], frames: Any, at: int) -> "Sample | None":
-    import cv2
-
-    image = gray(int(frames[at]))
-    if image is None:
-        return None
-    following = gray(int(frames[at + 1])) if at + 1 < len(frames) else None
-    has_next = following is not None and following.shape == image.shape
-    change, is_noisy = np.inf, False
-    if has_next:
-        difference = cv2.absdiff(image, following).astype(np.float32)
-        parts = cv2.resize(difference, (8, 8), interpolation=cv2.INTER_AREA)
-        change, is_noisy = float(parts.mean()), bool(np.percentile(parts, 10) > NOISE_CHANGE)
-    smooth = cv2.blur(image, (2, 2))
-    edges = cv2.morphologyEx(smooth, cv2.MORPH_GRADIENT, np.ones((3, 3), np.uint8))
-    size = [min(THUMBNAIL_PX, side) for side in image.shape[::-1]]
-    small = cv2.resize(image, size, interpolation=cv2.INTER_AREA).astype(np.float32)
-    sharpness = float(edges.max()) / max(1.0, float(np.ptp(smooth)))
-    thumbnail, margin = cv2.blur(small, (3, 3)), len(image) // 6
-    return Sample(
-        thumbnail,
-        sharpness,
-        change,
-        is_noisy,
-        floor=float(np.median(thumbnail)),
-        grain=float(image.std()),
-        has_features=bool(np.ptp(thumbnail) > FLAT_LEVELS) or has_spot(image),
-        is_caption=bool(smooth[margin : len(image) - margin].max() <= CLIPPED_LEVELS),
-    )
-
-
 def find_pauses(animals: Animals, positions: Any, counts: Any) -> tuple[Runs, Any]:
     """Returns the stretches in which no animal moves, and the frames after which they leap."""
     sums = [np.bincount(positions, np.nan_to_num(v), len(counts)) for v in (animals.x, animals.y)]
@@ -319,19 +250,38 @@ def find_pauses(animals: Animals, positions: Any, counts: Any) -> tuple[Runs, An
     return still, is_leap
 
 
-def sample_positions(still: Runs, is_leap: Any, counts: Any) -> list[int]:
-    """Adds the stretches in which a blank or frozen picture would show in the predictions."""
+def suspect_positions(still: Runs, is_leap: Any, counts: Any, ordinary: Any) -> set[int]:
+    """Returns where to sample the stretches in which a blank or frozen picture would show in the predictions."""
     # An animal's many naps must not take the place of a short freeze.
     sudden = [run for run in still if is_leap[run[1]]]
     unusual = runs_of(counts != usual_count(counts), 3)
     suspects = still[:SUSPECTS] + sudden[:SUSPECTS] + unusual[:SUSPECTS]
-    chosen = {at for first, last in suspects for at in (first, (first + last) // 2, last)}
+    probes = [(first, last, (first + last) // 2) for first, last in suspects]
     # The longest few of a long video would hide a fault that a clip of it shows.
     more = min(MORE_SUSPECTS_MAX, SUSPECTS * (len(counts) // WINDOW_FRAMES))
     for first, last in sudden[SUSPECTS : SUSPECTS + more] + runs_of(counts == 0, 3)[:more]:
         # The frame after it keeps two faults from being joined into one.
-        chosen |= {first, last, min(last + 1, len(counts) - 1)}
-    return sorted(chosen | set(np.linspace(0, len(counts) - 1, SAMPLES).astype(int).tolist()))
+        probes.append((first, last, min(last + 1, len(counts) - 1)))
+
+    def is_cleared(first: int, last: int, other: int) -> bool:
+        # The frame before it may end a freeze, which is judged by what follows.
+        are_ordinary = ordinary[[max(0, first - 2), first, last, other]].all()
+        return bool(are_ordinary and ordinary[first : last + 1].mean() >= ORDINARY_SHARE)
+
+    return {at for probe in probes if not is_cleared(*probe) for at in probe}
+
+
+def take_samples(
+    read: Callable[[int], Any], frames: Any, suspects: set[int], surveyed: dict[int, Sample]
+) -> dict[int, Sample]:
+    """Decodes the suspects, and the evenly spaced frames that have no surveyed one nearby."""
+    gray = functools.lru_cache(1)(lambda at: gray_of(read(int(frames[at]))) if at < len(frames) else None)
+    reach, samples = len(frames) / SAMPLES, dict(surveyed)
+    lacking = {at for at in even_positions(len(frames)) if all(abs(at - known) > reach for known in surveyed)}
+    for at in sorted((suspects | lacking) - set(surveyed)):
+        if (image := gray(at)) is not None:
+            samples[at] = take_sample(image, gray(at + 1))
+    return dict(sorted(samples.items()))
 
 
 def is_blank(sample: Sample, floors: list[float], has_animals: bool) -> bool:
@@ -541,14 +491,13 @@ def measure_video(
         read = video.__getitem__ if exact is None else exact.read
         counts = np.bincount(positions, minlength=len(frames))
         still, is_leap = find_pauses(animals, positions, counts)
-        chosen = sample_positions(still, is_leap, counts)
-        gray = functools.lru_cache(1)(functools.partial(read_gray, read))
-        samples = {at: one for at in chosen if (one := take_sample(gray, frames, at)) is not None}
+        surveyed, ordinary = load_surveys("" if exact is None else exact.path, order.predictions, frames)
+        samples = take_samples(read, frames, suspect_positions(still, is_leap, counts, ordinary), surveyed)
         if samples:
-            blank = find_blank(samples, counts)
+            blank = find_blank(samples, counts) & ~ordinary
             frozen = find_frozen(samples, blank, is_leap, counts)
             shown = best_lit(samples, blank, counts)
-            height, width = read(int(frames[max(samples)])).shape[:2]
+            height, width = samples[max(samples)].size
             is_usable = ~(blank | frozen) | (counts > 0)
             picture = {
                 "width": width,

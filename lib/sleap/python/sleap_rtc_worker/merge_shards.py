@@ -20,13 +20,14 @@ from .exact_frames import (
     FRAME_NOTE,
     ExactVideo,
     open_exactly,
-    predict_exactly,
     replace_reader,
     run_sleap_nn,
 )
+from .exact_prediction import predict_exactly
 from .frame_scores import score_frames_at_once
 from .gpu_unneeded import give_up_gpu
 from .memory_request import LABELS_COST, admit_stage
+from .picture_survey import save_surveys
 from .pose_tables import TABLES, append_tables, open_for_appending
 from .prediction_spool import Spool
 from .required_gpus import require_gpus
@@ -214,4 +215,5 @@ def main(text: str, *options: str) -> None:
         tracked = read_provenance(output)
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
+    save_surveys([shard["survey"] for shard in shards if shard.get("survey")], video, output)
     copy_warnings(folders, output, order.warnings)

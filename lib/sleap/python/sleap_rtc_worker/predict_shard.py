@@ -17,6 +17,7 @@ from .exact_frames import (
     replace_reader,
     run_sleap_nn,
 )
+from .exact_prediction import start_survey, using_shortcuts
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
 from .stage_order import ShardOrder
@@ -49,19 +50,22 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, 
     stop = max(start, video.stop)
     video.kept.update({start: None, stop: None})
     note_length(video, planned)
+    first, last = order.frames or (0, LAST_FRAME)
+    survey = start_survey(video, range(first, max(stop, min(last + 1, video.claimed))))
     if start < stop:
         # A single run would jump only to the first shard.
-        replace_reader(video, compares=start == (order.frames or [0])[0])
+        replace_reader(video, compares=start == first)
         video.read(start)
         try:
-            run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
+            with using_shortcuts(args):
+                run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
         except IndexError:
             # The merge finds no predictions of this shard, and predicts in one run.
             if not video.ended_early:
                 raise
         video.read(stop)
     marks = {"first": marks_of(video, start), "next": marks_of(video, stop)}
-    return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes}
+    return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes, "survey": survey}
 
 
 def predict_shard(text: str, *options: str) -> None:

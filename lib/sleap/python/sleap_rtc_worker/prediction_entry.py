@@ -8,7 +8,8 @@ import gc
 import importlib
 from collections.abc import Callable
 
-from .exact_frames import predict_exactly, value_of, with_frames
+from .exact_frames import value_of, with_frames
+from .exact_prediction import predict_exactly
 from .frame_scores import collect_garbage_rarely, score_frames_at_once
 from .kept_labels import keep_labels
 from .memory_request import LABELS_COST, admit_stage

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from .exact_frames import predict_exactly
+from .exact_prediction import predict_exactly
 from .prediction_entry import run_prediction
 from .prediction_spool import Spool
 from .program_state import PROCESS

@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from .exact_frames import ExactVideo, open_exactly, parse_frames, predict_exactly, value_of
+from .exact_frames import ExactVideo, open_exactly, parse_frames, value_of
+from .exact_prediction import predict_exactly
 from .fork_safety import is_cuda_initialized, postpone_cuda
 from .gpu_unneeded import give_up_gpu
 from .prediction_entry import run_prediction

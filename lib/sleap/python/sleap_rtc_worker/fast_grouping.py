@@ -1,0 +1,45 @@
+"""Lists and matches the possible limbs of a bottom-up model's peaks.
+
+sleap-nn takes about twenty tensor operations for each limb of each frame, and some wait for the GPU.
+These functions only rearrange indexes and scores, so they cannot round differently.
+"""
+
+import itertools
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+import torch
+from scipy.optimize import linear_sum_assignment
+
+
+def list_candidates(peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: int) -> tuple[Any, Any]:
+    """Returns what `get_connection_candidates` does: the edge and the two peaks of each pair."""
+    peaks: list[list[int]] = [[] for _ in range(nodes)]
+    node_of = peak_nodes.tolist()
+    # The sort is not stable, so only the same call on the same device gives sleap-nn's order.
+    for peak in torch.argsort(peak_nodes).tolist():
+        peaks[node_of[peak]].append(peak)
+    pairs = [pair for start, end in edges for pair in itertools.product(peaks[start], peaks[end])]
+    counts = [len(peaks[start]) * len(peaks[end]) for start, end in edges]
+    return (
+        torch.from_numpy(np.arange(len(edges), dtype=np.int32).repeat(counts)),
+        torch.from_numpy(np.array(pairs, np.int64).reshape(-1, 2)).to(peak_nodes.device),
+    )
+
+
+def match_candidates(edges: Any, pairs: Any, scores: Any, edge_count: int) -> tuple[Any, ...]:
+    """Returns what `match_candidates_sample` does, for the pairs from `list_candidates`."""
+    edges, pairs, scores = (one.detach().cpu().numpy() for one in (edges, pairs, scores))
+    order = np.lexsort((pairs[:, 1], pairs[:, 0], edges))
+    costs, starts = np.where(np.isnan(scores), np.inf, -scores)[order], pairs[order, 0].tolist()
+    limits = np.searchsorted(edges, range(edge_count + 1)).tolist()
+    matches: list[tuple[int, int, int, int]] = []
+    for edge, (first, stop) in enumerate(zip(limits, limits[1:])):
+        if first < stop:
+            width = starts[first:stop].count(starts[first])
+            rows, columns = linear_sum_assignment(costs[first:stop].reshape(-1, width))
+            for row, column in zip(rows.tolist(), columns.tolist()):
+                matches.append((edge, row, column, first + row * width + column))
+    *indexes, places = np.array(matches, np.int32).reshape(-1, 4).T.copy()
+    return tuple(map(torch.from_numpy, (*indexes, -costs[places])))

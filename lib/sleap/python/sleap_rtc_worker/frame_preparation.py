@@ -1,0 +1,110 @@
+"""Reads and prepares batches with `fast_pictures.py`, once that has matched sleap-nn.
+
+sleap-nn prepares the first batches of each shape itself. The later ones get the same memory layout,
+from which a GPU chooses its algorithm, and the same scales.
+"""
+
+import copy
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import numpy as np
+import torch
+from sleap_nn.data.normalization import convert_to_grayscale
+from sleap_nn.data.resizing import apply_sizematcher, resize_image
+from sleap_nn.inference.providers import Batch
+
+from .checked_calls import checked
+from .fast_pictures import padded_like, resized_planes, stack_into
+
+SHORTCUT = "fast_feeding"
+CHECKED_BATCHES = 2
+
+
+def shape_of(batch: Any) -> tuple[int, ...]:
+    return tuple(batch.shape)
+
+
+def has_size(frames: Any, size: Sequence["int | None"]) -> bool:
+    return all(side in (None, given) for side, given in zip(size, frames.shape[-2:]))
+
+
+def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterator[Any]:
+    """Yields what `VideoProvider._read_batches` does, for a `MediaVideo`."""
+    is_grey = backend.shape[-1] == 1
+    layout: dict[str, Any] = {}
+
+    def stack_plainly(pictures: list[Any]) -> Any:
+        batch = np.stack([picture[..., [0]] if is_grey else picture for picture in pictures])
+        layout.update(shape=batch.shape, dtype=batch.dtype, strides=batch.strides)
+        return batch
+
+    def stack_frames(pictures: list[Any]) -> Any:
+        stack_into(batch := np.ndarray(**layout), pictures)
+        return batch
+
+    stack = checked(SHORTCUT, stack_plainly, stack_frames, len, CHECKED_BATCHES)
+    for start in range(0, len(frames), batch_size):
+        numbers = frames[start : start + batch_size]
+        images = stack([backend._read_frame(number) for number in numbers])
+        yield Batch(images, np.array(numbers, np.int64), np.zeros(len(numbers), np.int64))
+
+
+class Preparation:
+    """The work of one of sleap-nn's layers that comes before its network. Threads may share it."""
+
+    def __init__(self, layer: Any) -> None:
+        self._layer, self._first = layer, getattr(layer, "centroid_layer", layer)
+        self._config = self._first.preprocess_config
+        self._size = (self._config.max_height, self._config.max_width)
+        self._crop_source_size = getattr(layer, "crop_max_hw", None) or self._size
+        # The layout and the scales of sleap-nn's results, by the shape of the frames.
+        self._inputs: dict[tuple[int, ...], tuple[Any, Any]] = {}
+        self._sources: dict[tuple[int, ...], tuple[Any, Any]] = {}
+        self._input = checked(SHORTCUT, self._plain_input, self._network_input, shape_of, CHECKED_BATCHES)
+        self._source = checked(SHORTCUT, self._plain_source, self._crop_source, shape_of, CHECKED_BATCHES)
+
+    def layer_for(self, images: Any) -> Any:
+        """Returns a copy of the layer that has already prepared these images."""
+        frames = self._first._to_4d_tensor(images)
+        # Floats would round differently in another layout.
+        is_exact = frames.dtype == torch.uint8 and frames.shape[1] in (1, 3)
+        prepared = (self._input if is_exact else self._plain_input)(frames)
+        first, info = copy.copy(self._first), self._inputs[shape_of(frames)][1]
+        first.preprocess = lambda _images: (prepared, info)
+        if self._first is self._layer:
+            return first
+        if has_size(frames, self._crop_source_size):
+            source, scales = frames, torch.ones(len(frames))
+        else:
+            source = (self._source if is_exact else self._plain_source)(frames)
+            scales = self._sources[shape_of(frames)][1]
+        layer = copy.copy(self._layer)
+        layer.centroid_layer = first
+        layer._sizematch_like_centroid_layer = lambda _frames: (source, scales)
+        return layer
+
+    def _plain_input(self, frames: Any) -> Any:
+        prepared, info = self._first.preprocess(frames)
+        self._inputs[shape_of(frames)] = ((prepared.shape, prepared.stride()), info)
+        return prepared
+
+    def _network_input(self, frames: Any) -> Any:
+        layout, scale = self._inputs[shape_of(frames)][0], self._config.scale
+        if self._config.ensure_grayscale:
+            frames = convert_to_grayscale(frames)
+
+        def resize(pictures: Any) -> Any:
+            return resize_image(apply_sizematcher(pictures, *self._size)[0], scale)
+
+        is_unchanged = scale == 1 and has_size(frames, self._size)
+        return padded_like(layout, resized_planes(frames, None if is_unchanged else resize))
+
+    def _plain_source(self, frames: Any) -> Any:
+        source, scales = self._layer._sizematch_like_centroid_layer(frames)
+        self._sources[shape_of(frames)] = ((source.shape, source.stride()), scales)
+        return source
+
+    def _crop_source(self, frames: Any) -> Any:
+        planes = resized_planes(frames, lambda one: apply_sizematcher(one, *self._crop_source_size)[0])
+        return padded_like(self._sources[shape_of(frames)][0], planes)

@@ -1,0 +1,110 @@
+"""Looks at the frames while they are predicted, so that the quality check need not decode them again.
+
+A jump to a frame decodes up to hundreds of others. A survey therefore has the check's evenly spaced
+samples, and the ranges of _ordinary_ frames, which are clearly neither blank nor frozen.
+"""
+
+import bisect
+import contextlib
+import json
+import os
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+
+from .picture_sample import (
+    FLAT_LEVELS,
+    FROZEN_CHANGE,
+    Sample,
+    decode_sample,
+    encode_sample,
+    even_positions,
+    gray_of,
+    take_sample,
+)
+
+# Beside the predictions. `result_files.ts` has the same name.
+SURVEY_NAME = ".picture-survey"
+# The side of the sparse copy of each frame. Higher: the prediction is slower.
+GLANCE_PX = 256
+# Covers at least as much of the picture as a pixel of a sample's thumbnail.
+GLANCE_BLUR_PX = 9
+
+
+def glance_at(image: Any) -> Any:
+    import cv2
+
+    size = [min(GLANCE_PX, side) for side in image.shape[1::-1]]
+    is_reversed = image.strides[-1] < 0
+    few = cv2.resize(image[..., ::-1] if is_reversed else image, size, interpolation=cv2.INTER_NEAREST)
+    return gray_of(few[..., ::-1] if is_reversed else few)
+
+
+def is_ordinary(glance: Any, following: Any) -> bool:
+    """Has wide margins, because a frame in doubt only costs the time to sample it."""
+    import cv2
+
+    change = cv2.norm(glance, following, cv2.NORM_L1) / glance.size
+    # A recorder writes the time on a blank picture too, and noise must not pass for features.
+    margin = len(glance) // 6
+    darkest, brightest, *_ = cv2.minMaxLoc(cv2.blur(glance[margin : len(glance) - margin], (GLANCE_BLUR_PX,) * 2))
+    return bool(change > 2 * FROZEN_CHANGE and brightest - darkest > 2 * (FLAT_LEVELS + change))
+
+
+class Surveyor:
+    def __init__(self, frames: Sequence[int]) -> None:
+        """`frames` are those of the whole prediction, of which a shard sees a part."""
+        self._frames, self._sampled = frames, set(even_positions(len(frames)))
+        # The position, image and glance of the frame before.
+        self._last: tuple[int, Any, Any] = (-2, None, None)
+        self.survey: dict[str, Any] = {"samples": {}, "ordinary": []}
+
+    def see(self, frame: int, image: Any) -> None:
+        at = bisect.bisect_left(self._frames, frame)
+        if at == len(self._frames) or self._frames[at] != frame:
+            return
+        before, earlier, earlier_glance = self._last
+        self._last = (at, image, glance := glance_at(image))
+        if at == len(self._frames) - 1:
+            self._sample(at, gray_of(image), None)
+        if before != at - 1 or earlier.shape != image.shape:
+            return
+        if before in self._sampled:
+            self._sample(before, gray_of(earlier), gray_of(image))
+        if is_ordinary(earlier_glance, glance):
+            ranges, start = self.survey["ordinary"], self._frames[before]
+            if not ranges or ranges[-1][1] != start:
+                ranges.append([start, start])
+            # The last frame has no next one to differ from.
+            ranges[-1][1] = frame + (at == len(self._frames) - 1)
+
+    def _sample(self, at: int, image: Any, following: Any) -> None:
+        self.survey["samples"][self._frames[at]] = encode_sample(take_sample(image, following))
+
+
+def save_surveys(surveys: list[Any], video: str, predictions: str) -> None:
+    path = os.path.join(os.path.dirname(predictions), SURVEY_NAME)
+    try:
+        with open(path, "w", encoding="utf-8") as file:
+            json.dump({os.path.realpath(video): surveys}, file)
+    except OSError as error:
+        # A full disk must not cost the predictions.
+        print(f"The quality check has to decode the video again: {error}", flush=True)
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(path)
+
+
+def load_surveys(video: str, predictions: str, frames: Any) -> tuple[dict[int, Sample], Any]:
+    """Returns the samples by their position among `frames`, and which of those are ordinary."""
+    surveys, samples, ordinary = [], {}, np.zeros(len(frames), bool)
+    if os.path.exists(path := os.path.join(os.path.dirname(predictions), SURVEY_NAME)):
+        with open(path, encoding="utf-8") as file:
+            surveys = json.load(file).get(os.path.realpath(video), [])
+    for survey in surveys:
+        for start, stop in np.searchsorted(frames, survey["ordinary"]):
+            ordinary[start:stop] = True
+        for frame, sample in survey["samples"].items():
+            for at in np.flatnonzero(frames == int(frame)).tolist():
+                samples[at] = decode_sample(sample)
+    return samples, ordinary

@@ -1,0 +1,220 @@
+"""Predicts with and without the shortcuts, and prints what differs as JSON. Argument: FOLDER
+
+The networks are real but untrained, so they find animals anywhere, also at the picture's edge.
+"""
+
+import contextlib
+import functools
+import gc
+import hashlib
+import io
+import json
+import os
+import sys
+import threading
+from pathlib import Path
+from unittest import mock
+
+import av
+import cv2
+import h5py
+import lightning
+import numpy as np
+import sleap_io as sio
+import torch
+from loguru import logger
+from omegaconf import OmegaConf
+from sleap_nn.inference import run
+from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
+from sleap_nn.inference.ops import paf
+from sleap_nn.inference.ops.crops import crop_bboxes, make_centered_bboxes
+from sleap_nn.training.lightning_modules import LightningModel
+from sleap_nn.training.model_trainer import ModelTrainer
+from sleap_rtc_worker import fast_feeding, fast_grouping, fast_pictures, frame_preparation
+from sleap_rtc_worker.checked_calls import is_identical
+from sleap_rtc_worker.exact_prediction import predict_exactly
+from sleap_rtc_worker.program_state import patch, undo_patches
+
+RANDOM = np.random.default_rng(1)
+PAIR = ("centroid", "centered_instance")
+
+
+def pictures(count, height, width, channels):
+    coarse = RANDOM.integers(0, 256, (count, 5, 5, channels), np.uint8)
+    return np.stack([np.atleast_3d(cv2.resize(one, (width, height))) for one in coarse])
+
+
+@functools.cache
+def video(channels, height=45, width=59, count=27):
+    path = f"{channels}-{height}-{width}-{count}.mkv"
+    with av.open(path, "w") as file:
+        stream = file.add_stream("ffv1", 30, width=width, height=height, pix_fmt="bgr0")
+        for one in pictures(count, height, width, channels).repeat(3 // channels, -1):
+            file.mux(stream.encode(av.VideoFrame.from_ndarray(one, "rgb24")))
+        file.mux(stream.encode())
+    return path
+
+
+def stack(dtype):
+    with h5py.File(path := f"{dtype}.h5", "w") as file:
+        file["frames"] = pictures(27, 50, 40, 1).astype(dtype)
+    return path
+
+
+def labels(name, *paths, animals=2):
+    skeleton, tracks = sio.Skeleton(list("abc")), [sio.Track("one"), sio.Track("two")]
+    skeleton.add_edges([("a", "b"), ("b", "c")])
+
+    def poses():
+        return [sio.Instance.from_numpy(RANDOM.uniform(5, 20, (3, 2)), skeleton, one) for one in tracks[:animals]]
+
+    sio.Labels([sio.LabeledFrame(one, at, poses()) for one in map(sio.load_video, paths) for at in range(18)]).save(name)
+    return name
+
+
+@functools.cache
+def model(head, channels, scale):
+    maps = {"sigma": 2.5, "output_stride": 4}
+    others = {
+        "bottomup": {"pafs": maps},
+        "multi_class_bottomup": {"class_maps": maps},
+        "multi_class_topdown": {"class_vectors": {"output_stride": 8}},
+    }
+    trained_on = labels("train.slp", video(channels), animals=1 + (head != "single_instance"))
+    colour = {"ensure_rgb": channels == 3, "ensure_grayscale": channels == 1}
+    config = ModelTrainer.get_model_trainer_from_config(OmegaConf.create({
+        "data_config": {"train_labels_path": [trained_on], "preprocessing": {**colour, "scale": scale, "crop_size": 32}},
+        "model_config": {
+            "backbone_config": {"unet": {"filters": 4, "max_stride": 8, "output_stride": 4}},
+            "head_configs": {head: {"confmaps": maps, **others.get(head, {})}},
+        },
+    })).config
+    weights = LightningModel.get_lightning_model_from_config(config).state_dict()
+    torch.manual_seed(1)
+    for tensor in weights.values():
+        tensor.copy_(torch.rand(tensor.shape).sub(0.3) * 5 / tensor[0].numel() if tensor.ndim > 1 else 0)
+    (folder := Path(f"{head}-{channels}-{scale}")).mkdir()
+    OmegaConf.save(config, folder / "training_config.yaml")
+    torch.save({"state_dict": weights, "pytorch-lightning_version": lightning.__version__}, folder / "best.ckpt")
+    return str(folder)
+
+
+def predict(args, off="", fails_after=None):
+    inputs, held, plain_call, plain_save = [], [], TorchBackend.__call__, run.save_predictions
+
+    def call(backend, batch):
+        if len(inputs) == fails_after:
+            raise torch.OutOfMemoryError("CUDA out of memory")
+        digest = hashlib.sha256(batch.numpy().tobytes()).hexdigest()
+        inputs.append((batch.shape, batch.stride(), batch.dtype, digest, threading.get_ident()))
+        return plain_call(backend, batch)
+
+    def save(predicted, *given, **options):
+        held.append(len(predicted))
+        return plain_save(predicted, *given, **options)
+
+    patch(TorchBackend, __call__=call)
+    patch(run, save_predictions=save)
+    os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off, SLEAP_RTC_CORES="6")
+    try:
+        with contextlib.redirect_stdout(log := io.StringIO()), contextlib.redirect_stderr(log):
+            predict_exactly(["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args])
+    finally:
+        undo_patches()
+    saved = sio.load_slp("out.slp")
+    assert any(frame.instances for frame in saved), args
+    with h5py.File("out.slp") as file:
+        tables = {name: repr(file[name][:].tolist()) for name in set(file) - {"metadata", "provenance_json"}}
+    return {"inputs": inputs, "count": saved.provenance["frame_selection"], **tables}, log.getvalue(), held
+
+
+def arguments(heads, channels, scale, path, *options):
+    models = [word for head in heads for word in ("--model_paths", model(head, channels, scale))]
+    return ["--data_path", path, *models, "--min_line_scores", "-9", *options]
+
+
+def compare(*case):
+    expected, plain_log, _ = predict(arguments(*case), off="fast_feeding,streamed_saving")
+    assert "Preparing frames ahead" not in plain_log
+    found, log, held = predict(arguments(*case))
+    return {
+        "differences": sorted(name for name in {*expected, *found} if expected.get(name) != found.get(name)),
+        "is_fed": "Preparing frames ahead" in log,
+        "is_streamed": held == [0],
+        "notices": [line for line in log.splitlines() if line.startswith("[shortcut_off]")],
+    }
+
+
+def planted(module, name, spoil, heads):
+    plain = getattr(module, name)
+    with mock.patch.object(module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))):
+        return compare(heads, 3, 0.5, video(3))
+
+
+def steps_that_differ():
+    """Has what videos rarely give: boxes outside the picture, missing body parts and equal scores."""
+    differing = set()
+    for _ in range(300):
+        frames = torch.from_numpy(pictures(3, 21, 30, RANDOM.choice([1, 3]))).permute(0, 3, 1, 2)
+        count, size = RANDOM.integers(1, 6), tuple(RANDOM.integers(2, 40, 2).tolist())
+        centres = torch.from_numpy(RANDOM.integers(-200, 300, (count, 2)) / 4).float()
+        given = (frames, make_centered_bboxes(centres, *size), torch.from_numpy(RANDOM.integers(3, size=count)), size)
+        if not is_identical(crop_bboxes(*given), fast_pictures.cut_crops(*given)):
+            differing.add("crops")
+        given = (torch.from_numpy(RANDOM.integers(5, size=RANDOM.integers(40))).int(), [(0, 1), (3, 1), (1, 2), (2, 4)], 5)
+        if not is_identical(pairs := paf.get_connection_candidates(*given), fast_grouping.list_candidates(*given)):
+            differing.add("candidates")
+        scores = torch.from_numpy(RANDOM.integers(-3, 4, len(pairs[0])) / 3).float()
+        if (pairs[0] == 0).sum() > 1:
+            scores[0] = np.nan
+        if not is_identical(paf.match_candidates_sample(*pairs, scores, 4), fast_grouping.match_candidates(*pairs, scores, 4)):
+            differing.add("matches")
+    return sorted(differing)
+
+
+def threads_after_lack_of_memory():
+    try:
+        predict(arguments(["bottomup"], 1, 1.0, video(1)), fails_after=3)
+    except torch.OutOfMemoryError:
+        pass
+    else:
+        return None
+    gc.collect()
+    return sum(not thread.daemon for thread in threading.enumerate())
+
+
+os.chdir(sys.argv[1])
+logger.remove()
+torch.set_num_threads(1)
+fed = {
+    f"{heads[-1]} {channels} {scale} {path}": compare(heads, channels, scale, path)
+    for heads in (PAIR, ["bottomup"], ["single_instance"])
+    for channels, scale in ((1, 1.0), (1, 0.7), (3, 1.0), (3, 0.5))
+    for path in (video(channels), video(channels, 83, 70), video(4 - channels))
+}
+for size in "1235":
+    for channels, scale in ((1, 0.7), (3, 0.5)):
+        options = ("--batch_size", size, "--max_instances", "1")
+        fed[f"batch {size} {channels}"] = compare(PAIR, channels, scale, video(channels, 31, 40), *options)
+for dtype in ("uint8", "float32"):
+    fed[dtype] = compare(PAIR, 1, 0.7, stack(dtype))
+fed["two videos"] = compare(PAIR, 1, 0.7, labels("two.slp", video(1), video(3, 83, 70)))
+fed["range, tracked"] = compare(PAIR, 1, 0.7, video(1), "--frames", "3-25", "--tracking")
+long, options = video(1, count=1_001), ("--batch_size", "24", "--max_instances", "2")
+streamed = {
+    heads[-1]: compare(heads, 1, 1.0, long, *options)
+    for heads in (PAIR, ["centroid"], ["centroid", "multi_class_topdown"], ["multi_class_bottomup"], ["single_instance"])
+}
+median = np.median([frame[0].points["score"].max() for frame in sio.load_slp("out.slp")])
+options += ("--no_empty_frames", "--peak_threshold", str(median))
+streamed["no empty frames"] = compare(["single_instance"], 1, 1.0, long, *options)
+assert len(sio.load_slp("out.slp")) < 900
+streamed["labels"] = compare(["single_instance"], 1, 1.0, labels("long.slp", video(1), long), "--video_index", "1")
+faults = {
+    "channels": planted(frame_preparation, "stack_into", lambda _, batch, *__: np.copyto(batch, batch[..., ::-1]), PAIR),
+    "layout": planted(frame_preparation, "padded_like", lambda batch, *_: batch.mT.contiguous().mT, PAIR),
+    "crops": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.roll(1, -1), PAIR),
+    "crash": planted(fast_feeding, "match_candidates", lambda *_: 1 / 0, ["bottomup"]),
+}
+others = {"steps": steps_that_differ(), "threads": threads_after_lack_of_memory()}
+print(json.dumps({"fed": fed, "streamed": streamed, "faults": faults, **others}))

@@ -1,0 +1,61 @@
+/** Compares the network's inputs and the saved files of the shortcuts with those of the real sleap-nn. */
+
+import { deepEqual, equal, match } from "node:assert/strict";
+import { z } from "zod";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+import COMPARED_FEEDING from "./compared_feeding.py" with { type: "text" };
+
+const casesSchema = z.record(
+  z.string(),
+  z.object({
+    differences: z.array(z.string()),
+    is_fed: z.boolean(),
+    is_streamed: z.boolean(),
+    notices: z.array(z.string()),
+  }),
+);
+const answerSchema = z.object({
+  fed: casesSchema,
+  streamed: casesSchema,
+  faults: casesSchema,
+  steps: z.array(z.string()),
+  threads: z.int().nullable(),
+});
+
+function assertSame(cases: z.infer<typeof casesSchema>, count: number, isStreamed: boolean): void {
+  equal(Object.keys(cases).length, count);
+  for (const [name, result] of Object.entries(cases)) {
+    const expected = { differences: [], is_fed: true, is_streamed: isStreamed, notices: [] };
+    deepEqual({ name, ...result }, { name, ...expected });
+  }
+}
+
+Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
+  ignore: lacks("sleap-nn"),
+}, (test) =>
+  withFolder(async (folder) => {
+    const answer = answerSchema.parse(JSON.parse(await sleapPython(COMPARED_FEEDING, folder)));
+
+    await test.step("the network gets the same bytes and strides, on the same thread", () => {
+      assertSame(answer.fed, 48, false);
+      deepEqual(answer.steps, []);
+    });
+
+    await test.step("a long prediction is saved with no frame in memory", () => {
+      assertSame(answer.streamed, 7, true);
+    });
+
+    await test.step("a job finds a planted fault, and still gives sleap-nn's results", () => {
+      equal(Object.keys(answer.faults).length, 4);
+      for (const { differences, notices } of Object.values(answer.faults)) {
+        deepEqual(differences, []);
+        match(notices[0] ?? "", /^\[shortcut_off\] fast_feeding: /);
+      }
+    });
+
+    await test.step("a lack of GPU memory is raised, and leaves no thread to wait for", () => {
+      equal(answer.threads, 1);
+    });
+  }));
