@@ -22,7 +22,7 @@ import {
 } from "../../base/time.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
-import { within } from "../../os/deadline.ts";
+import { withinOr } from "../../os/deadline.ts";
 import type { Stage } from "../../sleap/runner/runner.ts";
 import type { Executables, RunnerCommand } from "../../sleap/runner/runner_command.ts";
 import { clientStages, serverCommand, standbyCommand } from "../../sleap/runner/warm_command.ts";
@@ -38,7 +38,7 @@ import { findWarmProcess, removeWarmProcess, WarmFolder, WarmProcess } from "./w
  */
 const IDLE_MS = 30 * SECOND_MS;
 /** Timeout for Python to open its socket, which it does before the slow imports. */
-const LISTEN_MS = MINUTE_MS;
+export const LISTEN_MS = MINUTE_MS;
 /** Pause after a standby has ended by itself. Lower: a broken import wastes more CPU. */
 const STANDBY_RETRY_MS = 10 * MINUTE_MS;
 
@@ -90,7 +90,7 @@ interface Running {
   readonly process: WarmProcess;
   readonly setup: Setup;
   isStandby: boolean;
-  /** Set once a failure may have damaged it. */
+  /** Set once a failure may have damaged it, or it does not fit its job any more. */
   isRetired?: boolean;
 }
 
@@ -207,7 +207,7 @@ export class WarmSlot {
     if (this.#job === undefined) return Promise.resolve(undefined);
     return this.#enqueue(async () => {
       try {
-        if (this.#fault === undefined) return await this.#attach(stages, task);
+        if (this.#fault === undefined) return await this.#attach(stages, task, remark);
       } catch (error) {
         this.#fault = errorMessage(error);
         if (this.#runs.size === 1) await this.#end().catch((error: unknown) => this.#warn(error));
@@ -251,7 +251,11 @@ export class WarmSlot {
     await this.#queue;
   }
 
-  async #attach(stages: readonly Stage[], task: TaskFiles): Promise<WarmTask | undefined> {
+  async #attach(
+    stages: readonly Stage[],
+    task: TaskFiles,
+    remark: (text: string) => void,
+  ): Promise<WarmTask | undefined> {
     const { executables, sandbox, log } = this.#options;
     const { shared } = this.#folder;
     const { inputs } = task.visibleFiles;
@@ -261,7 +265,16 @@ export class WarmSlot {
       this.#running !== undefined && !this.#running.isRetired &&
       isDeepStrictEqual(await this.#setupOf(server, inputs), this.#running?.setup);
     if (!await fits(inputs)) {
-      if (this.#runs.size > 1) return undefined;
+      if (this.#runs.size > 1) {
+        // The next task then gets another slot. On a busy machine, none would have this one alone.
+        if (this.#running !== undefined) this.#running.isRetired = true;
+        log.write(
+          "info",
+          "The task starts its own Python, because its job's has ended or shows other files",
+          { event: "warm_process_missed", job_id: task.jobId },
+        );
+        return undefined;
+      }
       if (this.#running?.isStandby) {
         const text = "The job starts a new Python, because it needs another trainer version, " +
           "other GPUs or other folders than the standby has";
@@ -279,7 +292,12 @@ export class WarmSlot {
     running.isStandby = false;
     const fault = running.process.ended.then((fault) => fault ?? "Python ended during its start");
     const started = Promise.race([running.process.listening, fault]);
-    const failure = await within(started, LISTEN_MS, "Python did not start in time");
+    const failure = await withinOr(started, LISTEN_MS, null);
+    if (failure === null) {
+      // The machine may only be busy, so the process stays for the next task.
+      remark("This task starts its own Python, because the job's shared one has not started yet");
+      return undefined;
+    }
     if (failure !== undefined) throw new Error(failure);
     if (sandbox !== undefined) await this.#folder.show(task, inputs);
     const output = sandbox && task.output;

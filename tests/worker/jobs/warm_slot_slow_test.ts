@@ -11,10 +11,11 @@ import { ALONE_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { WARNINGS_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { pythonCommand } from "../../../lib/sleap/runner/runner_command.ts";
 import { RERUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
-import { WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
+import { LISTEN_MS, WarmSlot } from "../../../lib/worker/trainer/warm_slot.ts";
 import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 import { pythonWith } from "../trainer/python_stand_in.ts";
 import { isAlive } from "../trainer/trainer_scene.ts";
 import { OTHER } from "./job_service_scene.ts";
@@ -144,6 +145,39 @@ for (const isSandboxed of [true, false]) {
     { isSandboxed, files: SLOW_QUALITY, cpuSlotCount: 1 },
   );
 }
+
+test("a process that no longer fits is replaced although the tasks overlap", async (scene) => {
+  const client = await scene.lab.client();
+  await scene.start(client, task(1), SUCCEEDS);
+  await until("the GPU", () => scene.lab.statuses.at(-1) === "available");
+  const invite = join(scene.packages, INVITE);
+  await Deno.writeTextFile(`${invite}.new`, "second");
+  await Deno.rename(`${invite}.new`, invite);
+  await scene.predict(client, task(2));
+  const third = await scene.predict(client, task(3));
+  equal((await scene.predict(client, task(4))).import, third.import);
+}, { files: { ...SLOW_QUALITY, [INVITE]: "first" }, cpuSlotCount: 1 });
+
+/** The server starts only when the test lets it. */
+const LATE_START = {
+  "late.pth": "import late",
+  "late.py": `
+import os, sys, time
+while "sleap_nn.cli" in sys.argv and not os.path.exists(os.path.dirname(__file__) + "/start"):
+    time.sleep(0.01)
+`,
+};
+
+test("a process that starts late still serves the job's later tasks", async (scene) => {
+  const client = await scene.lab.client();
+  using timers = holdTimers(LISTEN_MS);
+  const first = scene.predict(client, task(1));
+  await until("the wait", () => scene.lab.service.pids.length > 0 && timers.pending > 0);
+  timers.fire();
+  equal((await first).is_fork, false);
+  await Deno.writeTextFile(join(scene.packages, "start"), "");
+  equal((await scene.predict(client, task(2))).is_fork, true);
+}, { files: LATE_START });
 
 test("a stop while the quality is measured keeps the predictions", async (scene) => {
   const client = await scene.lab.client();
