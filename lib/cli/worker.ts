@@ -238,6 +238,7 @@ export async function serveRoom(
         webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
         isTrainerTried: !flags.untried,
         keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
+        usesShortcuts: config.get("worker.shortcuts")?.value !== false,
         mounts,
         maps: config.get("maps")?.value ?? [],
         iceServers: config.get("ice_servers")?.value ?? [],

@@ -41,6 +41,7 @@ export const VARIABLES: Readonly<Partial<Record<Setting, string>>> = {
   ca: "SLEAP_RTC_CA",
   registry: "ENABLE_ROOM_REGISTRY",
   "worker.standby": "SLEAP_RTC_STANDBY",
+  "worker.shortcuts": "SLEAP_RTC_SHORTCUTS",
   "worker.webhook": "SLEAP_RTC_WEBHOOK",
 };
 

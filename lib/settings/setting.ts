@@ -103,6 +103,8 @@ export interface Settings {
   readonly "worker.pass_variables": string[];
   /** Whether an idle worker keeps sleap-nn imported. */
   readonly "worker.standby": boolean;
+  /** Whether jobs may use the faster replacements for parts of sleap-nn and sleap-io. */
+  readonly "worker.shortcuts": boolean;
   /** Days to keep results that nobody has downloaded. */
   readonly "worker.keep_results_days": number;
   /** The lab's webhook, to which this worker posts when any job of the room ends. */
@@ -147,6 +149,7 @@ export const SETTINGS: { readonly [Key in Setting]: z.ZodType<Settings[Key]> } =
   "worker.sandbox_paths": z.array(pathSchema).max(64),
   "worker.pass_variables": z.array(variableSchema).max(64),
   "worker.standby": switchSchema,
+  "worker.shortcuts": switchSchema,
   "worker.keep_results_days": z.int().min(1).max(KEEP_DAYS_MAX),
   "worker.webhook": pastedText.refine(
     (text) => /^https?:\/\/\S+$/.test(text) && URL.canParse(text),

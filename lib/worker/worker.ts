@@ -27,6 +27,7 @@ import type { RtcChoice } from "../settings/config.ts";
 import type { PeerIdentity } from "../settings/credentials.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { Runner } from "../sleap/runner/runner.ts";
+import { SHORTCUTS } from "../sleap/runner/shortcut.ts";
 import { trainersOf, withTrainer } from "../sleap/runner/trainer_choice.ts";
 import { dropScratch, isAllocationFolder } from "./allocation_folder.ts";
 import { EntryPublisher } from "./entry_publisher.ts";
@@ -68,6 +69,8 @@ export interface WorkerOptions extends WorkerInfo {
   readonly isTrainerTried: boolean;
   /** Whether idle slots keep a Python with the trainer imported. */
   readonly keepsStandbys: boolean;
+  /** If false, jobs use none of the shortcuts. */
+  readonly usesShortcuts: boolean;
   /** Maps path prefixes in labels to paths on this worker. */
   readonly maps: readonly PathMap[];
   readonly iceServers: readonly IceServer[];
@@ -143,16 +146,19 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     ...options.executables,
     hasUnlistedGpu: options.slots.some(({ device, memoryMb = 0 }) => !device && memoryMb > 0),
     lacksNccl: !PLATFORM.hasNccl,
+    cores: slots.coresPerSlot,
     self: selfCommand(),
     stageRunner: selfCommand(SUPERVISOR_PROGRAM),
   };
+  const shortcutsOff = (positions: readonly number[], version: string | undefined) =>
+    options.usesShortcuts ? trainerWatch?.failedShortcuts(positions, version) ?? [] : SHORTCUTS;
   const selfTest = trialOf(options.runners);
   const versions = trainersOf(executables).map(({ version }) => version);
   await using trainerWatch: TrainerWatch | undefined = selfTest && new TrainerWatch({
     slots: options.slots.map(({ device }) =>
       options.slots.length > 1 ? `GPU ${device?.gpu.index}` : undefined
     ),
-    attempt: async (slot, ended, version = "") => {
+    attempt: async (slot, ended, version) => {
       const { device, memoryMb = 0 } = options.slots[slot] ?? {};
       const trial = {
         ...selfTest,
@@ -161,9 +167,10 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         executables: {
           ...withTrainer(executables, version),
           gpuUuids: device ? [device.gpu.uuid] : [],
+          shortcutsOff: shortcutsOff([slot], version),
         },
         sandbox: options.sandbox,
-        bytecodeFolder: join(options.folder, "bytecode", versions.length > 1 ? version : ""),
+        bytecodeFolder: join(options.folder, "bytecode", versions.length > 1 ? version ?? "" : ""),
         hasGpu: memoryMb > 0,
         ended,
       };
@@ -214,6 +221,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     cpuSlotCount: slots.cpuSlotCount,
     runnerFault: (runner, version) => watchOf(runner)?.fault ?? watchOf(runner)?.faultOf(version),
     trainerChanges,
+    shortcutsOff,
     review: async (run) => {
       await folderGuard?.check();
       const watch = watchOf(run.spec.runner);

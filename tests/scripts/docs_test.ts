@@ -15,13 +15,16 @@ const CHILD_VARIABLES = [
   ...["ALONE", "CHECKPOINTS", "DIGESTS", "FRAME_CACHE", "GPUS", "GUI", "JOB", "LEGACY_PACKAGE"],
   ...["LIVE", "MEMORY_GRANTS", "MEMORY_LIMIT", "MESSAGE", "NOHUP", "NOTIFY_TARGETS"],
   ...[
+    "CORES",
     "PYTHON_PACKAGE",
     "RANK",
     "RESULTS",
     "RESUME",
     "SELF_TEST",
+    "SHORTCUTS_OFF",
     "STATUS",
     "STOP_REQUEST",
+    "TRIAL_MODEL",
     "TRIED",
   ],
 ].map((name) => `SLEAP_RTC_${name}`);

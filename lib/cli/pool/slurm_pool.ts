@@ -108,6 +108,7 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
     webhook: config.get("worker.webhook")?.value,
     isTrainerTried: false,
     keepsStandbys: false,
+    usesShortcuts: false,
     leaving: { job: "ends", drainMs: 0 },
     manager: new PoolRunner({
       self,

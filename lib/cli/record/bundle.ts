@@ -22,6 +22,7 @@ const SHOWN_SETTINGS: readonly Setting[] = [
   "worker.sandbox_paths",
   "worker.pass_variables",
   "worker.standby",
+  "worker.shortcuts",
   "worker.keep_results_days",
   "worker.tags",
   "worker.mounts",

@@ -60,6 +60,16 @@ export function healthOf(
   return { part: "worker", result: "ok", message: `${name} is ${status}: ${has}${of}` };
 }
 
+/** Reports the shortcuts that the worker's self-test has turned off. */
+export function shortcutsOf({ peer_id, metadata }: WorkerView): Finding[] {
+  return (propertyOf(metadata, "failed_shortcuts") ?? []).map((fault) => ({
+    part: "worker",
+    result: "warning",
+    message: `${workerName(peer_id)} has turned off the shortcut ${fault}`,
+    next: "jobs still run, but may need more time or memory; restart the worker to test it again",
+  }));
+}
+
 /** Checks the worker's free space and mounts. */
 export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   const { free_bytes: free, mounts } = report;

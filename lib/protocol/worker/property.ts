@@ -61,6 +61,10 @@ const PROGRAMS = {
   is_trying_trainer: ["boolean", "The self-test is running"],
   trainer_device: ["text", "The device on which the self-test passed"],
   trainer_fault: ["text", "Why the self-test failed"],
+  failed_shortcuts: [
+    "list",
+    "The shortcuts that the self-test has turned off, each with the reason",
+  ],
   needs_restart: ["boolean", "sleap-rtc or a trainer was replaced while the worker ran"],
 } as const satisfies Declarations;
 

@@ -71,6 +71,7 @@ import TRACK_CONFLICTS from "./sleap_rtc_worker/track_conflicts.py" with { type:
 import TRACKER_INPUT from "./sleap_rtc_worker/tracker_input.py" with { type: "text" };
 import TRACKING_ENTRY from "./sleap_rtc_worker/tracking_entry.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/tracking_forks.py" with { type: "text" };
+import TRIAL_NETWORK from "./sleap_rtc_worker/trial_network.py" with { type: "text" };
 import WARM_CLIENT from "./sleap_rtc_worker/warm_client.py" with { type: "text" };
 import WARM_FORK from "./sleap_rtc_worker/warm_fork.py" with { type: "text" };
 import WARM_LINK from "./sleap_rtc_worker/warm_link.py" with { type: "text" };
@@ -147,6 +148,7 @@ export const WORKER_MODULES = {
   tracker_input: TRACKER_INPUT,
   tracking_entry: TRACKING_ENTRY,
   tracking_forks: TRACKING_FORKS,
+  trial_network: TRIAL_NETWORK,
   warm_client: WARM_CLIENT,
   warm_fork: WARM_FORK,
   warm_link: WARM_LINK,

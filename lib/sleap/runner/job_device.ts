@@ -3,8 +3,14 @@
 /** The variable with the number of GPUs that a job was given. `required_gpus.py` checks them. */
 export const GPUS_VARIABLE = "SLEAP_RTC_GPUS";
 
+/** The variable with the number of cores that a job may use for each of its GPUs. */
+export const CORES_VARIABLE = "SLEAP_RTC_CORES";
+
 /** Set in the self-test, in which `required_gpus.py` also multiplies matrices on the GPU. */
 export const SELF_TEST_VARIABLE = "SLEAP_RTC_SELF_TEST";
+
+/** Set in the self-test's predictions: the folder of the model, for `trial_network.py`. */
+export const TRIAL_MODEL_VARIABLE = "SLEAP_RTC_TRIAL_MODEL";
 
 /** The error of a job whose trainer has ignored its GPU. `required_gpus.py` begins its own alike. */
 export const CPU_FALLBACK = "PyTorch cannot use the job's GPU: sleap-nn chose the CPU";

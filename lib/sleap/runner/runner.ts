@@ -141,9 +141,9 @@ export interface Runner {
   readonly trial?: JobSpec;
   /**
    * Returns the self-test's prediction for a version of the trainer. Its `package` is a sample video,
-   * and its model is the folder that the training writes.
+   * and its model is the folder that the training writes. It tracks if `isTracked` and the version can.
    */
-  readonly trialPrediction?: (version: string | undefined) => JobSpec;
+  readonly trialPrediction?: (version: string | undefined, isTracked: boolean) => JobSpec;
   /** Returns why `spec` is invalid, naming the first invalid field. */
   faultOf(spec: JobSpec): string | undefined;
   /**

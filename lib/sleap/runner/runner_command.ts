@@ -1,6 +1,7 @@
 /** Types and builders for a job's commands: programs, paths and an allowlisted environment. */
 
 import { INHERITED, INHERITED_BY_PYTHON, LOCAL_VARIABLE } from "./inherited_variable.ts";
+import type { Shortcut } from "./shortcut.ts";
 
 /** The absolute paths of a job's files, all within its folder on this worker. */
 export interface RunnerPaths {
@@ -58,6 +59,10 @@ export interface Executables {
   readonly lacksNccl?: boolean;
   /** The memory in which each process of a training may cache frames. */
   readonly frameCacheBytes?: number;
+  /** The shortcuts that the job must not use. */
+  readonly shortcutsOff?: readonly Shortcut[];
+  /** Each GPU's share of the worker's cores. */
+  readonly cores?: number;
   /** This program, and the arguments before its subcommand. */
   readonly self: { readonly executable: string; readonly leading: readonly string[] };
   /** A part of this program that starts faster, and runs `job-stages`. Default: `self`. */

@@ -30,6 +30,7 @@ import {
   TRACKER_INPUT_NAME,
 } from "./result_files.ts";
 import { shardFolders, shardStage } from "./shard_command.ts";
+import { isShortcutOff } from "./shortcut.ts";
 import {
   DEFAULT_BATCH_SIZE,
   isLegacy,
@@ -90,8 +91,9 @@ const INEXACT_SEEK = `${FRAME_NOTE} This worker starts sleap-nn through a wrappe
 const NO_NCCL = "Training on several GPUs needs a Linux worker, because only PyTorch for Linux " +
   "has NCCL. Leave out --gpus, or run the worker in WSL2.";
 
-/** sleap-nn's smallest network, trained for one step. */
-const TRIAL_CONFIG = `model_config:
+/** sleap-nn's smallest network, trained for one step. Its scale makes predictions resize frames. */
+const TRIAL_CONFIG = `data_config: { preprocessing: { scale: 0.5 } }
+model_config:
   backbone_config: { unet: { filters: 4, max_stride: 8, output_stride: 4 } }
   head_configs: { single_instance: { confmaps: { sigma: 2.5, output_stride: 4 } } }
 trainer_config: { min_train_steps_per_epoch: 1, train_steps_per_epoch: 1 }
@@ -123,7 +125,7 @@ export const sleapNn = defineRunner<Training | Tracking>({
     max_epochs: 1,
     batch_size: 2,
   },
-  trialPrediction: (version) => ({
+  trialPrediction: (version, isTracked) => ({
     kind: "track",
     runner: "sleap-nn",
     package: "animal.mp4",
@@ -133,7 +135,7 @@ export const sleapNn = defineRunner<Training | Tracking>({
     // The model has learned nothing, but the tracker needs poses.
     peak_threshold: 0,
     // The older `track` command has no tracker for a single-instance model.
-    ...(predictionProgramOf(version) === "predict" && { options: { tracking: true } }),
+    ...(isTracked && predictionProgramOf(version) === "predict" && { options: { tracking: true } }),
   }),
   schema: z.discriminatedUnion("kind", [trainingSchema, trackingSchema]).superRefine(
     (spec, context) => {
@@ -205,9 +207,9 @@ function trainingJob(spec: Training): RunnerJob {
         (spec.predict === true ? resultRefusal(spec, pythonOf(executables)) : undefined),
     stages: (paths, executables) => {
       const entry = programArgs(hasRanks ? "sleap_rtc_rank" : "sleap_nn_entry");
-      const cacheBytes = pythonOf(executables) === undefined
-        ? undefined
-        : executables.frameCacheBytes;
+      const mayCache = pythonOf(executables) !== undefined &&
+        !isShortcutOff(executables, "frame_cache");
+      const cacheBytes = mayCache ? executables.frameCacheBytes : undefined;
       const trainings = models.flatMap((
         model,
       ): Stage[] => [...conversionStages(model, paths, executables), {
@@ -290,7 +292,7 @@ function trackingJob(spec: Tracking): RunnerJob {
       ];
       if (shards !== undefined) {
         if (python === undefined) throw new Error(shardRefusal(spec, executables));
-        const isSpooled = canSpool(executables.programs[PROGRAM.name]);
+        const isSpooled = tracksInParallel(executables);
         const shard = { ...spec, shards, isOnCpu: executables.hidesGpus, isSpooled };
         return [shardStage(shard, paths, python), ...after];
       }
@@ -444,7 +446,7 @@ function predictionProgram(
   const file = `${paths.texts}/${numberedName(FRAMES_FILE, job.index)}`;
   const frames = hasFile ? ["--frames", `@${file}`] : [];
   const isSpooled = job.isLast && job.models.length > 0 && job.options?.["tracking"] === true &&
-    canSpool(executables.programs[PROGRAM.name]);
+    tracksInParallel(executables);
   const isFiltered = needsOwnFilters(job, versionOf(executables));
   const entry = isSpooled
     ? orderArgs("tracking_entry", { allows_blocks: obstacleTo("blocks", args) === undefined })
@@ -454,6 +456,11 @@ function predictionProgram(
     command: commandOf(executables, [...args, ...frames], entry),
     ...job.models.length > 0 && { reuse },
   };
+}
+
+function tracksInParallel(executables: Executables): boolean {
+  return canSpool(executables.programs[PROGRAM.name]) &&
+    !isShortcutOff(executables, "parallel_tracking");
 }
 
 function pythonOf({ programs }: Omit<Executables, "self">): string | undefined {

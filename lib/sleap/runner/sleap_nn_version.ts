@@ -104,11 +104,14 @@ export function canShard(version: string | undefined): boolean {
   return predictionProgramOf(version) === "predict";
 }
 
+/** The versions of `parallel_tracking` in `shortcuts.py`. */
+export const SPOOLING_VERSIONS: readonly string[] = ["0.3.3", "0.3.4", "0.3.5"];
+
 /** Returns whether a trainer predicts, tracks and saves with the calls that `spool_writer.py` diverts. */
 export function canSpool(
   { version = "", isFromSource }: Pick<InstalledProgram, "version" | "isFromSource"> = {},
 ): boolean {
-  return ["0.3.3", "0.3.4", "0.3.5"].includes(version) && !isFromSource;
+  return SPOOLING_VERSIONS.includes(version) && !isFromSource;
 }
 
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */

@@ -1,6 +1,6 @@
 /** Assigns a job's GPUs to its stages, and combines the stages into one process. */
 
-import { GPUS_VARIABLE } from "./job_device.ts";
+import { CORES_VARIABLE, GPUS_VARIABLE } from "./job_device.ts";
 import {
   type Executables,
   gpuCount,
@@ -9,6 +9,7 @@ import {
   type RunnerPaths,
 } from "./runner_command.ts";
 import type { RunnerJob, Stage } from "./runner.ts";
+import { SHORTCUTS_OFF_VARIABLE } from "./shortcut.ts";
 
 /**
  * Returns the stages of `job`, restricted to its GPUs.
@@ -32,12 +33,15 @@ export function withWorkerVariables(
   command: RunnerCommand,
 ): RunnerCommand {
   const { gpuUuids = [], hidesGpus = false, passedVariables = [] } = executables;
+  const { cores, shortcutsOff = [] } = executables;
   const { inherit, set } = command.environment;
   const visible = hidesGpus ? NO_CUDA_DEVICES : gpuUuids.join(",");
   const count = gpuCount(executables);
-  const gpus = {
+  const own = {
     ...visible !== "" && { CUDA_VISIBLE_DEVICES: visible },
     ...count > 0 && { [GPUS_VARIABLE]: String(count) },
+    ...cores !== undefined && { [CORES_VARIABLE]: String(cores) },
+    ...shortcutsOff.length > 0 && { [SHORTCUTS_OFF_VARIABLE]: shortcutsOff.join(",") },
   };
   const { python } = Object.values(executables.programs)
     .find(({ path, python }) => [path, python].includes(command.executable)) ?? {};
@@ -45,7 +49,7 @@ export function withWorkerVariables(
     ...command,
     environment: {
       inherit: [...inherit, ...passedVariables],
-      set: { ...set, ...gpus },
+      set: { ...set, ...own },
       ...python && { python },
     },
   };

@@ -25,6 +25,7 @@ import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { frameCacheBytes } from "../../sleap/runner/frame_cache.ts";
 import { isExportOnly } from "../../sleap/runner/prediction_export.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
+import { isShortcutOff, type Shortcut } from "../../sleap/runner/shortcut.ts";
 import {
   boundVersion,
   trainerRemark,
@@ -81,6 +82,10 @@ export interface JobExecutorOptions {
   readonly gpus?: readonly JobGpu[] | undefined;
   readonly leftovers: LeftoverWatch;
   readonly trainerChanges?: JobRunOptions["trainerChanges"];
+  /** Returns the shortcuts that a job on these slots must not use. Default: none. */
+  readonly shortcutsOff?:
+    | ((slots: readonly number[], version: string | undefined) => readonly Shortcut[])
+    | undefined;
   /** Returns the verdict to report for a run. The run keeps its slots until then. */
   readonly review?: ((run: EndedRun) => Promise<Verdict>) | undefined;
 }
@@ -164,11 +169,10 @@ export class JobExecutor {
     const uuids = gpus.map(({ card }) => card.uuid);
     const slots = (uuids.length === 0 ? [NO_GPU] : uuids)
       .map((gpu) => this.#warmSlot(warmSlotName(gpu, 1)));
-    const start = async (slot: number) => {
-      const gpuUuids = uuids.slice(slot, slot + 1);
-      await slots[slot]?.startStandby({ ...withTrainer(executables, this.#lastVersion), gpuUuids });
-    };
-    const options = { slots, start, isWanted, runs: () => this.#runs.size };
+    const executablesOn = (slot: number) => this.#executablesOn([slot], this.#lastVersion);
+    const start = async (slot: number) => await slots[slot]?.startStandby(executablesOn(slot));
+    const mayFork = (slot: number) => !isShortcutOff(executablesOn(slot), "warm_fork");
+    const options = { slots, start, mayFork, isWanted, runs: () => this.#runs.size };
     this.#tasks.begin(
       "Cannot keep a standby Python",
       undefined,
@@ -312,18 +316,27 @@ export class JobExecutor {
     });
   }
 
-  #gpusOf(slots: readonly number[]): readonly JobGpu[] {
-    return slots.flatMap((slot) => this.#options.gpus?.[slot] ?? []);
+  /** A job can take a standby only if both have the same. */
+  #executablesOn(slots: readonly number[], version: string | undefined): Executables {
+    const { executables, gpus, shortcutsOff } = this.#options;
+    const chosen = withTrainer(executables, version);
+    return {
+      ...chosen,
+      gpuUuids: slots.flatMap((slot) => gpus?.[slot]?.card.uuid ?? []),
+      shortcutsOff: shortcutsOff?.(slots, trainersOf(chosen)[0]?.version) ?? [],
+    };
   }
 
   #launch({ jobId, owner, slots, spec }: ExecutedJob, folder: JobFolder, from: RunOrigin): void {
-    const { clock, log, executables, sandbox } = this.#options;
+    const { clock, log, sandbox } = this.#options;
     const taskId = jobOfRunId(jobId);
     const job = `${owner.client_id} ${parentJobId(taskId)}`;
     const hasSiblings = parentJobId(taskId) !== taskId;
     const reader = borrowResultReader(job);
-    const gpuUuids = this.#gpusOf(slots).map(({ card }) => card.uuid);
-    const mayFork = PLATFORM.forksTrainers && spec.kind === "track";
+    const executables = this.#executablesOn(slots, boundVersion(spec));
+    const { gpuUuids = [] } = executables;
+    const mayFork = PLATFORM.forksTrainers && spec.kind === "track" &&
+      !isShortcutOff(executables, "warm_fork");
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
     const isExport = isExportOnly(spec);
     const devices = isExport && (spec.run?.terms?.count ?? 1) >= WARM_EXPORTS_MIN
@@ -342,12 +355,7 @@ export class JobExecutor {
       { frameCacheBytes: frameCacheBytes(readMemory(), share) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
-      executables: {
-        ...withTrainer(executables, boundVersion(spec)),
-        gpuUuids,
-        ...cache,
-        ...isExport && { hidesGpus: true },
-      },
+      executables: { ...executables, ...cache, ...isExport && { hidesGpus: true } },
       pythonPackage: this.#pythonPackage,
       sandbox,
       clock,

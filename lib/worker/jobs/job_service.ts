@@ -79,6 +79,7 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly inputsBytesMax?: number | undefined;
   /** Retention of unfetched results. */
   readonly keepDays?: number | undefined;
+  readonly shortcutsOff?: JobExecutorOptions["shortcutsOff"];
   readonly review?: JobExecutorOptions["review"];
   /** Overrides the polling interval of `leftover_watch.ts`. */
   readonly leftoverLookMs?: number | undefined;

@@ -14,6 +14,8 @@ export interface StandbyWatchOptions {
   readonly slots: readonly WarmSlot[];
   /** Starts the standby of the slot with that index. */
   readonly start: (slot: number) => Promise<void>;
+  /** Whether the jobs in that slot may use a standby. */
+  readonly mayFork: (slot: number) => boolean;
   readonly isWanted: () => boolean;
   /** Counts the running jobs. */
   readonly runs: () => number;
@@ -21,13 +23,16 @@ export interface StandbyWatchOptions {
 
 /** Applies {@linkcode planStandbys} until `stopped` is aborted. */
 export async function watchStandbys(
-  { slots, start, isWanted, runs }: StandbyWatchOptions,
+  { slots, start, mayFork, isWanted, runs }: StandbyWatchOptions,
   stopped: AbortSignal,
 ): Promise<void> {
   const cores = availableParallelism();
   while (!stopped.aborted) {
     const plan = planStandbys({
-      slots: slots.map(({ standby, isBusy }) => ({ state: standby, isBusy })),
+      slots: slots.map(({ standby, isBusy }, slot) => ({
+        state: standby === "absent" && !mayFork(slot) ? "blocked" : standby,
+        isBusy,
+      })),
       isWanted: isWanted(),
       runs: runs(),
       cores,

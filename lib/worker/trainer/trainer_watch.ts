@@ -3,6 +3,7 @@
  * failed suspiciously, and for as long as it fails. Only a failed test takes a slot out of service.
  *
  * A test tries each installed version. If only some fail, the worker stops offering those instead.
+ * A shortcut that fails stays off for that slot and version, because its fault may be intermittent.
  */
 
 import { errorMessage } from "../../base/error_message.ts";
@@ -13,6 +14,7 @@ import { declaredProperties } from "../../protocol/worker/property.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { patchWarning } from "../../sleap/runner/patch_notice.ts";
+import { type Shortcut, type ShortcutFault, SHORTCUTS } from "../../sleap/runner/shortcut.ts";
 import type { TrialResult } from "./trainer_trial.ts";
 
 /**
@@ -26,6 +28,8 @@ const SUSPICIONS_MAX = 2;
 const STREAK_MIN = 4;
 /** Maximum length of a fault. With its prefix, it must fit into a property. */
 const FAULT_LENGTH_MAX = 400;
+/** The same for a published shortcut. All of them must fit into the worker's metadata. */
+const SHORTCUT_LENGTH_MAX = 240;
 
 /** Undefined if a worker's only trainer does not tell. */
 type Version = string | undefined;
@@ -69,6 +73,7 @@ interface Slot {
 export class TrainerWatch {
   readonly #options: TrainerWatchOptions;
   readonly #slots: readonly Slot[];
+  readonly #shortcutFaults: (ShortcutFault & { position: number; version: Version })[] = [];
   readonly #ended = new AbortController();
   readonly #running = new Set<Promise<void>>();
 
@@ -101,6 +106,13 @@ export class TrainerWatch {
     return fault && `${fault} (version ${version})`;
   }
 
+  /** The shortcuts that have failed with a version on any of these slots. */
+  failedShortcuts(positions: readonly number[], version: Version): Shortcut[] {
+    const faults = this.#shortcutFaults
+      .filter((fault) => positions.includes(fault.position) && fault.version === version);
+    return SHORTCUTS.filter((name) => faults.some(({ shortcut }) => shortcut === name));
+  }
+
   /** The trainer's properties in the worker's entry. */
   get properties(): Properties {
     const { runner: tried_runner } = this.#options;
@@ -112,9 +124,11 @@ export class TrainerWatch {
       return declaredProperties({ tried_runner, is_trying_trainer: true });
     }
     const devices = this.#slots.flatMap(({ passed }) => [...passed.values()]);
-    return devices.length === 0
-      ? {}
-      : declaredProperties({ tried_runner, trainer_device: devices[0] ?? null });
+    const failed_shortcuts = this.#describeShortcuts();
+    return declaredProperties({
+      ...devices.length > 0 && { tried_runner, trainer_device: devices[0] ?? null },
+      ...failed_shortcuts.length > 0 && { failed_shortcuts },
+    });
   }
 
   /** A slot's additional properties. Every release keeps jobs off a GPU with `gpu_fault`. */
@@ -170,6 +184,19 @@ export class TrainerWatch {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ended.abort();
     await Promise.all(this.#running);
+  }
+
+  /** Returns one text for each shortcut that has failed, with its first reason. */
+  #describeShortcuts(): string[] {
+    const groups = Map.groupBy(this.#shortcutFaults, ({ shortcut }) => shortcut);
+    return [...groups].map(([shortcut, faults]) => {
+      const places = new Set([
+        ...faults.map(({ version }) => this.#nameOf(version)),
+        ...faults.flatMap(({ position }) => this.#options.slots[position] ?? []),
+      ]);
+      const text = `${shortcut} (${[...places].join(", ")}): ${faults[0]?.reason}`;
+      return text.slice(0, SHORTCUT_LENGTH_MAX);
+    });
   }
 
   #at(positions: readonly number[]): Slot[] {
@@ -264,6 +291,14 @@ export class TrainerWatch {
       .catch((error: unknown): TrialResult => ({ state: "fails", reason: errorMessage(error) }));
     if (ended.aborted) return undefined;
     const event = { event: "trainer_tried", took_ms: Math.round(msBetween(since, clock.now())) };
+    for (
+      const { shortcut, reason } of result.state === "works" ? result.shortcutFaults ?? [] : []
+    ) {
+      this.#shortcutFaults.push({ shortcut, reason, position: slot.position, version });
+      const text = `The shortcut ${shortcut} is turned off for ${name}${on}: ${reason}; jobs run ` +
+        "without it until the worker restarts";
+      log.write("warning", text, { event: "shortcut_off", shortcut });
+    }
     const error = result.state === "fails" ? result.reason : result.complaint;
     if (error === undefined && result.state === "works") {
       slot.passed.set(version, result.device);

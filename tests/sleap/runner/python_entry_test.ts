@@ -5,7 +5,11 @@ import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
 import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
-import { GPUS_VARIABLE, SELF_TEST_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
+import {
+  GPUS_VARIABLE,
+  SELF_TEST_VARIABLE,
+  TRIAL_MODEL_VARIABLE,
+} from "../../../lib/sleap/runner/job_device.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
 
 /** Returns the source of a module and of those that it imports from the package. */
@@ -26,6 +30,7 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
         RESUME_VARIABLE,
         SELF_TEST_VARIABLE,
         STOP_REQUEST_VARIABLE,
+        TRIAL_MODEL_VARIABLE,
       ]),
     );
   }

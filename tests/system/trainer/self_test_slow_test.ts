@@ -54,6 +54,20 @@ Deno.test(
     }),
 );
 
+Deno.test("self-test: rounding like a GPU's turns no shortcut off", options, async () => {
+  // Four times the error of TF32, and another one in each call.
+  const result = await selfTestAfter(`
+import os
+if "SLEAP_RTC_PYTHON_PACKAGE" in os.environ:
+    import numpy, torch
+    plain = torch.nn.Conv2d.forward
+    def forward(layer, x):
+        return plain(layer, x * x.new_tensor(numpy.random.default_rng().uniform(0.998, 1.002, x.shape)))
+    torch.nn.Conv2d.forward = forward
+`);
+  deepEqual(JSON.parse(result), { state: "works", device: "cpu" });
+});
+
 Deno.test("self-test: a video reader without the patched method is an error", options, async () => {
   const result = await selfTestAfter(`
 from sleap_io.io.video_reading import MediaVideo, VideoBackend

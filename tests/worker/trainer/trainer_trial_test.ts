@@ -6,6 +6,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
 import { runnerCalled } from "../../../lib/sleap/runner/registry.ts";
 import { Sandbox } from "../../../lib/worker/trainer/sandbox.ts";
 import { tryTrainer } from "../../../lib/worker/trainer/trainer_trial.ts";
@@ -167,23 +168,28 @@ Deno.test("the self-test distinguishes a sandbox fault from a driver fault", {
 
 /** A sleap-nn that trains, and whose predictions fail only in a fork. */
 const BREAKS_IN_FORKS = `
-import os, pathlib, sys
+import os, pathlib, shutil, sys
 importer = os.getpid()
 def cli():
     if sys.argv[1] == "train":
         output = next(word.split("=")[1] for word in sys.argv if "ckpt_dir=" in word)
         os.mkdir(output + "/trial")
         pathlib.Path(output, "trial/best.ckpt").touch()
+        print("[shortcut_off] sparse_targets: it differs", file=sys.stderr)
     elif os.getpid() != importer:
         os.stat(sys.argv[sys.argv.index("--model_paths") + 1] + "/best.ckpt")
         raise RuntimeError("CUDA error: initialization error")
+    else:
+        shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), sys.argv[sys.argv.index("-o") + 1])
 `;
 
-Deno.test("the self-test predicts with its model in a fork of a standby", {
+Deno.test("a prediction that fails only in a fork turns off the warm fork", {
   ignore: lacks("python", "bwrap", "user namespaces"),
 }, () =>
   withFolder(async (home) => {
-    const { python } = await pythonWith(home, { "sleap_nn/cli.py": BREAKS_IN_FORKS });
+    const { python, packages } = await pythonWith(home, { "sleap_nn/cli.py": BREAKS_IN_FORKS });
+    const sample = { frames: 1, seed: 1, width: 64, height: 64 };
+    await writeSamplePackage(join(packages, "sleap_nn", "a.pkg.slp"), sample);
     const options = await trialOf(home, "", false);
     const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
     const result = await tryTrainer({
@@ -191,8 +197,10 @@ Deno.test("the self-test predicts with its model in a fork of a standby", {
       executables: { ...options.executables, programs },
       sandbox: await sandboxWith([]),
     });
-    const reason = result.state === "fails" ? result.reason : "";
-    match(reason, /^CUDA error: initialization error \(in a prediction\): the GPU or its driver/);
+    deepEqual(result.state === "works" && result.shortcutFaults, [
+      { shortcut: "sparse_targets", reason: "it differs" },
+      { shortcut: "warm_fork", reason: "CUDA error: initialization error" },
+    ]);
     equal(existsSync(options.folder), false);
   }));
 

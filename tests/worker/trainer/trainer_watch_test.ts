@@ -55,6 +55,28 @@ Deno.test("a failing version is withdrawn, and the slot only if all fail", async
   deepEqual(faults(), ["ECC", undefined, undefined]);
 });
 
+Deno.test("a failed shortcut stays off for its GPU and version, which stay in service", async () => {
+  const faults = [{ shortcut: "kept_model", reason: "it hangs" } as const];
+  await using watch = new TrainerWatch({
+    slots: ["GPU 0", "GPU 1"],
+    attempt: (slot, _ended, version) => {
+      const shortcutFaults = slot === 1 && version === "0.3.5" ? faults.splice(0) : [];
+      return Promise.resolve({ state: "works", device: "cuda:0", shortcutFaults });
+    },
+    isBusy: () => false,
+    runner: "sleap-nn",
+    versions: ["0.3.5", "0.3.4"],
+    clock: systemClock,
+    log: { write: () => {} },
+    changed: () => {},
+  });
+  await watch.testIdle();
+  equal(await watch.confirmFault([1], "0.3.5"), false);
+  deepEqual(watch.failedShortcuts([0, 1], "0.3.5"), ["kept_model"]);
+  deepEqual([watch.failedShortcuts([0], "0.3.5"), watch.failedShortcuts([1], "0.3.4")], [[], []]);
+  deepEqual(watch.properties["failed_shortcuts"], ["kept_model (sleap-nn 0.3.5, GPU 1): it hangs"]);
+});
+
 Deno.test("a failing trainer is tested until it passes", async () => {
   const results = [new Error("No space left on device") as TrialResult | Error];
   await using watch = watched(results, 1);

@@ -9,8 +9,9 @@ import gc
 from collections.abc import Callable
 from typing import Any
 
+from . import checked_calls
 from .program_state import PROCESS, patch
-from .shortcuts import is_on
+from .shortcuts import is_on, is_turned_off
 
 # Add a method only after `frame_scores_slow_test.ts` has passed with it.
 COMPARED_METHODS = (
@@ -101,7 +102,9 @@ def collect_garbage_rarely() -> None:
 def score_frames_at_once() -> None:
     """Patches the trackers of this process and of its later forks. The log says how they score."""
     if not is_on("fast_scoring"):
-        print("Scoring pose by pose: fast scoring is untested with this sleap-nn", flush=True)
+        is_off = is_turned_off("fast_scoring")
+        state = "turned off on this worker" if is_off else "untested with this sleap-nn"
+        print(f"Scoring pose by pose: fast scoring is {state}", flush=True)
         return
     import numpy as np
     from sleap_nn.tracking.tracker import Tracker
@@ -131,6 +134,7 @@ def score_frames_at_once() -> None:
             turn_off("is untested with these options")
         elif not np.array_equal(scores, fast_scores(tracker, current, candidates), equal_nan=True):
             turn_off("has failed its self-test")
+            checked_calls.turn_off("fast_scoring", "its scores differ from sleap-nn's")
         elif np.isfinite(scores).any() and (tested := tested + 1) == TESTED_FRAMES:
             turn_on()
             if PROCESS.is_reused:

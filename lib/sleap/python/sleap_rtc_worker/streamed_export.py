@@ -15,11 +15,10 @@ import h5py
 import numpy as np
 import sleap_io as sio
 
+from .shortcuts import COMPARED_IO_VERSIONS, is_turned_off
 from .shown_poses import PREDICTED
 from .track_conflicts import TrackConflicts
 
-# Add a version only after that test has passed with it.
-COMPARED_VERSIONS = ("0.9.5",)
 SURVEYED_FRAMES, BLOCK_POINTS = 20_000, 100_000
 # sleap-io adds a frame for each of these that lies outside the table of frames.
 ANNOTATIONS = ("masks", "bboxes", "centroids", "rois", "label_images")
@@ -102,7 +101,9 @@ class StreamedPredictions:
     """`labels` has everything but the frames. Raises NotStreamable for other predictions."""
 
     def __init__(self, path: str) -> None:
-        require(sio.__version__ in COMPARED_VERSIONS, "other versions may write other files")
+        require(not is_turned_off("streamed_export"), "the worker's shortcuts are turned off")
+        is_compared = sio.__version__ in COMPARED_IO_VERSIONS["streamed_export"]
+        require(is_compared, "other versions may write other files")
         require(formats_like_repr(), "pydantic-core is missing, or formats numbers differently")
         from sleap_io.io import slp
 

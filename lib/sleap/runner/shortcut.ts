@@ -1,0 +1,43 @@
+/** Names the shortcuts of `shortcuts.py` for the worker, which turns them off. */
+
+/** The shortcuts that the self-test's predictions use. Each comes after those that it needs. */
+export const PREDICTION_SHORTCUTS = [
+  "warm_fork",
+  "kept_model",
+  "fast_feeding",
+  "streamed_saving",
+  "parallel_tracking",
+  "fast_scoring",
+] as const;
+
+export const SHORTCUTS = [
+  ...PREDICTION_SHORTCUTS,
+  "streamed_export",
+  "frame_cache",
+  "sparse_targets",
+] as const;
+export type Shortcut = typeof SHORTCUTS[number];
+
+/** The variable that names the shortcuts that are off, with commas between them. */
+export const SHORTCUTS_OFF_VARIABLE = "SLEAP_RTC_SHORTCUTS_OFF";
+
+/** Why a shortcut must not be used. */
+export interface ShortcutFault {
+  readonly shortcut: Shortcut;
+  readonly reason: string;
+}
+
+/** Returns whether the worker has turned a shortcut off. */
+export function isShortcutOff(
+  { shortcutsOff = [] }: { readonly shortcutsOff?: readonly Shortcut[] },
+  shortcut: Shortcut,
+): boolean {
+  return shortcutsOff.includes(shortcut);
+}
+
+/** Parses the line of a shortcut that has failed its own check. A progress bar may precede it. */
+export function shortcutFaultIn(line: string): ShortcutFault | undefined {
+  const [, name, reason = ""] = /\[shortcut_off\] (\w+): (.*)/.exec(line) ?? [];
+  const shortcut = SHORTCUTS.find((known) => known === name);
+  return shortcut && { shortcut, reason };
+}

@@ -1,0 +1,90 @@
+/** Decides whether the self-test's predictions agree, and which shortcuts are to blame if not. */
+
+import type { Shortcut, ShortcutFault } from "../../sleap/runner/shortcut.ts";
+
+/**
+ * The compared columns of a file of predictions, and how far each may differ. `trial_network.py`
+ * makes a score's unit the network's largest output, of which TF32 rounds off about 0.001. It also
+ * makes any other input move a point by 4 pixels or more.
+ */
+export const TOLERANCES = {
+  frames: { video: 0, frame_idx: 0, instance_id_start: 0, instance_id_end: 0 },
+  instances: { track: 0, point_id_start: 0, point_id_end: 0, score: 0.15 },
+  pred_points: { x: 0.1, y: 0.1, visible: 0, score: 0.05 },
+} as const;
+
+/** The values of those columns, by names such as `frames.video`. */
+export type TrialColumns = Readonly<Record<string, readonly number[]>>;
+
+/** Returns what the same prediction gives without tracking. */
+export function withoutTracks(columns: TrialColumns): TrialColumns {
+  return { ...columns, "instances.track": columns["instances.track"]?.map(() => -1) ?? [] };
+}
+
+/** Describes the first difference that rounding does not explain, if there is one. */
+export function differenceFrom(plain: TrialColumns, tested: TrialColumns): string | undefined {
+  const brief = (value: number) => Number(value.toFixed(3));
+  for (const [table, columns] of Object.entries(TOLERANCES)) {
+    for (const [column, tolerance] of Object.entries(columns)) {
+      const name = `${table}.${column}`;
+      const [wanted = [], got = []] = [plain[name], tested[name]];
+      if (got.length !== wanted.length) {
+        return `${table} has ${got.length} rows instead of ${wanted.length}`;
+      }
+      for (const [row, value] of got.entries()) {
+        const expected = wanted[row] ?? NaN;
+        if (Object.is(value, expected) || Math.abs(value - expected) <= tolerance) continue;
+        return `${name} is ${brief(value)} instead of ${brief(expected)} in row ${row}`;
+      }
+    }
+  }
+  return undefined;
+}
+
+/** How predictions with some shortcuts compare with plain sleap-nn's. */
+export type Comparison =
+  | { readonly type: "equal" }
+  /** `failed` includes a hang. */
+  | { readonly type: "differs" | "failed"; readonly reason: string }
+  /** A shortcut has failed its own check. */
+  | { readonly type: "reported" } & ShortcutFault;
+
+/**
+ * Finds the shortcuts to turn off. Yields each set to compare, and takes the result.
+ *
+ * 1. All are compared together, so a sound machine needs one comparison.
+ * 2. After a failure they are added one by one, and the first that fails again is turned off.
+ * 3. The remaining ones have passed together.
+ * 4. A crash or hang that does not recur turns nothing off, because a job would show it. A difference
+ *    that does not recur turns all off, because a job would not.
+ */
+export function* findFaultyShortcuts(
+  shortcuts: readonly Shortcut[],
+): Generator<readonly Shortcut[], ShortcutFault[], Comparison> {
+  const faults: ShortcutFault[] = [];
+  let on = shortcuts;
+  // So many at the start of `on` have passed together.
+  let passed = 0;
+  while (passed < on.length) {
+    const whole = yield on;
+    if (whole.type === "equal") break;
+    let fault = whole.type === "reported" && on.includes(whole.shortcut)
+      ? { shortcut: whole.shortcut, reason: whole.reason }
+      : undefined;
+    if (fault !== undefined) passed = 0;
+    for (const shortcut of on.slice(passed)) {
+      if (fault !== undefined) break;
+      const part = yield on.slice(0, passed + 1);
+      if (part.type === "equal") passed++;
+      else fault = { shortcut, reason: part.reason };
+    }
+    if (fault !== undefined) {
+      faults.push(fault);
+      on = on.toSpliced(on.indexOf(fault.shortcut), 1);
+    } else if (whole.type === "differs") {
+      const reason = `in one run with several shortcuts, ${whole.reason}`;
+      faults.push(...on.map((shortcut) => ({ shortcut, reason })));
+    }
+  }
+  return faults;
+}

@@ -1,0 +1,40 @@
+/** Tests that the worker agrees with `shortcuts.py`, and passes on which shortcuts are off. */
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
+import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
+import { SHORTCUTS, SHORTCUTS_OFF_VARIABLE } from "../../../lib/sleap/runner/shortcut.ts";
+import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
+import { SPOOLING_VERSIONS } from "../../../lib/sleap/runner/sleap_nn_version.ts";
+import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
+import { serverCommand, standbyCommand } from "../../../lib/sleap/runner/warm_command.ts";
+
+Deno.test("shortcuts: the worker has the names and versions of the Python list", () => {
+  const rows = WORKER_MODULES.shortcuts.matchAll(/^ +"(\w+)": \((.*)\),/gm);
+  const listed = new Map(rows.map(([, name, versions]) => [name, versions?.match(/[\d.]+/g)]));
+  deepEqual(new Set(listed.keys()), new Set(SHORTCUTS));
+  deepEqual(listed.get("parallel_tracking"), SPOOLING_VERSIONS);
+  ok(WORKER_MODULES.shortcuts.includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
+});
+
+Deno.test("shortcuts: all stages and the standby learn which are off, and their cores", () => {
+  const executables = {
+    programs: { "sleap-nn": { path: "sleap-nn", python: "python", version: "0.3.5" } },
+    self: { executable: "self", leading: [] },
+    shortcutsOff: ["parallel_tracking", "frame_cache"] as const,
+    frameCacheBytes: 1,
+    cores: 3,
+  };
+  const paths = { inputOf: (path: string) => path, output: "out", texts: "in", names: "names" };
+  for (const spec of [sleapNn.trial, sleapNn.trialPrediction?.("0.3.5", true)]) {
+    ok(spec !== undefined);
+    const stages = stagesOf(sleapNn.jobOf(spec), paths, executables);
+    for (const { command: { args, environment: { set } } } of stages) {
+      equal(set[SHORTCUTS_OFF_VARIABLE], "parallel_tracking,frame_cache");
+      deepEqual([set[CORES_VARIABLE], set[FRAME_CACHE_VARIABLE]], ["3", undefined]);
+      ok(!args.join().includes("tracking_entry"));
+    }
+    deepEqual(serverCommand(stages, executables, "warm"), standbyCommand(executables, "warm"));
+  }
+});
