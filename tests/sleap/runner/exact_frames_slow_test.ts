@@ -30,6 +30,7 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["trimmed.mp4", ALL, /has 120 readable frames, but its header says 127/],
   // FFmpeg's edit list hides the first two packets. That is no damage.
   ["wrapped.mp4", [1, 2, ...ALL.slice(4)], /^[^\n]*has 118 readable frames[^\n]*\n$/],
+  ["hidden_end.mp4", ALL.slice(0, 114), /^[^\n]*has 114 readable frames[^\n]*\n$/],
   ["fast.mkv", ALL, /continues after the 101 frames/],
   ["av1.mkv", ALL, /continues after the 0 frames/],
   ["bad_packet.mp4", WITHOUT_67, /has 119 readable frames/],
@@ -42,6 +43,7 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
 
 const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
+  decoded: z.object({ frames: z.int(), seeks: z.int() }),
   predictions: z.array(z.object({ shown: z.array(z.int()), notes: z.string() })),
 });
 
@@ -52,9 +54,12 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = CASES.map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, predictions } = findingsSchema.parse(JSON.parse(output));
+      const { misread, decoded, predictions } = findingsSchema.parse(JSON.parse(output));
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
+      });
+      await test.step("a regular video's end is not decoded, and a seek must pass a key frame", () => {
+        deepEqual(decoded, { frames: 15, seeks: 1 });
       });
       for (const [index, [line, shown, notes]] of CASES.entries()) {
         await test.step(line, () => {

@@ -15,6 +15,7 @@ import sys
 import types
 from fractions import Fraction
 from pathlib import Path
+from unittest import mock
 
 import av
 import imageio_ffmpeg
@@ -23,6 +24,7 @@ import sleap_io as sio
 from sleap_io.io.video_reading import MediaVideo
 from sleap_rtc_worker.exact_frames import (
     LAST_FRAME,
+    OpenCvDecoder,
     open_exactly,
     parse_frames,
     value_of,
@@ -90,6 +92,24 @@ def damage(source, target, kept):
     Path(target).write_bytes(data)
 
 
+def hide_end(source, target, frames):
+    """Shortens the edit list, whose first entry has its length in milliseconds."""
+    data = bytearray(Path(source).read_bytes())
+    at = data.rindex(b"elst") + 12
+    data[at : at + 4] = ((LENGTH - frames) * 1000 // 30).to_bytes(4, "big")
+    Path(target).write_bytes(data)
+
+
+def count_decoded(path, frames):
+    """Returns how many frames are decoded to find the end, and how many seeks read `frames`."""
+    video = open_exactly(path)
+    with mock.patch.object(OpenCvDecoder, "grab", autospec=True, side_effect=OpenCvDecoder.grab) as grab:
+        video.limit(LAST_FRAME)
+    with mock.patch.object(OpenCvDecoder, "seek", autospec=True, side_effect=OpenCvDecoder.seek) as seek:
+        assert [number_of(video.read(frame)) for frame in frames] == frames
+    return {"frames": grab.call_count, "seeks": seek.call_count}
+
+
 def misread_after_jumps(path):
     video = open_exactly(path)
     video.limit(LAST_FRAME)
@@ -128,6 +148,9 @@ write("raw.h264", "libx264", {**B_FRAMES, "b_strategy": "0"}, "")
 subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-r", "25", "-i", "raw.h264", "-c", "copy", "wrapped.mp4"], check=True)
 damage("plain.mp4", "bad_packet.mp4", 0)
 damage("plain.mp4", "bad_frame.mp4", 4)
+hide_end("plain.mp4", "hidden_end.mp4", 6)
+write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
+decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
-print(json.dumps({"misread": misread, "predictions": [predict(line) for line in sys.argv[2:]]}))
+print(json.dumps({"misread": misread, "decoded": decoded, "predictions": [predict(line) for line in sys.argv[2:]]}))

@@ -12,6 +12,7 @@ import os
 import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
+from importlib.util import find_spec
 from typing import Any
 
 from .hdf5_axes import keep_hdf5_axes
@@ -31,6 +32,9 @@ SEEK_MARGINS = (2, 64, 1_024)
 DAMAGED_MAX = 256
 # Jumps that are repeated with sleap-io, to see whether it would have read another frame.
 COMPARED_JUMPS = 8
+# The end of a longer video is always decoded in advance, which takes a few seconds. Higher: damage
+# in the last frames causes a longer second prediction.
+TRUSTED_FRAMES_MAX = 10_000
 # A decoder may have corrupted the memory of its process.
 DAMAGED = "the video is damaged"
 
@@ -120,6 +124,23 @@ class PyAvDecoder:
                 retire_process(DAMAGED)
 
 
+def shows_every_packet(path: str) -> bool:
+    """Returns whether each packet is known to be one whole frame, which no edit list hides."""
+    if find_spec("av") is None:
+        return False
+    import av
+
+    try:
+        with av.open(path, metadata_errors="ignore") as container:
+            # Older codecs have packets without a picture.
+            if container.streams.video[0].codec_context.name not in ("h264", "hevc"):
+                return False
+            return not any(packet.is_discard or packet.is_corrupt for packet in container.demux(video=0))
+    except (av.error.FFmpegError, AttributeError):
+        # Only OpenCV reads it, or this PyAV lacks the flags.
+        return False
+
+
 class ExactVideo:
     """The frames of one video before `stop`."""
 
@@ -174,7 +195,8 @@ class ExactVideo:
         if len(packets) == stop + EXTRA_PACKETS or is_plausible:
             self.stop = min(stop, len(packets))
             return
-        if len(decoded) >= min(stop, end):
+        is_regular = len(self._times) == end <= TRUSTED_FRAMES_MAX
+        if len(decoded) >= min(stop, end) or (is_regular and shows_every_packet(self.path)):
             self.stop = min(stop, end)
             return
         self._move_to(max(0, min(stop, len(self._times)) - NEAR_FRAMES))
