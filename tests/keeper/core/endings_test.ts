@@ -113,6 +113,16 @@ Deno.test("endings: the deadline counts from the news that a run was lost", () =
   assert.deepEqual(states, ["queued", "failed"]);
 });
 
+Deno.test("endings: a denied run renews the deadline only if its own worker denies it", () => {
+  const running = task({ holders: held("inputs", B), runs: [run(1)] });
+  for (const [{ peer_id: worker }, day] of [[A, 90], [B, 60]] as const) {
+    const bench = new SchedulerBench(B.peer_id, [running], [B], { day: 30 });
+    bench.step({ type: "run_unknown", id: INFO.id, run: run(1), worker });
+    const step = bench.scheduler.nextStep(bench.task);
+    assert.equal(step.actor === "keeper" && Math.floor(step.untilMs / DAY_MS), day);
+  }
+});
+
 Deno.test("endings: after the deadline, a laptop waits for a result on offline workers until it expires", () => {
   const done = task({ holders: held("record", A), runs: [run(1, "succeeded")] });
   assert.equal(restarts(new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS - 1 })), true);

@@ -322,9 +322,9 @@ export class PlanReferee {
     this.of(info).maySeemForgotten ||= hasHadIt && isWeekOld;
   }
 
-  /** A worker denies a run. Unless its end was known, it ends now. */
-  missed(id: JobId, run: Run): void {
-    if (!hasRunEnded(run)) this.#noteEvent(id, `end ${runKey(run)}`);
+  /** A worker denies a run. Only the run's own worker ends it that way: a pool may just not see it. */
+  missed(id: JobId, run: Run, worker: PeerId): void {
+    if (worker === run.worker && !hasRunEnded(run)) this.#noteEvent(id, `end ${runKey(run)}`);
   }
 
   /**

@@ -1,7 +1,8 @@
 /** Tests which failures the plan referee excuses. */
 
 import { deepEqual } from "node:assert/strict";
-import { held, INFO, task } from "../../keeper/core/tasks.ts";
+import { DAY_MS } from "../../../lib/base/time.ts";
+import { held, INFO, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { PlanReferee } from "./plan_referee.ts";
 import { type Role, SimHost } from "./sim_host.ts";
 import { SimRoom } from "./sim_room.ts";
@@ -35,4 +36,15 @@ function mayFail(facts: typeof HIDDEN_BACKUP): boolean {
 Deno.test("plans: a laptop may give up a task with a backup only if it could not find that backup", () => {
   const others = Object.keys(HIDDEN_BACKUP).map((fact) => ({ ...HIDDEN_BACKUP, [fact]: false }));
   deepEqual([HIDDEN_BACKUP, ...others].map(mayFail), [true, false, false, false, false]);
+});
+
+Deno.test("plans: a denied run renews the deadline only if its own worker denies it", () => {
+  const days = [run(1).worker, keeper("pool").peer_id].map((worker) => {
+    const room = new SimRoom(1);
+    const referee = new PlanReferee(room);
+    const { info } = referee.of({ ...INFO, submitted_at_ms: room.wallMs - 30 * DAY_MS });
+    referee.missed(info.id, run(1), worker);
+    return (referee.deadlineMs(info) - info.submitted_at_ms) / DAY_MS;
+  });
+  deepEqual(days, [90, 60]);
 });

@@ -151,7 +151,7 @@ export class SimKeeper implements Member {
         this.#stage.referee.denied(input.worker, task);
       }
     }
-    if (input.type === "run_unknown") this.#stage.referee.missed(input.id, input.run);
+    if (input.type === "run_unknown") this.#stage.referee.missed(input.id, input.run, input.worker);
     const effects = this.scheduler.step(input, this.clock.now(), room.wallMs);
     if (room.trace !== undefined && (input.type !== "tick" || effects.length > 0)) {
       room.note(`${this.#host.name} < ${describe(input)}`);
