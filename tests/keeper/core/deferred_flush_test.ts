@@ -17,6 +17,11 @@ Deno.test("only the flushed result of a worker's own run in a batch can restore 
     "a copy": task({ runs: [run(1, "succeeded", { worker: idOf("b"), copies: [self] })] }, batch),
     "a second run": task({ runs: [...runs, run(2)] }, batch),
     "a cancellation": task({ runs, request: "cancel" }, batch),
+    "a download": task({ runs: runs.map((one) => ({ ...one, is_fetched: true })) }, batch),
+    "the laptop's acknowledgement": task({ runs, is_acknowledged: true }, batch),
+    "the job's final size": task({ runs, job_size: 5 }, batch),
+    "rejected inputs": task({ runs, job_rejected: 1 }, batch),
+    "withdrawn tasks": task({ runs, job_withdrawn: 1 }, batch),
     "a dependent task": task({ runs }, { ...batch, after: [INFO.id] }),
   };
   for (const [name, one] of Object.entries(others)) {

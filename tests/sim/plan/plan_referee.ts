@@ -32,6 +32,7 @@
  *     makes a task need its laptop only if it took the last copy, or if the other copy is lost.
  * 11. In a calm room, a personal computer shows a result as available only if a worker has it, or if a
  *     worker that may have it cannot be asked. It never shows a result as missing that a keeper serves.
+ * 12. A power cut never makes a worker forget an ending that it has confirmed.
  *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
@@ -279,6 +280,13 @@ export class PlanReferee {
     const isOver = hasResult || history.isCancelled || this.mayFail(history);
     check(isElsewhere || isOver, 9, history, `loses its last inputs on ${host.name}`);
     history.releasers.add(host);
+  }
+
+  /** Checks the record to which a power cut sets a worker's journal back. */
+  reverting(host: SimHost, flushed: Task): void {
+    const reported = host.journal.get(flushed.info.id);
+    const isReopened = reported !== undefined && isClosedTask(reported) && !isClosedTask(flushed);
+    check(!isReopened, 12, flushed, `is reopened by a power cut on ${host.name}`);
   }
 
   /** Checks that a keeper may evict the inputs, given what is on the other disks. */

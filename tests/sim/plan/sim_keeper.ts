@@ -177,6 +177,7 @@ export class SimKeeper implements Member {
     for (const [id, { flushed, since }] of this.#unflushed) {
       if (this.#room.now - since > DEFERRED_FLUSH_MS) continue;
       this.#room.note(`### ${this.#host.name} loses the last records of ${id}`);
+      this.#stage.referee.reverting(this.#host, flushed);
       this.#host.journal.set(id, flushed);
     }
   }
