@@ -257,7 +257,7 @@ Deno.test("swaps: SLEAP steps to each place, transposes from there on, and saves
         "job-1",
         { output },
         () => Promise.resolve([row]),
-        new KnownPredictions("home"),
+        new KnownPredictions(join(stage.folder, "home")),
       );
       const script = [join(HERE, "transpose_swaps.py"), output, join(SCREENSHOTS, "swaps.png")];
       const { stdout } = await run(stage, PYTHON, ...script, "3:a:b", "6:a:b");

@@ -24,11 +24,13 @@ function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality 
 }
 
 function review(output: string, ...rows: VideoQuality[]) {
-  return reviewSwaps(
-    "job-1",
-    { output, frames: 3 },
-    () => Promise.resolve(rows),
-    new KnownPredictions("home"),
+  return withFolder((home) =>
+    reviewSwaps(
+      "job-1",
+      { output, frames: 3 },
+      () => Promise.resolve(rows),
+      new KnownPredictions(home),
+    )
   );
 }
 
