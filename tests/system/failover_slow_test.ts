@@ -3,7 +3,6 @@
  */
 
 import assert from "node:assert/strict";
-import { globSync } from "node:fs";
 import { join } from "node:path";
 import { noise } from "../files/transfer/transfer_scene.ts";
 import { HANG_MS } from "./harness/condition.ts";
@@ -20,7 +19,6 @@ import {
 } from "./harness/failover_scene.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 import { assertWhole } from "./harness/training_outcome.ts";
-import { zeroFill } from "./lab_day/machines.ts";
 
 Deno.test("e2e: the machine dies while the laptop is closed, and the job is finished elsewhere", () =>
   onStage("auto", async (stage) => {
@@ -39,22 +37,6 @@ Deno.test("e2e: the machine dies while the laptop is closed, and the job is fini
     await assertWhole(stage, job);
     await released(copyFolder(stage, jobId, second));
     await pathExists(copyFolder(stage, jobId), false);
-  }));
-
-Deno.test("e2e: a training starts again if the only copy of its checkpoint is full of zeros", () =>
-  onStage("auto", async (stage) => {
-    const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
-    const backup = copyFolder(stage, jobId, second);
-    await caughtUp(backup);
-    train.signal("SIGKILL");
-    await zeroFill(globSync(join(backup, "held", "*")));
-    killMachine(stage, first);
-    await letEnd();
-    await pathExists(join(await secondRunFolder(stage, second, jobId), "verdict.json"), true);
-
-    const job = await cameHome(onLaptop(stage, "follow", jobId));
-    assert.deepEqual([job.resumed.run, job.resumed.epochs, job.epochs], [2, 0, 12]);
-    await assertWhole(stage, job);
   }));
 
 Deno.test("e2e: a package that another worker has is copied from there, not from the laptop", () =>

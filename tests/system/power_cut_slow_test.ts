@@ -1,12 +1,23 @@
-/** Tests a worker that starts after a power cut has taken every file that it does not flush. */
+/** Tests jobs after a power cut has damaged a worker's unflushed files, or a checkpoint. */
 
 import { deepEqual, doesNotMatch, ok } from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, globSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import { waitFor } from "./harness/condition.ts";
-import { killMachine } from "./harness/failover_scene.ts";
+import {
+  cameHome,
+  caughtUp,
+  copyFolder,
+  inHeldTraining,
+  killMachine,
+  onLaptop,
+  pathExists,
+  secondRunFolder,
+} from "./harness/failover_scene.ts";
 import { onStage } from "./harness/stage.ts";
+import { assertWhole } from "./harness/training_outcome.ts";
 import { computersOfOnePerson, Workload } from "./harness/workload.ts";
+import { zeroFill } from "./lab_day/machines.ts";
 
 /** How the files are lost, and which of them happen to have reached the disk. */
 const LOSSES = [
@@ -69,3 +80,19 @@ for (const { state, lose, survivors } of LOSSES) {
       doesNotMatch(restarted?.program.text.stderr ?? "", /Cannot read|cannot be read/);
     }));
 }
+
+Deno.test("e2e: a training starts again if the only copy of its checkpoint is full of zeros", () =>
+  onStage("auto", async (stage) => {
+    const { first, second, train, jobId, letEnd } = await inHeldTraining(stage);
+    const backup = copyFolder(stage, jobId, second);
+    await caughtUp(backup);
+    train.signal("SIGKILL");
+    await zeroFill(globSync(join(backup, "held", "*")));
+    killMachine(stage, first);
+    await letEnd();
+    await pathExists(join(await secondRunFolder(stage, second, jobId), "verdict.json"), true);
+
+    const job = await cameHome(onLaptop(stage, "follow", jobId));
+    deepEqual([job.resumed.run, job.resumed.epochs, job.epochs], [2, 0, 12]);
+    await assertWhole(stage, job);
+  }));
