@@ -32,6 +32,7 @@
  *     makes a task need its laptop only if it took the last copy, or if the other copy is lost.
  * 11. In a calm room, a personal computer shows a result as available only if a worker has it, or if a
  *     worker that may have it cannot be asked. It never shows a result as missing that a keeper serves.
+ * 12. A power cut never makes a worker forget an ending that it has confirmed.
  *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
@@ -281,6 +282,13 @@ export class PlanReferee {
     history.releasers.add(host);
   }
 
+  /** Checks the record to which a power cut sets a worker's journal back. */
+  reverting(host: SimHost, flushed: Task): void {
+    const reported = host.journal.get(flushed.info.id);
+    const isReopened = reported !== undefined && isClosedTask(reported) && !isClosedTask(flushed);
+    check(!isReopened, 12, flushed, `is reopened by a power cut on ${host.name}`);
+  }
+
   /** Checks that a keeper may evict the inputs, given what is on the other disks. */
   evicting(host: SimHost, info: TaskInfo): void {
     const room = this.#room;
@@ -322,9 +330,9 @@ export class PlanReferee {
     this.of(info).maySeemForgotten ||= hasHadIt && isWeekOld;
   }
 
-  /** A worker denies a run. Unless its end was known, it ends now. */
-  missed(id: JobId, run: Run): void {
-    if (!hasRunEnded(run)) this.#noteEvent(id, `end ${runKey(run)}`);
+  /** A worker denies a run. Only the run's own worker ends it that way: a pool may just not see it. */
+  missed(id: JobId, run: Run, worker: PeerId): void {
+    if (worker === run.worker && !hasRunEnded(run)) this.#noteEvent(id, `end ${runKey(run)}`);
   }
 
   /**
