@@ -18,8 +18,6 @@ LANES = 4
 def stack_into(batch: Any, pictures: Sequence[Any]) -> None:
     """Copies RGB pictures, or only their red channel. NumPy is slow on OpenCV's reversed views."""
     for target, picture in zip(batch, pictures):
-        if picture.shape[:2] != target.shape[:2]:
-            raise ValueError("The size of the video's frames changes")
         is_reversed = picture.strides[-1] < 0
         stored = picture[..., ::-1] if is_reversed else picture
         if target.shape[-1] == 1:

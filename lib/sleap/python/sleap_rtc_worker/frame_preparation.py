@@ -32,18 +32,21 @@ def has_size(frames: Any, size: Sequence["int | None"]) -> bool:
 def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterator[Any]:
     """Yields what `VideoProvider._read_batches` does, for a `MediaVideo`."""
     is_grey = backend.shape[-1] == 1
-    layout: dict[str, Any] = {}
+    layouts: dict[object, dict[str, Any]] = {}
+
+    def shapes_of(pictures: list[Any]) -> tuple[object, ...]:
+        return tuple(map(shape_of, pictures))
 
     def stack_plainly(pictures: list[Any]) -> Any:
         batch = np.stack([picture[..., [0]] if is_grey else picture for picture in pictures])
-        layout.update(shape=batch.shape, dtype=batch.dtype, strides=batch.strides)
+        layouts[shapes_of(pictures)] = {"shape": batch.shape, "dtype": batch.dtype, "strides": batch.strides}
         return batch
 
     def stack_frames(pictures: list[Any]) -> Any:
-        stack_into(batch := np.ndarray(**layout), pictures)
+        stack_into(batch := np.ndarray(**layouts[shapes_of(pictures)]), pictures)
         return batch
 
-    stack = checked(SHORTCUT, stack_plainly, stack_frames, len, CHECKED_BATCHES)
+    stack = checked(SHORTCUT, stack_plainly, stack_frames, shapes_of, CHECKED_BATCHES)
     for start in range(0, len(frames), batch_size):
         numbers = frames[start : start + batch_size]
         images = stack([backend._read_frame(number) for number in numbers])
