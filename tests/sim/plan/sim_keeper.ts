@@ -151,7 +151,7 @@ export class SimKeeper implements Member {
         this.#stage.referee.denied(input.worker, task);
       }
     }
-    if (input.type === "run_unknown") this.#stage.referee.missed(input.id, input.run);
+    if (input.type === "run_unknown") this.#stage.referee.missed(input.id, input.run, input.worker);
     const effects = this.scheduler.step(input, this.clock.now(), room.wallMs);
     if (room.trace !== undefined && (input.type !== "tick" || effects.length > 0)) {
       room.note(`${this.#host.name} < ${describe(input)}`);
@@ -177,6 +177,7 @@ export class SimKeeper implements Member {
     for (const [id, { flushed, since }] of this.#unflushed) {
       if (this.#room.now - since > DEFERRED_FLUSH_MS) continue;
       this.#room.note(`### ${this.#host.name} loses the last records of ${id}`);
+      this.#stage.referee.reverting(this.#host, flushed);
       this.#host.journal.set(id, flushed);
     }
   }
