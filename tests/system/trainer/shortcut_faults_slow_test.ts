@@ -34,7 +34,7 @@ const FAULTS: readonly Fault[] = [
   ["fast_feeding", "a neighbouring frame", "args[1].images[-1] = args[1].images[-2]", DIFFERS],
   ["fast_feeding", "a crash", CRASH, CRASHES],
   ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
-  ["streamed_saving", "a moved pose", "args[1][0][0].points['xy'] += 0.5", DIFFERS],
+  ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
   ["streamed_saving", "a crash", CRASH, CRASHES],
 ];
 
