@@ -25,8 +25,8 @@ export class MemoryMeter implements Disposable {
   }
 }
 
-/** Returns nothing if the process has just exited. */
-function readOf(pid: string, name: string): string {
+/** Reads a file in `/proc/PID`. Returns nothing if the process has just exited. */
+export function readOf(pid: string, name: string): string {
   try {
     return Deno.readTextFileSync(`/proc/${pid}/${name}`);
   } catch (error) {

@@ -1,6 +1,7 @@
 /** Reads the CPU time of other processes on Linux. */
 
-const MS_PER_TICK = 10;
+/** The unit of the times in `/proc`. */
+export const MS_PER_TICK = 10;
 
 /** User and system time of all its threads so far, in ms: fields 14 and 15 of proc_pid_stat(5). */
 export function processorMs(pid: number): number {

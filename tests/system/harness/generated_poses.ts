@@ -20,13 +20,23 @@ export interface GeneratedModel {
 }
 
 /** Creates the environment `folder/generated` on top of the Python `base`, and returns its sleap-nn. */
-export async function installGeneratedPoses(folder: string, base: string): Promise<string> {
-  const { python, packages, basePackages } = await layerEnvironment(
-    join(folder, "generated"),
-    base,
-  );
-  await Deno.writeTextFile(join(packages, "generated_poses.py"), SOURCE);
-  await Deno.writeTextFile(join(packages, "generated_poses.pth"), "import generated_poses");
+export function installGeneratedPoses(folder: string, base: string): Promise<string> {
+  return layerSleapNn(join(folder, "generated"), base, {
+    "generated_poses.py": SOURCE,
+    "generated_poses.pth": "import generated_poses",
+  });
+}
+
+/** Creates an environment with the packages of the Python `base` and `files`. Returns its sleap-nn. */
+export async function layerSleapNn(
+  venv: string,
+  base: string,
+  files: Readonly<Record<string, string>>,
+): Promise<string> {
+  const { python, packages, basePackages } = await layerEnvironment(venv, base);
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(join(packages, name), text);
+  }
   // The worker reads the version from this name.
   for await (const { name } of Deno.readDir(basePackages)) {
     if (!/^sleap_nn-.*\.dist-info$/.test(name)) continue;

@@ -1,0 +1,133 @@
+/** Compares a job on full-sized video with sleap-nn and with plain decoding, on a simulated GPU. */
+
+import { deepEqual, ok } from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { z } from "zod";
+import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
+import { rounded } from "../../tests/support/statistics.ts";
+import { awaitStandby } from "../../tests/system/harness/batch_comparison.ts";
+import { failedShortcuts } from "../../tests/system/harness/failed_shortcuts.ts";
+import { PIPELINES, type SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
+import type { Bench, Measurement } from "./bench.ts";
+import { SimulatedGpu } from "./gpu/simulated_gpu.ts";
+import { installBundle } from "./lab/bundles.ts";
+import { openSleapNnLab, pipelinesOf } from "./lab/sleap_nn_options.ts";
+
+const INPUTS = join(import.meta.dirname ?? ".", "gpu", "gpu_inputs.py");
+const FILES = join(import.meta.dirname ?? ".", "gpu", "gpu_files.py");
+
+const switchSchema = z.enum(["on", "off"]).default("on");
+const settingsSchema = z.object({
+  videos: z.coerce.number().int().min(1).max(100).default(2),
+  // A video can end only before a key frame, because it is not encoded again.
+  frames: z.coerce.number().min(250).max(50_000).multipleOf(250).default(1_500),
+  picture: z.enum(["grey", "colour"]).default("grey"),
+  tracking: switchSchema,
+  baseline: switchSchema,
+});
+const decodingSchema = z.object({ rate: z.number(), cpuMs: z.number(), bytes: z.number() });
+
+interface Case extends z.infer<typeof settingsSchema> {
+  readonly clip: string;
+  readonly models: readonly string[];
+  readonly folder: string;
+}
+
+/**
+ * Times each command up to its results on disk. The job also exports csv and h5, and measures the
+ * quality. The baseline does neither, and predicts one video, since all have the same pictures.
+ * Fails if their predictions differ, the GPU misses a frame, or a shortcut fails. Linux only.
+ */
+export const bench: Bench = {
+  summary: "Videos of 1024 by 1024 pixels on a simulated GPU, as a job and with sleap-nn",
+  rounds: 1,
+  options: {
+    "sleap-nn": { value: "PATH", summary: "A real sleap-nn (default: SLEAP_NN)" },
+    bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
+    inputs: { value: "FOLDER", summary: "Keeps the generated clips and models for later runs" },
+    pipelines: {
+      value: "NAME,NAME",
+      summary: "single-instance, top-down or bottom-up (default: top-down)",
+    },
+    picture: { value: "grey|colour", summary: "The kind of video (default: grey)" },
+    videos: { value: "N", summary: "Number of videos (default: 2)" },
+    frames: { value: "N", summary: "Frames in each, in steps of 250 up to 50000 (default: 1500)" },
+    tracking: { value: "on|off", summary: "Whether identities are tracked (default: on)" },
+    baseline: { value: "on|off", summary: "Whether to compare with sleap-nn (default: on)" },
+  },
+  async *run({ rounds, options }) {
+    const settings = settingsSchema.parse(Object.fromEntries(options));
+    const [{ picture, frames }, pipelines] = [settings, pipelinesOf(options)];
+    await using stack = new AsyncDisposableStack();
+    const bin = options.get("bin") ?? await installBundle(stack);
+    const lab = stack.use(await openSleapNnLab(new Map([...options, ["bin", bin]])));
+    const inputs = resolve(options.get("inputs") ?? lab.path("inputs"), picture);
+    if (!existsSync(inputs)) await lab.runPython("-B", INPUTS, inputs, picture);
+    const clip = join(inputs, "clip.mp4");
+    const cost = decodingSchema.parse(JSON.parse(await lab.runPython("-B", FILES, "decode", clip)));
+    yield {
+      picture,
+      run: "decoding",
+      frame_bytes: Math.round(cost.bytes),
+      frames_per_s: rounded(cost.rate),
+      cpu_per_frame_ms: rounded(cost.cpuMs),
+    };
+    const gpu = stack.use(new SimulatedGpu());
+    await gpu.install(lab);
+    const worker = await lab.addWorkerWithStandby();
+    let jobs = 0;
+    for (const pipeline of pipelines) {
+      const models = PIPELINES[pipeline].map((head) => join(inputs, head));
+      for (let round = 1; round <= rounds; round++) {
+        await awaitStandby(worker, ++jobs);
+        const folder = lab.path(`case${jobs}`);
+        for await (const figures of compare(lab, gpu, { ...settings, clip, models, folder })) {
+          yield { round, pipeline, picture, frames, ...figures };
+        }
+      }
+    }
+  },
+};
+
+async function* compare(
+  lab: SleapNnLab,
+  gpu: SimulatedGpu,
+  { clip, models, folder, videos, frames, tracking, baseline }: Case,
+): AsyncGenerator<Measurement> {
+  const names = Array.from({ length: videos }, (_, index) => `day${index + 1}`);
+  const paths = names.map((name) => join(folder, `${name}.mp4`));
+  await Deno.mkdir(folder);
+  await lab.runPython("-B", FILES, "repeat", clip, String(frames), ...paths);
+  const shared = (modelFlag: string, tracksFlag: string) => [
+    ...models.flatMap((model) => [modelFlag, model]),
+    ...tracking === "on" ? ["--tracking", tracksFlag, "2"] : [],
+  ];
+  const [expected, output] = [join(folder, "baseline.slp"), join(folder, "job")];
+
+  const predict = ["predict", "-i", ...paths.slice(0, 1), "--device", "cpu", "-o", expected];
+  const ignored = [lab.lab.server.pid, ...lab.lab.workers.map(({ program }) => program.pid)];
+  const direct = baseline === "on" && await gpu.measure(
+    () => lab.direct(...predict, ...shared("--model_paths", "--max_tracks")),
+    { videos: 1, frames, ignored },
+  );
+  if (direct) yield { run: "sleap-nn", videos: 1, ...direct };
+
+  const track = ["track", ...paths, "--export", "csv", "--export", "h5", "--output", output];
+  const job = await gpu.measure(
+    () => lab.remote(...track, ...shared("--model", "--max-tracks")),
+    { videos, frames },
+  );
+  deepEqual(failedShortcuts(lab.lab), []);
+  const results = (ending: string) =>
+    names.map((name) => join(output, videos > 1 ? `${name}.${ending}` : ending));
+  for (
+    const path of ["predictions.csv", "predictions.analysis.h5", QUALITY_NAME].flatMap(results)
+  ) {
+    ok(existsSync(path), `The job did not write ${path}`);
+  }
+  const compared = [...direct ? [expected] : [], ...results("predictions.slp")];
+  await lab.runPython("-B", FILES, "compare", ...compared);
+  const ratio = direct && { speedup: rounded(job.frames_per_s / direct.frames_per_s) };
+  yield { run: "job", videos, ...job, ...ratio };
+}
