@@ -48,6 +48,7 @@ import SHORTCUTS from "./sleap_rtc_worker/shortcuts.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/shown_poses.py" with { type: "text" };
 import SLEAP_NN_ENTRY from "./sleap_rtc_worker/sleap_nn_entry.py" with { type: "text" };
 import SLEAP_RTC_RANK from "./sleap_rtc_worker/sleap_rtc_rank.py" with { type: "text" };
+import SPARSE_TARGETS from "./sleap_rtc_worker/sparse_targets.py" with { type: "text" };
 import SPOOL_TRACKER from "./sleap_rtc_worker/spool_tracker.py" with { type: "text" };
 import SPOOL_WRITER from "./sleap_rtc_worker/spool_writer.py" with { type: "text" };
 import SPOOLED_PREDICTION from "./sleap_rtc_worker/spooled_prediction.py" with { type: "text" };
@@ -112,6 +113,7 @@ export const WORKER_MODULES = {
   shown_poses: SHOWN_POSES,
   sleap_nn_entry: SLEAP_NN_ENTRY,
   sleap_rtc_rank: SLEAP_RTC_RANK,
+  sparse_targets: SPARSE_TARGETS,
   spool_tracker: SPOOL_TRACKER,
   spool_writer: SPOOL_WRITER,
   spooled_prediction: SPOOLED_PREDICTION,

@@ -19,6 +19,7 @@ from .ordered_videos import save_videos_in_order
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
 from .resumable_fit import make_resumable
+from .sparse_targets import use_sparse_targets
 
 
 def make_stoppable(request: str) -> None:
@@ -49,6 +50,7 @@ def train(args: list[str]) -> None:
     save_videos_in_order()
     describe_every_video()
     keep_hdf5_axes()
+    use_sparse_targets()
     gc.freeze()
     gc.enable()
     sys.argv = ["sleap-nn", *args]

@@ -21,6 +21,7 @@ from .missing_weights import naming_missing_weights
 from .ordered_videos import save_videos_in_order
 from .required_gpus import require_gpus
 from .resumable_fit import make_resumable
+from .sparse_targets import use_sparse_targets
 
 
 def exit_with_parent(parent: int) -> None:
@@ -63,6 +64,7 @@ def main(*args: str) -> None:
     save_videos_in_order()
     describe_every_video()
     keep_hdf5_axes()
+    use_sparse_targets()
     sys.argv = ["sleap-nn", *args]
     with naming_missing_weights():
         sys.exit(cli())
