@@ -13,10 +13,12 @@ import { Program } from "../../../lib/demo/lab/program.ts";
 import { ONE_RUN_NOTICE } from "../../../lib/sleap/runner/stage_title.ts";
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
+import { failedShortcuts } from "../harness/failed_shortcuts.ts";
 import { type Difference, DIFFERENCES } from "./differences.ts";
 
 const PROJECTS = program("projects.py");
 const RECORDINGS = program("recordings.py");
+const GEOMETRIES = program("geometries.py");
 const DATA_SETS = program("data_sets.py");
 const TRAININGS = program("trainings.py");
 const UNFINISHED = program("unfinished.py");
@@ -26,6 +28,7 @@ const WARM_PYTHON = program("warm_python.py");
 const MODEL_SEED = 0;
 const SHOWN_LINES_MAX = 12;
 const LEGACY_EVERY = 5;
+const HEADS = ["bottomup", "centroid", "centered_instance", "single_instance"] as const;
 
 const linesSchema = z.array(z.string());
 const differencesSchema = z.array(z.enum(DIFFERENCES));
@@ -39,6 +42,8 @@ const projectSchema = z.object({
     ending: z.enum(["succeeds", "fails", "is cancelled"]),
   })).default([]),
   remote: z.array(z.string()),
+  /** The folders of the models that it has made. */
+  models: z.array(z.string()).default([]),
   /** Patterns that the output of `remote` must match. */
   said: z.array(z.string()).default([]),
   broken: z.record(z.string(), z.string()).optional(),
@@ -182,7 +187,15 @@ class Bench {
     return join(this.#lab.folder, "project", inner);
   }
 
-  compare(seed: number): Promise<Comparison> {
+  async compare(seed: number): Promise<Comparison> {
+    const earlier = failedShortcuts(this.#lab);
+    const comparison = await this.#compareResults(seed);
+    const lines = failedShortcuts(this.#lab).filter((line) => !earlier.includes(line));
+    if (lines.length === 0) return comparison;
+    return { ...comparison, outcome: "failed", detail: [...lines, comparison.detail].join("\n") };
+  }
+
+  #compareResults(seed: number): Promise<Comparison> {
     if (seed % 11 === 2 || seed % 11 === 8) return this.#compareSamples(seed);
     // Seven shares no factor with the other numbers by which seeds choose, so every kind keeps its variety.
     if (seed % 7 === 1 || seed % 7 === 6) return this.#compareDataSet(seed);
@@ -191,14 +204,14 @@ class Bench {
   }
 
   /** Returns the folder of a model for predictions. The first call trains it in the project's folder. */
-  async #model(name: "animals" | "model"): Promise<string> {
+  async #model(name: typeof HEADS[number] | "model"): Promise<string> {
     const { folder } = this.#lab;
     if (existsSync(join(folder, name))) return join(folder, name);
     await this.#clear("reference/results");
     if (name === "model") {
       await this.#runDirectly(await this.#generate([PROJECTS, String(MODEL_SEED)]));
     } else {
-      await this.#python([RECORDINGS, "model"]);
+      await this.#python([RECORDINGS, "model", name]);
       await this.#python([join(folder, "sleap-nn"), "train", "config.yaml"]);
     }
     await Deno.rename(
@@ -268,18 +281,18 @@ class Bench {
 
   /** Compares everything in the two copies of a project, after a prediction that finds animals. */
   async #compareRecordings(seed: number): Promise<Comparison> {
-    const model = await this.#model("animals");
-    await this.#clear();
-    const project = await this.#generate([RECORDINGS, "generate", String(seed)]);
+    const project =
+      await (seed % 7 === 0 ? this.#generateGeometry(seed) : this.#generateRecordings(seed));
     const { remote, traits } = project;
-    for (const { args } of project.direct) args.push("-m", model);
+    const models = (flag: string) => project.models.flatMap((model) => [flag, model]);
+    for (const { args } of project.direct) args.push(...models("-m"));
     await this.#runDirectly(project);
     const arranged = await this.#python([RECORDINGS, "arrange"], "reference");
     const differences = [...project.differences, ...differencesSchema.parse(JSON.parse(arranged))];
     const info = { seed, traits, differences };
     const isDropIn = remote[0] === "sleap-nn";
     const { code, output } = await this.#runRemotely(
-      [...remote, ...isDropIn ? ["-m", model] : ["--model", model, "--worker", "current"]],
+      [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", "current"]],
     );
     const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
     if (code !== wantedCode) return { ...info, outcome: "failed", detail: output };
@@ -289,6 +302,18 @@ class Bench {
     // Predicting in one run after all gives the right result, but hides what the shards did.
     if (output.includes(ONE_RUN_NOTICE)) got.push(ONE_RUN_NOTICE);
     return { ...info, ...judge(wanted, got, output) };
+  }
+
+  async #generateRecordings(seed: number): Promise<Project> {
+    const models = [await this.#model("bottomup")];
+    await this.#clear();
+    return { ...await this.#generate([RECORDINGS, "generate", String(seed)]), models };
+  }
+
+  async #generateGeometry(seed: number): Promise<Project> {
+    for (const head of HEADS) await this.#model(head);
+    await this.#clear();
+    return await this.#generate([GEOMETRIES, String(seed), this.#lab.folder]);
   }
 
   /** Compares the frames that sleap-nn reads and its results, for labels whose videos are hard to find. */

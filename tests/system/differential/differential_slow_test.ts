@@ -9,9 +9,10 @@ import { compareProjects } from "./comparison.ts";
  * `deno task differential` runs a hundred seeds, and prints what each covers. In 61016, a seek lands on
  * an earlier picture. In 61088, a split reverses the videos of a package. In 880005, the split of a
  * model that is then resumed leaves a frame out. 2 and 57 are trainings, 167 is one on a `.seq`
- * video, and 1575 is one on an uploaded HDF5 recording with `channels_first`.
+ * video, and 1575 is one on an uploaded HDF5 recording with `channels_first`. 154, 308 and 462 vary
+ * the size and colour of the pictures, one for each pipeline.
  */
-const SEEDS = [1, 2, 3, 4, 5, 9, 12, 16, 18, 57, 167, 1575, 61016, 61088, 880005];
+const SEEDS = [1, 2, 3, 4, 5, 9, 12, 16, 18, 57, 154, 167, 308, 462, 1575, 61016, 61088, 880005];
 
 Deno.test({
   name: "e2e: a job writes the files that sleap-nn alone would, or is refused",

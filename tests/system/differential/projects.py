@@ -43,7 +43,8 @@ def draw(video: int, frame: int) -> Any:
 
 
 def identify(image: Any) -> str:
-    video, frame = np.packbits(image[SIZE // 8 :: SIZE // 4, SIZE // 8 :: SIZE // 4, 0] > 125)
+    centres = slice(SIZE // 8, SIZE, SIZE // 4)
+    video, frame = np.packbits(image[centres, centres, 0] > 125)
     return f"video {video} frame {frame}"
 
 

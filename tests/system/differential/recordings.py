@@ -3,7 +3,7 @@
 Each project exists twice: in `reference/`, where sleap-nn runs on it directly, and in `laptop/`.
 Afterwards both must hold the same files. Run in an empty folder:
 
-    model            writes labels and a configuration for a model that finds these animals
+    model HEAD       writes labels and a configuration for a model that finds these animals
     generate SEED    writes the project and prints its job as JSON
     arrange          turns sleap-nn's results into what the manual promises for that job
 
@@ -64,9 +64,10 @@ def pose(animal: int, phase: float) -> Any:
     return np.array([head, head + (-13, 4)])
 
 
-def draw(poses: list[Any]) -> Any:
-    y, x = np.mgrid[:SIZE, :SIZE]
-    image = np.full((SIZE, SIZE), 20.0)
+def draw(poses: list[Any], size: Any = (SIZE, SIZE), zoom: float = 1) -> Any:
+    """`size` is the width and height, and `zoom` the side of a pixel in the units of `poses`."""
+    y, x = np.mgrid[: size[1], : size[0]] * zoom
+    image = np.full(x.shape, 20.0)
     for points in poses:
         for (column, row), brightness in zip(points, (230, 110), strict=True):
             image += brightness * np.exp(-((x - column) ** 2 + (y - row) ** 2) / 14)
@@ -99,9 +100,10 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> list[f
     return times
 
 
-def write_model_inputs() -> None:
+def write_model_inputs(head: str) -> None:
+    animals = [0] if head == "single_instance" else [0, 1]
     poses = [
-        [pose(animal, 0.4 * frame) for animal in (0, 1)][: 2 - frame % 3 // 2]
+        [pose(animal, 0.4 * frame) for animal in animals][: 2 - frame % 3 // 2]
         for frame in range(24)
     ]
     write_video(Path("animals.mp4"), [draw(each) for each in poses], "h264.mp4", "even")
@@ -111,19 +113,19 @@ def write_model_inputs() -> None:
         for index, each in enumerate(poses)
     ]
     sio.Labels(frames).save("animals.pkg.slp", embed="all", verbose=False)
-    heads = {
-        "confmaps": {"sigma": 1.5, "output_stride": 2},
-        "pafs": {"sigma": 8, "output_stride": 4},
-    }
+    outputs = {"confmaps": {"sigma": 1.5, "output_stride": 2}}
+    if head == "bottomup":
+        outputs["pafs"] = {"sigma": 8, "output_stride": 4}
     config = {
         "data_config": {
             "train_labels_path": ["animals.pkg.slp"],
             "data_pipeline_fw": "torch_dataset_cache_img_memory",
             "use_augmentations_train": False,
+            "preprocessing": {"crop_size": 32 if head == "centered_instance" else None},
         },
         "model_config": {
             "backbone_config": {"unet": {"filters": 8, "max_stride": 8, "output_stride": 2}},
-            "head_configs": {"bottomup": heads},
+            "head_configs": {head: outputs},
         },
         "trainer_config": {
             "seed": 1,
@@ -133,7 +135,7 @@ def write_model_inputs() -> None:
             "train_data_loader": {"batch_size": 2},
             "save_ckpt": True,
             "ckpt_dir": ".",
-            "run_name": "animals",
+            "run_name": head,
         },
     }
     Path("config.yaml").write_text(json.dumps(config))
@@ -323,6 +325,15 @@ class Job:
         self.remote = ["track", "labels.slp", "--output", "out", *ours.split(), *dashed(args)]
         self.remote += [*frame_args(frames), *repeated("--export", exports)]
 
+    def finish(self) -> dict[str, Any]:
+        """Makes the laptop's copy, and returns the project for the comparison."""
+        shutil.copytree("reference", "laptop")
+        for index in range(len(self.direct)):
+            Path("reference/direct", str(index)).mkdir(parents=True)
+        Path("outputs.json").write_text(json.dumps(self.outputs))
+        facts = {"traits": sorted(self.traits), "differences": sorted(self.differences)}
+        return {"direct": self.direct, "remote": self.remote, **facts}
+
 
 def dashed(args: list[str]) -> list[str]:
     return [arg.replace("_", "-") for arg in args]
@@ -343,12 +354,7 @@ def generate(seed: int) -> dict[str, Any]:
     job = Job(random.Random(seed))
     kinds = {"one video": job.one_video, "batch": job.batch, "labels": job.labels}
     kinds[job.pick(["one video", "one video", "batch", "labels"])]()
-    shutil.copytree("reference", "laptop")
-    for index in range(len(job.direct)):
-        Path("reference/direct", str(index)).mkdir(parents=True)
-    Path("outputs.json").write_text(json.dumps(job.outputs))
-    facts = {"traits": sorted(job.traits), "differences": sorted(job.differences)}
-    return {"direct": job.direct, "remote": job.remote, **facts}
+    return job.finish()
 
 
 def picture_times(labels: Any, video: Any, output: dict[str, Any]) -> Any:
@@ -456,7 +462,7 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
 
 if __name__ == "__main__":
     if sys.argv[1] == "model":
-        write_model_inputs()
+        write_model_inputs(sys.argv[2])
     elif sys.argv[1] == "generate":
         print(json.dumps(generate(int(sys.argv[2]))))
     else:
