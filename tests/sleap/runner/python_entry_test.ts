@@ -11,6 +11,7 @@ import {
   TRIAL_MODEL_VARIABLE,
 } from "../../../lib/sleap/runner/job_device.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
+import { SHORTCUTS_OFF_VARIABLE } from "../../../lib/sleap/runner/shortcut.ts";
 
 /** Returns the source of a module and of those that it imports from the package. */
 function withImports(name: string): string {
@@ -29,6 +30,7 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
         LIVE_VARIABLE,
         RESUME_VARIABLE,
         SELF_TEST_VARIABLE,
+        SHORTCUTS_OFF_VARIABLE,
         STOP_REQUEST_VARIABLE,
         TRIAL_MODEL_VARIABLE,
       ]),
