@@ -169,6 +169,12 @@ def steps_that_differ():
             scores[0] = np.nan
         if not is_identical(paf.match_candidates_sample(*pairs, scores, 4), fast_grouping.match_candidates(*pairs, scores, 4)):
             differing.add("matches")
+        counts = RANDOM.choice([0, 1, 2, 3, 20], RANDOM.integers(1, 5)).tolist()
+        scorer = paf.PAFScorer(list("abc"), [("a", "b"), ("b", "c")], 4)
+        fields = torch.randn(len(counts), 4, 9, 13).permute(0, 2, 3, 1)
+        given = (fields, [60 * torch.rand(one, 2) for one in counts], [torch.randint(3, [one]).int() for one in counts])
+        if not is_identical(scorer.score_paf_lines(*given), fast_grouping.score_candidates(scorer, *given)):
+            differing.add("scores")
     return sorted(differing)
 
 

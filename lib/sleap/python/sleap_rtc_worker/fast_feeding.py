@@ -19,7 +19,7 @@ from sleap_nn.inference.providers import VideoProvider
 from sleap_nn.inference.streaming import group_scored_batch
 
 from .checked_calls import checked
-from .fast_grouping import list_candidates, match_candidates
+from .fast_grouping import match_candidates, score_candidates
 from .fast_pictures import cut_crops
 from .frame_preparation import CHECKED_BATCHES, SHORTCUT, Preparation, read_batches
 from .pose_layers import is_pose_layer
@@ -89,16 +89,16 @@ def replace_steps() -> None:
     def crop_kind(frames: Any, boxes: Any, *_args: Any, **_options: Any) -> tuple[object, ...]:
         return frames.dtype, frames.shape[1], len(boxes) == 1
 
+    def has_peaks(_scorer: Any, _fields: Any, peaks: list[Any], _nodes: Any) -> bool:
+        return any(map(len, peaks))
+
     def is_empty(tensor: Any, *_args: Any) -> bool:
         return len(tensor) == 0
 
     patch(VideoProvider, _read_batches=read)
     patch(topdown, crop_bboxes=checked(SHORTCUT, topdown.crop_bboxes, cut_crops, crop_kind, CHECKED_BATCHES))
-    patch(
-        paf,
-        get_connection_candidates=checked(SHORTCUT, paf.get_connection_candidates, list_candidates, is_empty),
-        match_candidates_sample=checked(SHORTCUT, paf.match_candidates_sample, match_candidates, is_empty),
-    )
+    patch(paf.PAFScorer, score_paf_lines=checked(SHORTCUT, paf.PAFScorer.score_paf_lines, score_candidates, has_peaks))
+    patch(paf, match_candidates_sample=checked(SHORTCUT, paf.match_candidates_sample, match_candidates, is_empty))
 
 
 def feed_ahead() -> None:

@@ -1,7 +1,7 @@
-"""Lists and matches the possible limbs of a bottom-up model's peaks.
+"""Lists, scores and matches the possible limbs of a bottom-up model's peaks.
 
 sleap-nn takes about twenty tensor operations for each limb of each frame, and some wait for the GPU.
-These functions only rearrange indexes and scores, so they cannot round differently.
+These functions only rearrange indexes and scores, and leave the arithmetic to sleap-nn's.
 """
 
 import itertools
@@ -11,6 +11,7 @@ from typing import Any
 import numpy as np
 import torch
 from scipy.optimize import linear_sum_assignment
+from sleap_nn.inference.ops import paf
 
 
 def list_candidates(peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: int) -> tuple[Any, Any]:
@@ -26,6 +27,23 @@ def list_candidates(peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: in
         torch.from_numpy(np.arange(len(edges), dtype=np.int32).repeat(counts)),
         torch.from_numpy(np.array(pairs, np.int64).reshape(-1, 2)).to(peak_nodes.device),
     )
+
+
+def score_candidates(scorer: Any, fields: Any, peaks: list[Any], peak_nodes: list[Any]) -> tuple[Any, ...]:
+    """Returns what `PAFScorer.score_paf_lines` does, but finds the lines of all frames in one call."""
+    edges, pairs = zip(*(list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes))
+    firsts = itertools.accumulate(map(len, peaks), initial=0)
+    all_pairs = torch.cat([own + first for own, first in zip(pairs, firsts)])
+    lines = paf.make_line_subs(
+        torch.cat(peaks), all_pairs, torch.cat(edges), scorer.n_points, scorer.pafs_stride, fields.shape[1:3]
+    )
+    longest = scorer.max_edge_length_ratio * max(fields.shape[1:]) * scorer.pafs_stride
+    # The sums stay separate for each frame, because their rounding may depend on their number.
+    scores = [
+        paf.score_paf_lines(fields[at][own.unbind(-1)], peaks[at], pairs[at], longest, scorer.dist_penalty_weight)
+        for at, own in enumerate(lines.split(list(map(len, pairs))))
+    ]
+    return list(edges), list(pairs), scores
 
 
 def match_candidates(edges: Any, pairs: Any, scores: Any, edge_count: int) -> tuple[Any, ...]:
