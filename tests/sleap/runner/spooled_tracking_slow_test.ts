@@ -10,7 +10,11 @@ import { shardParts } from "../../../lib/requests/video_shards.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";
-import { QUALITY_NAME, TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import {
+  QUALITY_NAME,
+  SURVEY_NAME,
+  TRACKER_INPUT_NAME,
+} from "../../../lib/sleap/runner/result_files.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import {
@@ -126,7 +130,8 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
           doesNotMatch(output, /has failed/);
           equal(FAST.test(output), !("tracker" in given), output);
           equal(/needed\n.*Started tracking.*Finished tracking/s.test(output), isWhole, output);
-          deepEqual((await namesIn(at("job"))).toSorted(), [TRACKER_INPUT_NAME, "predictions.slp"]);
+          const names = (await namesIn(at("job"))).filter((name) => name !== SURVEY_NAME);
+          deepEqual(names.toSorted(), [TRACKER_INPUT_NAME, "predictions.slp"]);
           await forks.run(
             EQUAL_PREDICTIONS,
             at("job/predictions.slp"),

@@ -4,7 +4,7 @@ import { deepEqual, equal, fail, match, notEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import { GRANTS_VARIABLE, memoryRequestIn } from "../../../lib/sleap/runner/memory_request.ts";
-import { TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { SURVEY_NAME, TRACKER_INPUT_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import { orderArgs } from "../../../lib/sleap/runner/stage_order.ts";
 import { lacks } from "../../requirements.ts";
@@ -36,7 +36,9 @@ Deno.test("tracking forks", {
 
     // The worker removes that file.
     const results = async () =>
-      (await namesIn(at("job"))).filter((name) => name !== TRACKER_INPUT_NAME);
+      (await namesIn(at("job"))).filter((name) =>
+        ![SURVEY_NAME, TRACKER_INPUT_NAME].includes(name)
+      );
 
     /** `limit` is a shell command that runs first. */
     const start = async (limit = ":") => {
