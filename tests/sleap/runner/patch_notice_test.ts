@@ -15,5 +15,6 @@ Deno.test("the programs mark each skipped patch, and no other line", () => {
     "Dropped detections are not counted with this sleap-nn",
     "The job keeps its GPU while it tracks",
     "Tracking in blocks has failed",
+    "The self-test cannot check the network's input",
   ]);
 });
