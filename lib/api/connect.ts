@@ -17,8 +17,10 @@ import { Room } from "./room.ts";
  * @throws {Failure} If the room refuses or is unreachable.
  */
 export async function connect(
-  { invite, signal, onNote: tell = () => {} }: ConnectOptions = {},
+  { invite, signal, onNote }: ConnectOptions = {},
 ): Promise<PublicRoom> {
+  // A listener such as `console.log` would also print a note's kind.
+  const tell = (note: string) => onNote?.(note);
   const env = (name: string) => Deno.env.get(name);
   const given = invite === undefined
     ? {}

@@ -18,6 +18,7 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import type { JobDescription } from "../requests/job_description.ts";
 import { type JobPlan, type PlanContext, planJob } from "../requests/job_plan.ts";
 import type { TrainingModels } from "../requests/training_models.ts";
+import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import { type JobContext, RoomConnection, type RoomOptions } from "./connection/job_context.ts";
 import { Job } from "./job.ts";
 import { LocalModels } from "./models/local_models.ts";
@@ -192,6 +193,12 @@ export class Room implements PublicRoom {
     complete: (jobs: JobView[]) => Promise<JobView[]>,
   ): Promise<JobRow[]> {
     return await listJobRows(await this.#open(), query, complete);
+  }
+
+  /** Names the body parts that downloaded predictions never found, by the predictions' path. */
+  async missingPartWarnings(rows: readonly VideoQuality[]): Promise<Map<string, string>> {
+    const { missingPartWarnings } = await import("./tasks/missing_parts.ts");
+    return await missingPartWarnings(rows, this.#connection.store.predictions);
   }
 
   /**

@@ -13,10 +13,12 @@ import { ConfigError } from "../settings/setting.ts";
 import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
 import { printBatchQuality } from "./batch/batch_summary.ts";
+import { RepeatedNotes } from "./batch/repeated_notes.ts";
 import { withRoom } from "./job/job_session.ts";
 import { planContext, type SubmissionFlags } from "./job/job_submission.ts";
 import { SETTLE_DEFAULT_S, type WatchFlags } from "./option/watch_option.ts";
 import type { Io } from "./terminal/io.ts";
+import { pathStyle } from "./terminal/output_style.ts";
 
 /**
  * Watches until it is interrupted.
@@ -52,42 +54,54 @@ async function watchFolders(
   );
   const settleMs = (flags.settle ?? SETTLE_DEFAULT_S) * SECOND_MS;
   return await withRoom(flags, io, (room) => {
-    const folders = cleanText(plan.files.join(", "));
+    const folders = cleanText(plan.files.map(pathStyle(io)).join(", "));
     const rule = `A video is tracked once it has not changed for ${formatDuration(settleMs)}.`;
     io.err(`Watching ${folders}. ${rule}`);
     io.reportService?.({ phase: { type: "ready" } });
-    const report = (event: FolderWatchEvent) => printEvent(event, flags.json, io);
+    const repeats = new RepeatedNotes();
+    const report = (event: FolderWatchEvent) => printEvent(event, repeats, flags, io);
     return room.watchFolders(plan, { settleMs, report });
   });
 }
 
-function printEvent(event: FolderWatchEvent, isJson: boolean, io: Io): void {
+function printEvent(
+  event: FolderWatchEvent,
+  repeats: RepeatedNotes,
+  { json: isJson, verbose }: SubmissionFlags,
+  io: Io,
+): void {
+  const showPath = pathStyle(io);
   const print = (info: object, text: string) => io.out(isJson ? jsonText(info) : cleanText(text));
   switch (event.type) {
     case "note":
       return io.err(cleanText(event.note));
     case "submitted": {
       const { jobId, videos } = event;
-      const what = videos.length === 1 ? videos[0] : count(videos.length, "video");
+      const what = videos.length === 1
+        ? videos.map(showPath).join()
+        : count(videos.length, "video");
       return print({ event: "submitted", job_id: jobId, videos }, `Submitting ${what} as ${jobId}`);
     }
     case "predicted": {
-      const { predictions, found, warnings = [] } = event.video;
+      const { name, predictions, found, warnings = [] } = event.video;
       print(
         predictedJson(event.video),
-        `Saved ${predictions}${found ? `: ${foundText(found)}` : ""}`,
+        `Saved ${showPath(predictions)}${found ? `: ${foundText(found)}` : ""}`,
       );
       for (const warning of isJson ? [] : [...warnings, ...found ? foundWarnings(found) : []]) {
-        io.err(`Warning: ${cleanText(warning)}`);
+        if (verbose || !repeats.isRepeat(showPath(name), warning)) {
+          io.err(`Warning: ${cleanText(warning)}`);
+        }
       }
       return;
     }
     case "quality":
+      for (const line of repeats.takeLines()) io.err(cleanText(line));
       return printBatchQuality(event.quality, isJson, io);
     case "failed": {
       const { video } = event;
       const info = batchEventJson({ type: "failed", error: video.error }, video);
-      return print(info, `Failed: ${video.name}: ${errorMessage(video.error)}`);
+      return print(info, `Failed: ${showPath(video.name)}: ${errorMessage(video.error)}`);
     }
     default:
       return event satisfies never;

@@ -4,6 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { count } from "../base/text/amount.ts";
 import type { FinishedRun } from "../client/job/following.ts";
+import { shownPath } from "../os/shown_path.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { foundJson, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
@@ -56,7 +57,7 @@ export const resultsCommand = defineCommand({
       const report: ResultsReport = (result, found) =>
         fetchedReport(result, json, { found, isHomeAlready: downloaded !== undefined });
       if (downloaded !== undefined) {
-        return await printJobEnd(jobId, downloaded, { json, report }, io);
+        return await printJobEnd(jobId, downloaded, { ...flags, report }, io);
       }
       await requireFreeResultsFolder(job, output, io);
       return await showJob(job, { output, isFetchOnly: true, report }, flags, io);
@@ -94,5 +95,5 @@ export function fetchedReport(
   const animals = found === undefined ? "" : `, ${foundText(found)}`;
   return `${isHomeAlready ? "Already downloaded" : "Downloaded"} ${what} from ${
     cleanText(workerName(worker))
-  }${animals}, results in ${folder}`;
+  }${animals}, results in ${shownPath(folder)}`;
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, parse, resolve } from "node:path";
+import { notice } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { localFiles } from "../client/job/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
@@ -95,7 +96,7 @@ async function prepareChecked(
     return { ...checked, warnings: [...checked.warnings, ...await mispackedModelWarnings(models)] };
   });
   const job = await prepareTracking({ ...flags, options }, maps);
-  return { ...job, notes: [...job.notes, ...warnings] };
+  return { ...job, notes: [...job.notes, ...warnings.map(notice)] };
 }
 
 /** Returns the name that sleap-nn uses for each video in its analysis file names. */

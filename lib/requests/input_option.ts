@@ -2,6 +2,7 @@
 
 import { relative } from "node:path";
 import type { JobId } from "../base/id.ts";
+import type { UserNote } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { SeenFrames } from "../client/job/provenance.ts";
 import { type JobSpec, jobSpecSchema } from "../protocol/job/job_spec.ts";
@@ -54,7 +55,7 @@ export interface PreparedJob extends SentJob, Partial<JobVideos>, AsyncDisposabl
   /** Whether to show the program's output even if the user has not asked for it. */
   readonly isOutputShown?: boolean;
   /** Sentences for the user about the inputs. */
-  readonly notes: readonly string[];
+  readonly notes: readonly UserNote[];
 }
 
 /**

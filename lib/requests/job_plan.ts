@@ -1,13 +1,17 @@
 /** Checks a job's inputs and decides where its results go, before any worker is asked. */
 
 import { existsSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import type { JobId } from "../base/id.ts";
+import type { NoteListener } from "../base/note.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { JobRequest } from "../client/job/job_request.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
 import { isMisnamed, MISNAMED_ADVICE } from "../os/misnamed_file.ts";
+import { shownPath } from "../os/shown_path.ts";
+import { startFolder } from "../os/start_folder.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { loneCentroidModel, selectModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
@@ -15,7 +19,7 @@ import { trackerFault } from "../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
 import { mispackedModelWarnings } from "./mispacked_model.ts";
-import { isModelName, namedFiles, separateModels, watchedFolders } from "./named_files.ts";
+import { namedFiles, needsLookup, separateModels, watchedFolders } from "./named_files.ts";
 import { checkOptions } from "./option_check.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import type { Study } from "./study.ts";
@@ -38,7 +42,7 @@ export interface PlanContext {
   readonly mounts: MountTable;
   env(name: string): string | undefined;
   /** Receives one-sentence notes for the user. */
-  tell(note: string): void;
+  readonly tell: NoteListener;
   /** Returns the models of a training job, for a prediction by that runner. */
   trainingModels(jobId: JobId, runner: string): Promise<TrainingModels>;
   /** Resolves the models that are named, and not given as folders. */
@@ -118,9 +122,26 @@ export async function planFolders(
   context: PlanContext,
 ): Promise<BatchPlan> {
   const plan = description.kind === "track" &&
-    await planTracking(await withChosenModels(description, context), context, watchedFolders);
+    await planTracking(
+      await withChosenModels(await withTypedNames(description), context),
+      context,
+      watchedFolders,
+    );
   if (plan && plan.isBatch) return plan;
   throw new Error("A watch must be a prediction on folders");
+}
+
+/** A watch has made each existing `--model` absolute, also a folder that only shares a model's name. */
+async function withTypedNames(
+  description: BatchPlan["description"],
+): Promise<BatchPlan["description"]> {
+  const models: string[] = [];
+  for (const model of description.models) {
+    const isHere = dirname(model) === startFolder() && existsSync(model);
+    const isName = isHere && await needsLookup(basename(model), description.runner);
+    models.push(isName ? basename(model) : model);
+  }
+  return { ...description, models };
 }
 
 /** Replaces model names with what they mean now, so that a rerun uses the same models. */
@@ -128,7 +149,10 @@ async function withChosenModels(
   description: BatchPlan["description"],
   context: PlanContext,
 ): Promise<BatchPlan["description"]> {
-  if (description.after !== undefined || !description.models.some(isModelName)) return description;
+  const { after, models, runner } = description;
+  if (after !== undefined) return description;
+  const lookups = await Promise.all(models.map((model) => needsLookup(model, runner)));
+  if (!lookups.includes(true)) return description;
   return { ...description, ...await context.chooseModels(description) };
 }
 
@@ -181,7 +205,9 @@ async function planTracking(
   const centroid = await loneCentroidModel(found);
   if (centroid !== undefined && !description.options["centroid_only"]) {
     context.tell(
-      `Warning: ${centroid} is a centroid model, which finds animals but no body parts. ` +
+      `Warning: ${
+        shownPath(centroid)
+      } is a centroid model, which finds animals but no body parts. ` +
         "Add its centered-instance model with --model.",
     );
   }

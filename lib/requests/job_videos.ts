@@ -3,6 +3,7 @@
  */
 
 import { basename, dirname, resolve } from "node:path";
+import { shownPath } from "../os/shown_path.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { type InputBundle, type InputFile, InputRefused } from "../sleap/labels/input_bundle.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
@@ -71,7 +72,9 @@ export async function findJobVideos(
             `${videoConversion(match.name)} Then replace the video in SLEAP.`,
         );
       }
-      if (match.name !== resolve(folder, first)) notes.add(describeSubstitution(video, match));
+      if (match.name !== resolve(folder, first)) {
+        notes.add(describeSubstitution(video, { ...match, name: shownPath(match.name) }));
+      }
       continue;
     }
     const subject = `The video ${first} in ${labels.local}`;

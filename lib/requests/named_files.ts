@@ -9,6 +9,7 @@ import { fromStartFolder } from "../os/start_folder.ts";
 import { isStorageFolder } from "../os/storage_folder.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
 import { findModels } from "../sleap/labels/model_folder.ts";
+import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isRenderedVideo } from "../sleap/runner/result_files.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
 import { FOLDER_VIDEO, readFolderContents } from "./folder_contents.ts";
@@ -43,9 +44,22 @@ export interface NamedFiles {
   readonly subfolders?: readonly string[];
 }
 
-/** Returns whether a value of `--model` has to be looked up. An existing path always wins. */
+/** Returns whether a value of `--model` can only be a name, because there is no such path. */
 export function isModelName(text: string): boolean {
   return basename(text) === text && !existsSync(fromStartFolder(text));
+}
+
+/**
+ * Returns whether a value of `--model` has to be looked up. A folder with a model wins over a name,
+ * but one without a model, such as the output of `--output second`, does not.
+ *
+ * @throws {UsageError} If such a folder cannot be searched.
+ */
+export async function needsLookup(text: string, runner: string): Promise<boolean> {
+  if (isModelName(text)) return true;
+  const [path, files] = [fromStartFolder(text), runnerCalled(runner)?.modelFiles];
+  if (basename(text) !== text || /^\.*$/.test(text) || !files || !isFolder(path)) return false;
+  return (await asUsageError(text, () => findModels(path, files))).length === 0;
 }
 
 /**

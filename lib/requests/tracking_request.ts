@@ -3,9 +3,11 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { frameRanges } from "../base/frames.ts";
+import { detail, notice } from "../base/note.ts";
 import { count } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { SeenFrames } from "../client/job/provenance.ts";
+import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
@@ -145,12 +147,12 @@ export async function prepareTracking(
       seenFrames: await seenFramesOf(spec, bundle, models),
       notes: [
         isExportOnly
-          ? `Exporting ${subject}, with all poses and tracks unchanged`
+          ? notice(`Exporting ${subject}, with all poses and tracks unchanged`)
           : models.paths.length === 0
-          ? `Tracking the existing predictions in ${subject}`
-          : `Predicting on ${subject} with ${count(models.paths.length, "model")}`,
+          ? notice(`Tracking the existing predictions in ${subject}`)
+          : detail(`Predicting on ${subject} with ${count(models.paths.length, "model")}`),
         ...models.notes,
-        ...warnings,
+        ...warnings.map(notice),
       ],
     };
   });
@@ -236,6 +238,6 @@ async function folderInputs(folders: readonly string[], files: ModelFiles): Prom
   return {
     paths: models.map(({ path }) => path),
     files: models.flatMap(({ files }) => files),
-    notes: found.map(({ folder }) => `Model ${folder}`),
+    notes: found.map(({ folder }) => detail(`Model ${shownPath(folder)}`)),
   };
 }

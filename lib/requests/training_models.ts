@@ -3,9 +3,11 @@
 import { join, posix } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../base/id.ts";
+import { detail, notice, type UserNote } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { JobRecord } from "../client/job/job_records.ts";
 import { ResultFolder } from "../client/job/result_folder.ts";
+import { shownPath } from "../os/shown_path.ts";
 import type { Publication } from "../protocol/job/publication.ts";
 import type { Dependency } from "../protocol/job/run.ts";
 import { areSameStage, pipelineName } from "../sleap/config/model_pipeline.ts";
@@ -47,7 +49,7 @@ export interface ModelInputs {
   readonly files: readonly InputFile[];
   /** Set if a keeper adds the files later. */
   readonly after?: readonly Dependency[];
-  readonly notes: readonly string[];
+  readonly notes: readonly UserNote[];
 }
 
 const trainingSchema = z.object({
@@ -159,11 +161,13 @@ export async function trainingModelInputs(
       files: [],
       after: [{ task: jobId, folders: moves }],
       notes: [
-        published
-          ? `Model ${published.name} (${
-            pipelineName(published.types)
-          }), published by ${published.by}`
-          : `Starting when the training ${jobId} has finished`,
+        notice(
+          published
+            ? `Model ${published.name} (${
+              pipelineName(published.types)
+            }), published by ${published.by}`
+            : `Starting when the training ${jobId} has finished`,
+        ),
       ],
     };
   }
@@ -173,7 +177,7 @@ export async function trainingModelInputs(
     files: found.flatMap(({ folder, names }, index) =>
       names.map((name) => ({ path: `${pathOf(index)}/${name}`, local: join(folder, name) }))
     ),
-    notes: found.map(({ folder }) => `Model ${folder}, from ${jobId}`),
+    notes: found.map(({ folder }) => detail(`Model ${shownPath(folder)}, from ${jobId}`)),
   };
 }
 

@@ -2,8 +2,10 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { detail, notice, type UserNote } from "../base/note.ts";
 import { count, formatBytes } from "../base/text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import type { PipelineType } from "../sleap/config/model_pipeline.ts";
@@ -261,23 +263,29 @@ export async function prepareTraining(
         ...new Map(named.map(({ input }) => [input.path, input])).values(),
       ],
       notes: [
-        packageFact("Package", labelsName(flags.file, bundle), info),
-        ...more.map((each) => packageFact("Package", each.input.local, each.details)),
-        ...validation.map((each) => packageFact("Validation", each.input.local, each.details)),
-        ...omittedLabelsNotes(configs, Object.values(labels).flat().map(({ local }) => local)),
-        ...data?.notes ?? [],
-        ...warnings,
-        ...configs.map(({ file, modelType, conversion }) =>
-          `Configuration ${file}: ${modelType}${
-            conversion ? `, with all frames converted to ${conversion}` : ""
-          }`
+        labelsNote("Labels", labelsName(flags.file, bundle), info),
+        ...more.map((each) => labelsNote("Labels", each.input.local, each.details)),
+        ...validation.map((each) => labelsNote("Validation", each.input.local, each.details)),
+        ...[
+          ...omittedLabelsNotes(configs, Object.values(labels).flat().map(({ local }) => local)),
+          ...data?.notes ?? [],
+          ...warnings,
+        ].map(notice),
+        ...configs.map(({ file, modelType, conversion }) => {
+          const text = `Configuration ${file}: ${modelType}`;
+          return conversion
+            ? notice(`${text}, with all frames converted to ${conversion}`)
+            : detail(text);
+        }),
+        ...(await networkWarnings(configs, trainingFiles, sweep)).map(notice),
+        ...named.map(({ key, input }) => notice(`Including ${input.local} (${key})`)),
+        ...(asked?.notes ?? []).map(notice),
+        ...(runs === undefined ? [] : [notice(`Sweep of ${count(runs.length, "run")}`)]),
+        // Without --resume, it is the configuration that has chosen the checkpoint.
+        ...checkpoints.flatMap((file) => file ? `Resuming from ${shownPath(file.local)}` : []).map(
+          flags.resume.length > 0 ? detail : notice,
         ),
-        ...await networkWarnings(configs, trainingFiles, sweep),
-        ...named.map(({ key, input }) => `Including ${input.local} (${key})`),
-        ...(asked?.notes ?? []),
-        ...(runs === undefined ? [] : [`Sweep of ${count(runs.length, "run")}`]),
-        ...checkpoints.flatMap((file) => file ? `Resuming from ${file.local}` : []),
-        ...(configs.some(({ text }) => isReported(text)) ? [REPORTED_LATER] : []),
+        ...(configs.some(({ text }) => isReported(text)) ? [notice(REPORTED_LATER)] : []),
       ],
     };
   });
@@ -300,14 +308,13 @@ function refuse(flag: string, value: string | undefined, runner: string): void {
   throw new UsageError(`--runner ${runner} takes no ${flag}. Remove it.`);
 }
 
-function packageFact(
+function labelsNote(
   what: string,
   file: string,
   { labelledFrames, nodes, bytes }: PackageDetails,
-): string {
-  return `${what} ${file}: ${count(labelledFrames, "labelled frame")}, ${
-    count(nodes.length, "keypoint")
-  }, ${formatBytes(bytes)}`;
+): UserNote {
+  const contents = `${count(labelledFrames, "labelled frame")}, ${count(nodes.length, "keypoint")}`;
+  return detail(`${what} ${file}: ${contents}, ${formatBytes(bytes)}`);
 }
 
 /** Returns the validation labels that the configurations name, as in sleap-nn's quickstart. */

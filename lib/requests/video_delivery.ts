@@ -3,6 +3,7 @@
  * uploads. Sends nothing itself.
  */
 
+import type { NoteListener } from "../base/note.ts";
 import { count, formatBytes } from "../base/text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
@@ -38,7 +39,7 @@ export interface DeliveryOptions extends Omit<EmbeddingOptions, "limitMs"> {
   readonly hasLegacyPredictor: boolean;
   /** Asks the workers whether their mounts have the videos of `job`. */
   ask(job: SentJob): Promise<MountAnswer>;
-  tell(sentence: string): void;
+  readonly tell: NoteListener;
 }
 
 /**
@@ -63,7 +64,7 @@ export async function deliverVideos(
     const mounted = await withUploads(job, []);
     const { isAccepted, missing } = await options.ask(mounted);
     if (isAccepted) {
-      tell("A worker has the videos on a mount, so none is uploaded");
+      tell("A worker has the videos on a mount, so none is uploaded", "detail");
       return mounted;
     }
     if (missing !== undefined) {
@@ -89,7 +90,7 @@ export async function deliverVideos(
       "The workers' version of sleap-rtc can only match these videos by name, which is not safe. " +
         "Upgrade a worker, or export a package (.pkg.slp) from SLEAP.",
     );
-  } else if (uploads.length > 0) tell(`Uploading ${what}`);
+  } else if (uploads.length > 0) tell(`Uploading ${what}`, "detail");
   return sent;
 }
 
@@ -123,7 +124,7 @@ async function packIfSmaller(
     // A package that SLEAP exports would lose the same pixels.
     if (code === "inexact") requireFewFiles(files.length, "Put them on a worker's mount.");
   } else if (!canUpload || packed.bytes < bytes) {
-    options.tell(`Uploading only these frames (${formatBytes(packed.bytes)})`);
+    options.tell(`Uploading only these frames (${formatBytes(packed.bytes)})`, "detail");
     return packed;
   } else await packed[Symbol.asyncDispose]();
   return undefined;

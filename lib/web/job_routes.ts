@@ -14,7 +14,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { previewIdSchema } from "../protocol/job/live_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
-import { validationText } from "../sleap/labels/core/metrics_overview.ts";
+import { unmatchedPartsWarnings, validationText } from "../sleap/labels/core/metrics_overview.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import { readFrameTimes } from "../sleap/labels/videos/frame_index.ts";
 import { archiveDownload, fileDownload } from "./browser_download.ts";
@@ -313,7 +313,9 @@ function pageTrainedModelsOf(models: readonly PublicModel[]): PageTrainedModel[]
         ? ""
         : ` (test: ${formatPixels(model.testErrorMedianPx)})`),
     measuredOn: cleanText(validationText(model.validationFrames, model.validationFiles)),
-    warning: cleanText(model.warnings.join(" ")),
+    warning: cleanText(
+      [...model.warnings, ...unmatchedPartsWarnings(model.unmatchedParts)].join(" "),
+    ),
     place: cleanText(placeOf(model)),
   }));
 }

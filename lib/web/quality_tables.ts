@@ -32,14 +32,17 @@ export class QualityTables {
    */
   async rows(id: JobId): Promise<PageQuality[]> {
     const all = await this.study(parentJobId(id));
-    if (id === parentJobId(id)) return all.map(pageQualityOf);
+    const own = id === parentJobId(id) ? all : all.filter(({ taskId }) => taskId === id);
+    const warnings = await this.#room.missingPartWarnings(own);
+    const rows = own.map((row) => ({
+      ...pageQualityOf(row),
+      warning: cleanText(warnings.get(row.predictions ?? "") ?? ""),
+    }));
+    if (id === parentJobId(id)) return rows;
     const later = all.slice(all.findLastIndex(({ taskId }) => taskId === id) + 1);
     const nextTaskId =
       later.find((row) => row.taskId && (row.figures ?? row.predictions))?.taskId ?? "";
-    return all.filter(({ taskId }) => taskId === id).map((row) => ({
-      ...pageQualityOf(row),
-      nextTaskId,
-    }));
+    return rows.map((row) => ({ ...row, nextTaskId }));
   }
 
   /** Returns a row for each video of a job's study. */

@@ -11,6 +11,7 @@ import { failureReportOf } from "../../lib/cli/command/failure_report.ts";
 import { endingReport } from "../../lib/cli/job_end.ts";
 import { openLog, prettyLogLine } from "../../lib/cli/option/log_option.ts";
 import { fetchedReport } from "../../lib/cli/results.ts";
+import { fullPath } from "../../lib/cli/terminal/output_style.ts";
 import { dryRunReport } from "../../lib/cli/view/dry_run.ts";
 import { jsonEvent } from "../../lib/cli/view/event_json.ts";
 import { liveLines, plainLines } from "../../lib/cli/view/job_display.ts";
@@ -116,7 +117,12 @@ export const VIEWS: Readonly<
       const screen = { columns: 120, rows: 40, isColored: false };
       return [
         ...liveLines(view, { ...fakeIo(), ...screen }, instant(0)),
-        ...plainLines(before, event, view, { isVerbose: true, epochStep: 1 }),
+        ...plainLines(before, event, view, {
+          isVerbose: true,
+          showsSteps: true,
+          epochStep: 1,
+          showPath: fullPath,
+        }),
         jsonText(jsonEvent(event)),
       ];
     });

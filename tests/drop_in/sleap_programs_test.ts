@@ -54,7 +54,10 @@ async function tracked(args: readonly string[]) {
   return {
     passed: predictionOptionArgs(trackingSchema.parse(job.spec)).join(" "),
     output: join(outputFolder, placeOfResult("predictions.slp", layout)),
-    warnings: [...call.warnings ?? [], ...job.notes.filter((note) => note.startsWith("Warning"))],
+    warnings: [
+      ...call.warnings ?? [],
+      ...job.notes.map(({ text }) => text).filter((note) => note.startsWith("Warning")),
+    ],
   };
 }
 

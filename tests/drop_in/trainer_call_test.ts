@@ -92,7 +92,7 @@ Deno.test("a prediction is refused or warned about in sleap-nn's spelling", () =
     const prepare = async (line: string) => {
       const args = ["-i", join(folder, "clip.mp4"), "-m", folder, ...line.split(" ")];
       await using job = await (await predictCall("predict", args)).prepare([]);
-      return job.notes.filter((note) => note.startsWith("Warning"));
+      return job.notes.map(({ text }) => text).filter((note) => note.startsWith("Warning"));
     };
     await rejects(prepare("-t --use_kalman"), /Add --tracking_target_instance_count N\.$/);
     deepEqual(await prepare("--appearance_weight 0.3 --only_suggested_frames"), [

@@ -8,14 +8,14 @@ import { join, relative } from "node:path";
 import { prepareTraining, type TrainingOptions } from "../../lib/requests/training_request.ts";
 import { SAMPLE_CONFIG } from "../sleap/config/sample_config.ts";
 import { withFolder } from "../support/condition.ts";
-import { configOf, isUsageError, samplePackage, TRAINING } from "./request_scene.ts";
+import { configOf, isUsageError, notesOf, samplePackage, TRAINING } from "./request_scene.ts";
 
 Deno.test("labels without a configuration use SLEAP's defaults, with a note", () =>
   withFolder(async (folder) => {
     const file = await samplePackage(folder);
     await using job = await prepareTraining({ ...TRAINING, file, runner: "sleap-nn", epochs: 3 });
     deepEqual(job.spec["model_types"], ["single_instance"]);
-    match(job.notes.join("\n"), /\(no --config was given\): single_instance/);
+    match(notesOf(job), /\(no --config was given\): single_instance/);
   }));
 
 Deno.test("only a trained model's weights hide a configuration", async () => {
@@ -62,7 +62,7 @@ Deno.test("a job package of SLEAP 1.6 is trained and predicted as its script say
     await Deno.writeTextFile(script, predict("/home/ann/elsewhere"));
     await using job = await prepareTraining({ ...TRAINING, file: folder, runner: "sleap-nn" });
     equal(job.spec["predict"], undefined);
-    match(job.notes.join("\n"), /\/home\/ann\/elsewhere is not on this computer/);
+    match(notesOf(job), /\/home\/ann\/elsewhere is not on this computer/);
   }));
 
 Deno.test("weights that a configuration names are uploaded", () =>

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { prepareTraining, type TrainingOptions } from "../../lib/requests/training_request.ts";
 import { withFolder } from "../support/condition.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";
-import { configOf, isUsageError, samplePackage, TRAINING } from "./request_scene.ts";
+import { configOf, isUsageError, notesOf, samplePackage, TRAINING } from "./request_scene.ts";
 
 Deno.test("validation labels are inspected and uploaded", () =>
   withFolder(async (folder) => {
@@ -24,7 +24,7 @@ Deno.test("validation labels are inspected and uploaded", () =>
     ok(job.spec.kind === "train" && job.spec.runner === "sleap-nn");
     deepEqual(job.spec["val_packages"], ["validation/1/fly.pkg.slp"]);
     deepEqual(job.others, [{ path: "validation/1/fly.pkg.slp", local }]);
-    match(job.notes.join("\n"), /Validation .*fly\.pkg\.slp: 3 labelled frames/);
+    match(notesOf(job), /Validation .*fly\.pkg\.slp: 3 labelled frames/);
     const wrong: [Partial<TrainingOptions>, number, RegExp][] = [
       [{ valLabels: [config] }, 3, /as SLEAP labels: it is a (text|JSON) file/],
       [{ valLabels: [] }, 3, /val_labels_path is a list.*--val-labels/],
@@ -52,7 +52,7 @@ Deno.test("one model trains on several labels files, even if they have the same 
     await using judged = await prepareTraining({ ...flags, valLabels });
     const names = ["1", "2", "3"].map((index) => `validation/${index}/fly.pkg.slp`);
     deepEqual(judged.spec["val_packages"], names);
-    match(job.notes.join("\n"), /monday.*\n.*tuesday.*\n.*friday/);
+    match(notesOf(job), /monday.*\n.*tuesday.*\n.*friday/);
     const wrong: [Partial<TrainingOptions>, number, RegExp][] = [
       [{ predict: true }, 2, /--predict works with only one labels file/],
       [{ valLabels: valLabels.slice(1) }, 2, /one validation labels file, or one for each/],

@@ -14,7 +14,7 @@ import {
 import { inputFiles } from "../../lib/client/job/job_request.ts";
 import type { PreparedJob } from "../../lib/requests/input_option.ts";
 import { prepareTraining, type TrainingOptions } from "../../lib/requests/training_request.ts";
-import { TRAINING } from "./request_scene.ts";
+import { notesOf, TRAINING } from "./request_scene.ts";
 
 /** What a labels file has. */
 export interface Contents {
@@ -80,6 +80,6 @@ export class Scene {
       const { labeledFrames } = await loadSlp(local, { openVideos: false });
       sent[path] = labeledFrames.filter((one) => one.hasUserInstances).map((one) => one.frameIdx);
     }
-    return { sent, told: job.notes.join("\n").replaceAll(join(this.folder, "/"), ""), job };
+    return { sent, told: notesOf(job).replaceAll(join(this.folder, "/"), ""), job };
   }
 }

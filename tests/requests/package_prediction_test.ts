@@ -6,7 +6,7 @@ import { modelParts } from "../../lib/requests/model_parts.ts";
 import { prepareTraining } from "../../lib/requests/training_request.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { withFolder } from "../support/condition.ts";
-import { configOf, samplePackage, TRAINING } from "./request_scene.ts";
+import { configOf, notesOf, samplePackage, TRAINING } from "./request_scene.ts";
 
 const PREDICT = "sleap predict --gui --model_paths models/a --data_path";
 const SCRIPTS: [what: string, script: string, prediction: object | undefined, skipped?: RegExp][] =
@@ -53,8 +53,8 @@ for (const [what, script, prediction, skipped] of SCRIPTS) {
       await Deno.writeTextFile(join(folder, "inference-script.sh"), `#!/bin/bash\n${script}`);
       await using job = await prepareTraining({ ...TRAINING, file: folder });
       deepEqual(job.spec["prediction"], prediction);
-      if (skipped === undefined) doesNotMatch(job.notes.join("\n"), /Not running/);
-      else match(job.notes.join("\n"), skipped);
+      if (skipped === undefined) doesNotMatch(notesOf(job), /Not running/);
+      else match(notesOf(job), skipped);
     }));
 }
 
@@ -69,7 +69,7 @@ Deno.test("inference script: each line runs and writes its own file, also in a s
     );
     await Deno.writeTextFile(join(folder, "inference-script.sh"), lines.join("\n"));
     await using job = await prepareTraining({ ...TRAINING, file: folder });
-    doesNotMatch(job.notes.join("\n"), /Not running/);
+    doesNotMatch(notesOf(job), /Not running/);
     const paths = {
       inputOf: (path: string) => path,
       output: "out",

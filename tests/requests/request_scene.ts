@@ -4,6 +4,7 @@ import { match } from "node:assert/strict";
 import { join } from "node:path";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { exitCodeOf } from "../../lib/cli/terminal/exit_code.ts";
+import type { PreparedJob } from "../../lib/requests/input_option.ts";
 import type { TrainingOptions } from "../../lib/requests/training_request.ts";
 import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 
@@ -53,4 +54,9 @@ export async function samplePackage(folder: string, seed = 1): Promise<string> {
   await Deno.mkdir(folder, { recursive: true });
   await writeSamplePackage(file, { frames: 3, seed, width: 48, height: 48 });
   return file;
+}
+
+/** Returns the text of a job's notes, one to a line. */
+export function notesOf({ notes }: Pick<PreparedJob, "notes">): string {
+  return notes.map(({ text }) => text).join("\n");
 }

@@ -96,7 +96,7 @@ Deno.test("a prediction uses all models in a results folder", () =>
     const mkv = { ...flags, file: fixture("videos/sound.mkv"), frames: "5000-6000" };
     await using unsure = await prepareTracking(mkv);
     match(
-      unsure.notes.at(-1) ?? "",
+      unsure.notes.at(-1)?.text ?? "",
       /^Warning: --frames starts at 5000, .* if its header is right/,
     );
   }));
@@ -152,7 +152,7 @@ Deno.test("labels are refused if a video that the job reads has such a format", 
       isUsageError(3, /flies\.wmv, a video of .*ffmpeg.* Then replace the video in SLEAP\.$/),
     );
     await using job = await prepareTracking({ ...TRACKING, file, options: { tracking: true } });
-    deepEqual(job.notes, [`Tracking the existing predictions in ${file}`]);
+    deepEqual(job.notes, [{ text: `Tracking the existing predictions in ${file}` }]);
   }));
 
 Deno.test("the demo runner names the options that it does not take", () =>
@@ -165,7 +165,7 @@ Deno.test("the demo runner names the options that it does not take", () =>
       isUsageError(2, /^The demo runner does not take --video-index, --max-tracks, --export\./),
     );
     await using job = await prepareTracking({ ...demo, subject: "2 files" });
-    deepEqual(job.notes[0], "Predicting on 2 files with 1 model");
+    deepEqual(job.notes[0], { text: "Predicting on 2 files with 1 model", kind: "detail" });
   }));
 
 Deno.test("several videos and the multi-animal options fit in one command", () => {

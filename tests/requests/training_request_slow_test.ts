@@ -9,7 +9,7 @@ import { prepareTraining, type TrainingOptions } from "../../lib/requests/traini
 import { makeZip } from "../sleap/labels/archive/zip_maker.ts";
 import { withFolder } from "../support/condition.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";
-import { configOf, isUsageError, samplePackage, TRAINING } from "./request_scene.ts";
+import { configOf, isUsageError, notesOf, samplePackage, TRAINING } from "./request_scene.ts";
 
 Deno.test("a faulty bundled configuration is not skipped, and a trained model's is not used", () =>
   withFolder(async (folder) => {
@@ -83,7 +83,7 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
       run_name: "fly",
       max_epochs: 3,
     });
-    match(job.notes.join("\n"), /3 labelled frames, 3 keypoints/);
+    match(notesOf(job), /3 labelled frames, 3 keypoints/);
     const text = join(folder, "text.slp");
     await Deno.writeTextFile(text, "{}");
     const outside = join(folder, "outside.slp");
@@ -172,7 +172,7 @@ Deno.test("an archive supplies its configurations and videos, and is cleaned up 
     deepEqual(job.sources, [join(job.packagePath, "..", "clip.mp4")]);
     match(String(job.videoNotes), /other\.mp4 in .* was not found on this computer/);
     // The output names the labels file that was chosen from the archive.
-    match(job.notes[0] ?? "", /^Package .*fly\.zip \(job\/labels\.slp\): /);
+    match(notesOf(job), /^Labels .*fly\.zip \(job\/labels\.slp\): /);
     ok(existsSync(job.packagePath));
     await job[Symbol.asyncDispose]();
     equal(existsSync(job.packagePath), false);
@@ -211,7 +211,7 @@ Deno.test("a training resumes from a checkpoint of earlier results, with a note"
     ok(job.spec.kind === "train" && job.spec.runner === "sleap-nn");
     equal(job.spec["resume_ckpt"], "resume/checkpoint.ckpt");
     deepEqual(job.others, [{ path: "resume/checkpoint.ckpt", local: join(run, "best.ckpt") }]);
-    match(job.notes.join("\n"), /Resuming from .*best\.ckpt/);
+    match(notesOf(job), /Resuming from .*best\.ckpt/);
     await Deno.mkdir(join(folder, "results", "other"));
     await Deno.writeTextFile(join(folder, "results", "other", "best.ckpt"), "weights");
     await rejects(prepareTraining(flags), isUsageError(3, /contains several models.*fly.*other/));

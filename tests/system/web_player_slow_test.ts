@@ -314,18 +314,18 @@ Deno.test({
       });
 
       await open("day1");
-      await browser.sees("Tasks", "long.mp4");
+      await browser.sees("Videos", "long.mp4");
       const id = page.url().split("/").at(-1) ?? "";
       const batch = `/jobs/${id}`;
 
       await test.step("a batch is sorted by its flags, or by score", async () => {
         const names = () => page.locator("#tasks a").allTextContents();
-        await browser.sees("Tasks", /2 of 4 flagged.*blank.*no flags.*not measured/);
+        await browser.sees("Videos", /2 of 4 flagged.*blank.*no flags.*not measured/);
         deepEqual(await names(), ["broken.mp4", HOSTILE, "clean.mp4", "long.mp4"]);
-        await browser.sees("Tasks", "Accuracy itself is not checked");
+        await browser.sees("Videos", "Accuracy itself is not checked");
         await inspect("quality");
         await page.getByLabel("Order").selectOption("Lowest score first");
-        await browser.sees("Tasks", /Details\s*clean.mp4done0.800.*onerror.*done, flagged0.900/);
+        await browser.sees("Videos", /Details\s*clean.mp4done0.800.*onerror.*done, flagged0.900/);
       });
 
       await test.step("picture and skeletons agree despite dropped frames and wide pixels", async () => {
@@ -479,7 +479,7 @@ Deno.test({
           (request) => windows.push(.../(?<=poses\/)\d+/.exec(request.url()) ?? []),
         );
         await page.goto(own.at(batch));
-        await browser.sees("Tasks", "2 of 4 flagged");
+        await browser.sees("Videos", "2 of 4 flagged");
         await open("long.mp4");
         await browser.sees("Predictions", "Skeletons only. This browser cannot decode the video");
         await goTo(LONG_FRAMES - 10);
@@ -540,7 +540,7 @@ Deno.test({
       await test.step("possible swaps are counted with their share of frames, but flag nothing", async () => {
         await page.goto(own.at(batch));
         await browser.sees(
-          "Tasks",
+          "Videos",
           /Possible swaps.*clean.mp4done0.800.*417%.*no flags.*not flags/,
         );
         await open("clean.mp4");
@@ -608,8 +608,8 @@ Deno.test({
 
       await test.step("the player leads to the next video of the searched and sorted table", async () => {
         await page.goto(own.at(batch));
-        await browser.sees("Tasks", "2 of 4 flagged");
-        await page.getByLabel("Search tasks").fill("done");
+        await browser.sees("Videos", "2 of 4 flagged");
+        await page.getByLabel("Search videos").fill("done");
         for (let clicks = 0; clicks < 2; clicks++) await click("Input");
         deepEqual(await page.locator("#tasks a").allTextContents(), [
           "long.mp4",
@@ -623,7 +623,7 @@ Deno.test({
 
       await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {
         await page.goto(remote.at(batch));
-        await browser.sees("Tasks", /2 of 4 flagged.*blank/);
+        await browser.sees("Videos", /2 of 4 flagged.*blank/);
         const { name, bytes } = await save("All results");
         const files = await unzip(bytes);
         equal(name, "day1.zip");

@@ -270,7 +270,7 @@ Deno.test({
 
       const openVideo = async (name: string) => {
         // The rows move once their quality is known.
-        await browser.sees("Tasks", "flagged");
+        await browser.sees("Videos", "flagged");
         await page.getByRole("link", { name }).click();
       };
       await test.step("a batch lists its tasks, with a failure's cause and a video's poses", async () => {
@@ -281,7 +281,8 @@ Deno.test({
         await lab.start([...track, "--run-name", "day1"]).exited(HANG_MS);
         await page.goto(own.at("/"));
         await page.locator("#jobs").getByRole("link", { name: "day1" }).click();
-        await sees(/day1.*failed.*Modelresults.*1\/2 done, 1 failed.*Rerun failed tasks/);
+        await sees(/day1.*failed.*Modelresults.*1\/2 done, 1 failed.*Rerun failed/);
+        await page.getByRole("button", { name: "Show the log" }).click();
         await browser.sees("Log", "broken.mp4: Cannot read the video");
         await inspect("batch");
         await openVideo("broken.mp4");

@@ -1,12 +1,14 @@
 /** Resolves `--model` values that are not paths: `latest`, a run name, a job or a published name. */
 
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { findSimilar } from "@optique/core/suggestion";
 import { Failure } from "../../base/failure.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { type NoteListener, tellAll } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
 import { pathKind } from "../../os/folder_content.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import {
   isPublicationId,
@@ -15,7 +17,7 @@ import {
   PUBLISHED_STEPS_MAX,
 } from "../../protocol/job/publication.ts";
 import { asUsageError } from "../../requests/input_option.ts";
-import { isModelName } from "../../requests/named_files.ts";
+import { isModelName, needsLookup } from "../../requests/named_files.ts";
 import { hasProject } from "../../requests/result_place.ts";
 import {
   type ChosenModels,
@@ -44,7 +46,7 @@ export interface ModelSources {
   publishedModels(): Promise<readonly PublishedModel[]>;
   /** Returns why a training will deliver no more models, or `undefined` if it still may. */
   trainingFault(id: JobId): Promise<string | undefined>;
-  tell(note: string): void;
+  readonly tell: NoteListener;
 }
 
 interface Lookup extends ModelSources {
@@ -75,7 +77,7 @@ export async function chooseModels(
   const lookup = { ...sources, projects, runner, allowsHalf };
   const models: string[] = [];
   for (const text of texts) {
-    const chosen = isModelName(text) ? await chooseModel(text, lookup) : undefined;
+    const chosen = await needsLookup(text, runner) ? await chooseModel(text, lookup) : undefined;
     if (typeof chosen === "string") {
       if (texts.length === 1) return { models: [], after: chosen };
       throw new UsageError(
@@ -111,9 +113,11 @@ export async function requireLocalModel(
   const lookup = { ...sources, projects, allowsHalf: texts.length > 1 };
   const steps = new Map<string, ModelStep>();
   for (const text of texts) {
-    const found = isModelName(text)
-      ? await downloadedSteps(text, lookup)
+    const inFolder = isModelName(text)
+      ? []
       : await asUsageError(text, () => lookup.local.stepsIn(text));
+    const isName = inFolder.length === 0 && basename(text) === text;
+    const found = isName ? await downloadedSteps(text, lookup) : inFolder;
     if (found.length === 0) {
       throw badInput(`${text} is not a folder with a trained model. Check the path.`);
     }
@@ -163,7 +167,7 @@ async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | J
     if (own !== undefined && cause instanceof Failure && cause.kind === "no_worker") return [];
     if (own !== undefined) throw cause;
     throw new UsageError(
-      `The model folder ${text} does not exist, and published models cannot be listed: ${cause.message}`,
+      `${folderProblem(text)}, and published models cannot be listed: ${cause.message}`,
       { cause, kind: "bad_input" },
     );
   });
@@ -209,8 +213,10 @@ async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
       trainings: await local.trainings(project),
       allowsHalf,
       skippedRunner: skipsDemos ? demo.name : undefined,
+      isAlsoFolder: !isModelName(text),
+      showPath: shownPath,
     });
-    meaning.notes.forEach((note) => tell(note));
+    tellAll(meaning.notes, tell);
     if (meaning.type === "ambiguous") throw new UsageError(meaning.message);
     if (meaning.type !== "unknown") break;
   }
@@ -268,9 +274,15 @@ async function notFound(
   ];
   const [similar] = findSimilar(text.slice(0, 80), names, { maxDistance: 2 });
   return badInput(
-    `The model folder ${text} does not exist, and no model has that name. ` +
+    `${folderProblem(text)}, and no model has that name. ` +
       (similar ? `Did you mean \`${similar}\`?` : "Run `sleap-rtc models` to list them."),
   );
+}
+
+function folderProblem(text: string): string {
+  return isModelName(text)
+    ? `The model folder ${text} does not exist`
+    : `${text} contains no trained model`;
 }
 
 function badInput(message: string): UsageError {

@@ -70,6 +70,7 @@ export async function describeStep(
     validationFiles: error?.validation_files ?? [],
     testErrorMedianPx: metrics[0]?.test?.error_median_px ?? undefined,
     overlap: metrics[0]?.validation_overlap ?? "none",
+    unmatchedParts: errorMedianPx === undefined ? [] : unmatchedParts(metrics),
     isUnmeasured: !isDownload && metrics.length > 0 &&
       metrics.every((set) => foundNothing(set, jobId !== undefined)),
   };
@@ -104,6 +105,12 @@ async function stepOutcome(
   const last = await readLastEpoch(folder);
   if (last === undefined) return ofRun;
   return last.isDiverged ? "diverged" : ofRun === "diverged" ? "completed" : ofRun;
+}
+
+function unmatchedParts([first, ...others]: readonly ModelMetrics[]): string[] {
+  return (first?.unmatched_parts ?? []).filter((part) =>
+    others.every((set) => set.unmatched_parts.includes(part))
+  );
 }
 
 /** @param isFromJob Workers always evaluate, whereas a copied model may just lack the files. */

@@ -259,6 +259,8 @@ export interface PublicModel {
   readonly validationFiles: readonly string[];
   /** Its median error on the test labels of its configuration. A published model has none. */
   readonly testErrorMedianPx?: number | undefined;
+  /** The body parts that its error leaves out, because they were never found or not labelled. */
+  readonly unmatchedParts?: readonly string[] | undefined;
   /** Sentences that say why its error is too good or missing. */
   readonly warnings: readonly string[];
   /** Its folders on this computer. A published model has none. */

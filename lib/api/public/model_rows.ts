@@ -19,6 +19,7 @@ export function localRow(model: LocalModel): PublicModel {
     validationFrames: model.validationFrames,
     validationFiles: model.validationFiles,
     testErrorMedianPx: model.testErrorMedianPx,
+    unmatchedParts: steps.at(-1)?.unmatchedParts,
     warnings: modelWarnings(model),
     folders: steps.map(({ folder }) => folder),
     problem: modelFault(model),

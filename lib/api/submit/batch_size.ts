@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
+import { detail, notice, type UserNote } from "../../base/note.ts";
 import { count, formatBytes } from "../../base/text/amount.ts";
 import { constraintsOf, type JobRequest } from "../../client/job/job_request.ts";
 import { needsOf } from "../../client/job/worker_choice.ts";
@@ -92,21 +93,29 @@ export function batchSizeText(
   return `Total size: ${total} (${inputs})`;
 }
 
-/** Returns the sentence that says whether this computer must stay on. */
-export function keepingText(size: BatchSize, spaces: readonly KeeperSpace[]): string {
+/** Returns the note that says whether this computer must stay on. */
+export function keepingNote(size: BatchSize, spaces: readonly KeeperSpace[]): UserNote {
   const [best] = spaces.toSorted((a, b) => keptShare(size, b.report) - keptShare(size, a.report));
-  if (best === undefined) return "No worker can keep this batch now. Keep this computer on.";
+  if (best === undefined) {
+    return notice("No worker can keep this batch now. Keep this computer on.");
+  }
   const [name, share] = [workerName(best.worker), keptShare(size, best.report)];
   if (share >= 1) {
     return size.isPartial
-      ? `${name} has space for the labels files. The size of their videos is not known yet, ` +
-        "so keep this computer on until the last file is uploaded."
-      : `${name} has space for the whole batch. You can switch this computer off after the last upload.`;
+      ? notice(
+        `${name} has space for the labels files. The size of their videos is not known yet, ` +
+          "so keep this computer on until the last file is uploaded.",
+      )
+      : detail(
+        `${name} has space for the whole batch. You can switch this computer off after the last upload.`,
+      );
   }
-  return `No worker has space for the whole batch: ${name} can take ${
-    formatBytes(keepableBytes(best.report))
-  }, about ${count(Math.floor(share * size.videos), "video")}. Keep this computer on: it ` +
-    "uploads the rest as videos finish.";
+  return notice(
+    `No worker has space for the whole batch: ${name} can take ${
+      formatBytes(keepableBytes(best.report))
+    }, about ${count(Math.floor(share * size.videos), "video")}. Keep this computer on: it ` +
+      "uploads the rest as videos finish.",
+  );
 }
 
 /** Videos on a mount that the worker can read take none of its space. */

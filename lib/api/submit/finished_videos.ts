@@ -1,10 +1,12 @@
 /** Checks the existing predictions of a batch, and repeats a check only if one of its files has changed. */
 
 import { dirname, join, resolve } from "node:path";
+import { someNames } from "../../base/text/name_list.ts";
 import { PROVENANCE_NAME, provenancePathOf } from "../../client/job/provenance.ts";
 import { localFiles, resultOptions } from "../../client/job/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { FOLDER_VIDEO } from "../../requests/folder_contents.ts";
 import type { PreparedJob } from "../../requests/input_option.ts";
@@ -60,6 +62,7 @@ export async function checkFinished(
     plan.context.tell(`Checking existing predictions: ${progress}`);
     known.save();
   };
+  const kept: { readonly predictions: string; readonly warning: string }[] = [];
   for await (const [, video] of withScanProgress(videos, signal, report)) {
     const { predictions } = video.place;
     if (video.place instanceof ExportPlace) {
@@ -71,9 +74,18 @@ export async function checkFinished(
     const { count } = known.get(predictions, fileStampSync(predictions));
     counts.set(video, count ?? await earlier.count(predictions));
     const warning = await verify(video, plan, earlier, isPlain(video) ? common : undefined);
-    if (warning !== undefined && plan.description.resume) plan.context.tell(warning);
+    if (warning !== undefined && plan.description.resume) kept.push({ predictions, warning });
+  }
+  if (kept.length > 1) plan.context.tell(keptText(kept.map(({ predictions }) => predictions)));
+  for (const { warning } of kept) {
+    plan.context.tell(warning, kept.length > 1 ? "detail" : undefined);
   }
   return counts;
+}
+
+function keptText(files: readonly string[]): string {
+  return `Keeping ${files.length} files that were edited after their download, or have no provenance ` +
+    `record to check their model and options: ${someNames(files.map(shownPath))}`;
 }
 
 async function verify(

@@ -4,6 +4,7 @@
  */
 
 import { basename } from "node:path";
+import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { inputFiles, type JobRequest } from "../../client/job/job_request.ts";
@@ -32,7 +33,7 @@ import {
   askKeeperSpace,
   type BatchSize,
   batchSizeText,
-  keepingText,
+  keepingNote,
   measureBatch,
 } from "./batch_size.ts";
 
@@ -89,12 +90,11 @@ export async function preparePlan(
     return { ...prepared, lock, [Symbol.asyncDispose]: dispose };
   }
   const { job, place, context, options, earlyDigest, description } = plan;
-  for (const note of [...job.notes, ...await lowSpaceWarning(place.outputFolder)]) {
-    context.tell(note);
-  }
+  tellAll(job.notes, context.tell);
+  for (const warning of await lowSpaceWarning(place.outputFolder)) context.tell(warning);
   if (description?.kind === "track") {
     const name = job.unpacked ? basename(job.packagePath) : job.packagePath;
-    (await retrackingWarnings(job, name)).forEach((note) => context.tell(note));
+    tellAll(await retrackingWarnings(job, name), context.tell);
   }
   const given = { ...context, earlyDigest, ...place };
   await warnOfLinkedInputs(buildRequest(options, job, given), context.tell);
@@ -104,7 +104,7 @@ export async function preparePlan(
 /** Names the editable inputs that are too large for workers to copy from their mount. */
 export async function warnOfLinkedInputs(
   request: Pick<JobRequest, "spec" | "packagePath" | "others" | "mounts" | "isFresh">,
-  tell: (note: string) => void,
+  tell: NoteListener,
 ): Promise<void> {
   const { mounts, isFresh } = request;
   if (isFresh || !mounts?.labels.length) return;
@@ -119,6 +119,7 @@ export async function warnOfLinkedInputs(
   tell(
     `Do not change ${largest.local}${more} until the job has finished. Workers read large files ` +
       "directly from the mount. To upload a copy instead, add --no-cache.",
+    "linked_input",
   );
 }
 
@@ -148,14 +149,14 @@ export async function prepareBatch(
   const noun = videos.some(({ file }) => /\.slp$/i.test(file)) ? "file" : "video";
   // A bad model or option is reported before anything is sent.
   await using job = await prepareInput(plan, first.file, `${count(videos.length, noun)}${rest}`);
-  job.notes.forEach((note) => context.tell(note));
+  tellAll(job.notes, context.tell);
   const unsubmitted = open.filter(({ earlier }) => earlier === undefined);
   if (unsubmitted.length === 0) return prepared;
   const sharedBytes = await totalBytes(job.others.map(({ local }) => local));
   const isPartial = (job.videos ?? []).some(({ isNeeded }) => isNeeded || !isExportOnly);
   const size = await measureBatch(unsubmitted, { sharedBytes, isPartial }, context.mounts);
   const hasModels = job.after === undefined && plan.modelFolders.length > 0;
-  context.tell(batchSizeText(size, hasModels, isExportOnly && "file"));
+  context.tell(batchSizeText(size, hasModels, isExportOnly && "file"), "detail");
   const request = buildRequest(description, job, { ...context, outputFolder: first.place.folder });
   return { ...prepared, unsubmitted: { size, request } };
 }
@@ -175,7 +176,8 @@ export async function tellKeeping(
 ): Promise<void> {
   if (plan.videos === undefined || plan.unsubmitted === undefined) return;
   const { size, request } = plan.unsubmitted;
-  plan.context.tell(keepingText(size, await askKeeperSpace(size, request, keeper, signal)));
+  const { text, kind } = keepingNote(size, await askKeeperSpace(size, request, keeper, signal));
+  plan.context.tell(text, kind);
 }
 
 /**
@@ -187,15 +189,15 @@ export async function requestOfInput(
   plan: PreparedPlan,
   input: number,
   options: LinkedOptions,
-  tell: (note: string) => void,
+  tell: NoteListener,
 ): Promise<PreparedRequest> {
   if (plan.videos === undefined) return planOfRequest(plan.request);
   const { description, context, videos: { [input]: video }, shared } = plan;
   if (video === undefined) throw new RangeError(`The batch has no video ${input}`);
   await using made = new AsyncDisposableStack();
   const job = made.use(await prepareInput(plan, video.file));
-  job.videoNotes?.forEach((note) => tell(note));
-  (await retrackingWarnings(job, video.file)).forEach((note) => tell(note));
+  job.videoNotes?.forEach((note) => tell(note, "video_lookup"));
+  tellAll(await retrackingWarnings(job, video.file), tell);
   // Suppress the notes on how each input is uploaded, which would flood a large batch's output.
   const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));

@@ -8,6 +8,7 @@ import { dirname, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import type { NoteListener } from "../../base/note.ts";
 import { withEarlyBytes } from "../../client/job/early_upload.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
 import { InputReading } from "../../client/job/input_reading.ts";
@@ -179,7 +180,7 @@ export class JobSubmitter {
     const { keeper } = context;
     const watch = (event: SubmissionEvent) => delivery.watch(input, event);
     await using made = new AsyncDisposableStack();
-    const tell = (note: string) => delivery.watch(input, { type: "note", note });
+    const tell: NoteListener = (note, kind) => delivery.watch(input, { type: "note", note, kind });
     const options = { ...context.options, signal };
     const prepared = made.use(await requestOfInput(this.plan, input, options, tell));
     const { worker, ...given } = prepared.request;

@@ -1,6 +1,7 @@
 /** Defines the one stream of events of any job, and the view of a video that they update. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
+import type { NoteKind } from "../../base/note.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
 import type { FinishedRun } from "../../client/job/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
@@ -49,6 +50,7 @@ export type ObservedEvent =
 /** A remark for the user, such as an outage or a substituted video. */
 export interface Note {
   readonly type: "note";
+  readonly kind?: NoteKind | undefined;
   readonly note: string;
 }
 

@@ -3,6 +3,7 @@
 import { dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
+import type { NoteListener } from "../../base/note.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
@@ -79,8 +80,8 @@ export async function awaitWatchPlan(
     if (await isWrongName(folder, guard)) throw notAFolder(folder);
   }
   const told = new Set<string>();
-  const tell = (note: string) => {
-    if (!told.has(note)) context.tell(note);
+  const tell: NoteListener = (note, kind) => {
+    if (!told.has(note)) context.tell(note, kind);
     told.add(note);
   };
   for (let retryMs = SECOND_MS;; retryMs = Math.min(2 * retryMs, START_RETRY_MS_MAX)) {

@@ -2,11 +2,13 @@
 
 import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
+import type { NoteKind } from "../../base/note.ts";
 import type { Clock } from "../../base/time.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { isNotice } from "../../sleap/runner/stage_title.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";
+import { pathStyle, showsDetails } from "../terminal/output_style.ts";
 import { liveBatchLines, plainBatchLines } from "./batch_display.ts";
 import { batchEventJson, predictedJson } from "./batch_json.ts";
 import {
@@ -15,6 +17,7 @@ import {
   type VideoProgress,
   withVideos,
 } from "./batch_progress.ts";
+import { RepeatedNotes } from "./repeated_notes.ts";
 
 export interface BatchScreenOptions {
   readonly json: boolean;
@@ -28,6 +31,7 @@ export class BatchScreen {
   readonly #io: Io;
   readonly #options: BatchScreenOptions;
   readonly #area: LiveArea | undefined;
+  readonly #repeats = new RepeatedNotes();
   #view: BatchProgress;
 
   constructor(io: Io, options: BatchScreenOptions) {
@@ -59,10 +63,10 @@ export class BatchScreen {
       return;
     }
     if (task === undefined) return;
-    if (event.type === "note") return this.#note(task.name, event.note);
+    if (event.type === "note") return this.#note(task.name, event.note, event.kind);
     this.#view = advanceBatch(this.#view, task, event, clock.now());
     if (json) return this.#io.out(jsonText(batchEventJson(event, task)));
-    const lines = plainBatchLines(event, task.name, this.#view);
+    const lines = plainBatchLines(event, pathStyle(this.#io)(task.name), this.#view);
     if (event.type === "output") {
       const { text, isOfWorker } = event;
       if (isOfWorker || isNotice(event)) return this.#note(task.name, text);
@@ -77,19 +81,27 @@ export class BatchScreen {
 
   #printSubmitted(jobId: JobId): void {
     if (this.#options.json) this.#io.out(jsonText({ event: "submitted", job_id: jobId }));
-    else if (this.#area === undefined) this.#io.err(`Submitting the batch as ${jobId}`);
-    else this.#area.print(`Submitting the batch as ${jobId}`);
+    else this.#print(`Submitting the batch as ${jobId}`);
   }
 
   /** Prints a remark about one input, such as a substituted video. */
-  #note(name: string, text: string): void {
-    const line = cleanText(`${name}: ${text}`);
+  #note(video: string, text: string, kind?: NoteKind): void {
+    const name = pathStyle(this.#io)(video);
+    if (
+      showsDetails(this.#io, this.#options.verbose) || !this.#repeats.isRepeat(name, text, kind)
+    ) {
+      this.#print(cleanText(`${name}: ${text}`));
+    }
+  }
+
+  #print(line: string): void {
     if (this.#area === undefined) this.#io.err(line);
     else this.#area.print(line);
   }
 
   /** Draws the final state. Call it before printing anything else. */
   close(): void {
+    for (const line of this.#repeats.takeLines()) this.#print(cleanText(line));
     this.#area?.close();
   }
 }

@@ -3,7 +3,6 @@
 import { basename, dirname, resolve } from "node:path";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { BatchQuality, BatchResult } from "../../api/view/follow_result.ts";
-import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
@@ -14,18 +13,19 @@ import {
   foundText,
   foundWarnings,
   joinCounts,
+  sharedWarnings,
 } from "../../sleap/labels/prediction_summary.ts";
 import { isAnyMeasured, qualityJson } from "../../sleap/quality/quality_table.ts";
 import { flagKinds } from "../../sleap/quality/video_quality.ts";
 import { missingExports } from "../../sleap/runner/warning_outcome.ts";
-import type { Io } from "../terminal/io.ts";
+import type { Io, Writers } from "../terminal/io.ts";
+import { fullPath, type PathStyle, pathStyle } from "../terminal/output_style.ts";
 import { accuracyLines } from "../view/metrics_text.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
 import { type Column, tableLines } from "../view/table.ts";
+import { failureLines, namesOf } from "../view/video_list.ts";
 import type { VideoProgress } from "./batch_progress.ts";
 
-/** Maximum number of videos named in one sentence. The table lists them all. */
-const NAMED_MAX = 5;
 /** Maximum number of warnings of one kind to list. */
 const WARNINGS_MAX = 10;
 
@@ -44,12 +44,10 @@ const COLUMNS: readonly Column<BatchVideoView>[] = [
     cell: ({ found }) => `${found?.frames ?? "-"}`,
   },
   { head: "TRACKS", droppedAt: 0, align: "right", cell: ({ found }) => `${found?.tracks ?? "-"}` },
-  { head: "PREDICTIONS", droppedAt: 1, cell: predictionsText },
 ];
 
 const EXPORT_COLUMNS: readonly Column<BatchVideoView>[] = [
   { head: "FILE", droppedAt: 0, cell: ({ name }) => name },
-  { head: "EXPORTS", droppedAt: 1, cell: predictionsText },
 ];
 
 /** Returns whether a batch exports existing files, and predicts nothing. */
@@ -72,20 +70,26 @@ export function printBatchSummary(
   io: Io,
   rows: BatchQuality["rows"] = [],
 ): void {
-  const table = (isExport(videos) ? EXPORT_COLUMNS : COLUMNS).toSpliced(
-    -1,
-    0,
+  const showPath = pathStyle(io);
+  const table: Column<BatchVideoView>[] = [
+    ...isExport(videos) ? EXPORT_COLUMNS : COLUMNS,
     ...flagColumns(rows),
-  );
+    {
+      head: isExport(videos) ? "EXPORTS" : "PREDICTIONS",
+      droppedAt: 1,
+      cell: (video) => predictionsText(video, showPath),
+    },
+  ];
   // Paths are only truncated on a terminal.
   const columns = io.isTerminal ? io.columns : Infinity;
-  for (const line of tableLines(videos, table, { columns, isColored: io.isColored })) {
+  const shown = videos.map((video) => ({ ...video, name: showPath(video.name) }));
+  for (const line of tableLines(shown, table, { columns, isColored: io.isColored })) {
     io.out(line);
   }
   for (const { accuracy } of videos) {
-    for (const line of accuracy ? accuracyLines(accuracy) : []) io.err(cleanText(line));
+    for (const line of accuracy ? accuracyLines(accuracy, showPath) : []) io.err(cleanText(line));
   }
-  const empty = videos.filter(({ found }) => found?.animals === 0);
+  const empty = shown.filter(({ found }) => found?.animals === 0);
   if (empty.length > 0 && !isExport(videos)) {
     io.err(
       `No animals were found in ${namesOf(empty)}. ` +
@@ -93,16 +97,16 @@ export function printBatchSummary(
     );
   }
   const unlisted = new Set(videos.filter(({ studyWarning }) => studyWarning).slice(WARNINGS_MAX));
-  for (const warning of batchWarnings(videos, unlisted)) io.err(warning);
+  for (const warning of [...studyWarnings(videos, unlisted), ...groupedWarnings(shown)]) {
+    io.err(warning);
+  }
   if (unlisted.size > 0) {
     io.err(
       `Files or exports are out of date for ${count(unlisted.size, "more video")}. ` +
         "See the last columns of the quality table, or add --json.",
     );
   }
-  for (const { name, error, state } of videos) {
-    if (state === "failed") io.err(`${cleanText(name)}: ${cleanText(errorMessage(error))}`);
-  }
+  for (const line of failureLines(shown)) io.err(line);
 }
 
 /** Names the flagged videos, or prints the `quality` event if any video was measured. */
@@ -112,14 +116,15 @@ export function printBatchQuality(
     readonly videos?: readonly BatchVideoView[];
   },
   isJson: boolean,
-  io: Pick<Io, "out" | "err">,
+  io: Writers,
 ): void {
   const { rows, file, studyFile, advice, jobId, videos = [] } = quality;
   if (!isJson) {
-    const hasAccuracy = videos.length > 0 && videos.every(({ accuracy }) => accuracy);
-    const options = { file: studyFile ?? file, jobId, isExport: isExport(videos), hasAccuracy };
+    const showPath = pathStyle(io);
+    const found = videos.flatMap(({ found }) => found ?? []);
+    const options = { file: studyFile ?? file, jobId, isExport: isExport(videos), found, showPath };
     [
-      ...qualityLines(rows, options),
+      ...qualityLines(rows.map((row) => ({ ...row, video: showPath(row.video) })), options),
       ...advice ? [advice] : [],
     ]
       .forEach((line) => io.err(line));
@@ -133,11 +138,13 @@ export function printBatchQuality(
 export function batchReport(
   videos: readonly BatchVideoView[],
   isJson: boolean,
-  { exports = [], earlierJobId }: Pick<BatchResult, "exports" | "earlierJobId"> = {},
+  { exports = [], earlierJobId, showPath = fullPath }:
+    & Pick<BatchResult, "exports" | "earlierJobId">
+    & { readonly showPath?: PathStyle } = {},
 ): string {
   const found = joinCounts(videos.flatMap(({ found }) => found ?? []));
-  const warnings = batchWarnings(videos);
   if (isJson) {
+    const warnings = jsonWarnings(videos);
     const counts = { videos: videos.length, ...foundJson(found) };
     return jsonText({
       event: "done",
@@ -150,7 +157,7 @@ export function batchReport(
   }
   const folders = new Set(
     videos.flatMap(({ predictions, exports = [predictions] }) => exports).map((path) =>
-      dirname(path)
+      showPath(dirname(path))
     ),
   );
   const place = folders.size === 1 ? [...folders][0] : `${folders.size} folders`;
@@ -174,30 +181,46 @@ export function batchNotice(
 }
 
 /** @param unlisted The videos whose `studyWarning` is left out. */
-function batchWarnings(
+function studyWarnings(
   videos: readonly BatchVideoView[],
-  unlisted?: ReadonlySet<BatchVideoView>,
+  unlisted: ReadonlySet<BatchVideoView>,
 ): string[] {
-  const saved = videos.flatMap((video) =>
-    (video.warnings ?? []).filter((warning) =>
-      !unlisted?.has(video) || warning !== video.studyWarning
-    )
-      .map((warning) => `${cleanText(video.name)}: ${warning}`)
-  );
-  return [...saved, ...predictionWarnings(videos)];
+  return videos.filter((video) => video.studyWarning && !unlisted.has(video))
+    .map(({ name, studyWarning }) => `${cleanText(name)}: ${studyWarning}`);
 }
 
-/** Returns each distinct warning with the videos that it applies to. */
+/** Returns one line for each warning but `studyWarning`, with the videos that it applies to. */
+function groupedWarnings(videos: readonly BatchVideoView[]): string[] {
+  const saved = videos.flatMap((video) =>
+    (video.warnings ?? []).filter((text) => text !== video.studyWarning).map((text) => ({
+      text,
+      video,
+    }))
+  );
+  const lines = [...Map.groupBy(saved, ({ text }) => text)]
+    .map(([text, same]) => `${namesOf(same.map(({ video }) => video))}: ${text}`);
+  return [...lines, ...predictionWarnings(videos)];
+}
+
 function predictionWarnings(videos: readonly BatchVideoView[]): string[] {
+  return sharedWarnings(videos).map(({ videos, text }) => `${namesOf(videos)}: ${cleanText(text)}`);
+}
+
+/** Returns the `warnings` of the `done` event, which lists each video's own. */
+function jsonWarnings(videos: readonly BatchVideoView[]): string[] {
+  const saved = videos.flatMap(({ name, warnings = [] }) =>
+    warnings.map((warning) => `${cleanText(name)}: ${warning}`)
+  );
   const all = videos.flatMap((video) =>
     (video.found ? foundWarnings(video.found) : []).map((text) => ({ text, video }))
   );
   const lines = [...Map.groupBy(all, ({ text }) => text)]
     .toSorted(([, one], [, other]) => other.length - one.length)
     .map(([text, same]) => `${namesOf(same.map(({ video }) => video))}: ${cleanText(text)}`);
-  if (lines.length <= WARNINGS_MAX) return lines;
+  if (lines.length <= WARNINGS_MAX) return [...saved, ...lines];
   const more = count(lines.length - WARNINGS_MAX, "more warning");
   return [
+    ...saved,
     ...lines.slice(0, WARNINGS_MAX),
     `${more}. To see them, run \`sleap-rtc results JOB --json\`.`,
   ];
@@ -280,12 +303,12 @@ export function printBatchDetached(
   );
 }
 
-function predictionsText({ state, predictions, exports }: BatchVideoView): string {
-  if (state === "succeeded") return exports?.map((path) => basename(path)).join(" ") ?? predictions;
+function predictionsText(
+  { state, predictions, exports }: BatchVideoView,
+  showPath: PathStyle,
+): string {
+  if (state === "succeeded") {
+    return exports?.map((path) => basename(path)).join(" ") ?? showPath(predictions);
+  }
   return state === "failed" ? "failed" : "not started";
-}
-
-function namesOf(videos: readonly BatchVideoView[]): string {
-  const names = videos.slice(0, NAMED_MAX).map(({ name }) => cleanText(name)).join(", ");
-  return videos.length > NAMED_MAX ? `${names} and ${videos.length - NAMED_MAX} more` : names;
 }

@@ -15,7 +15,7 @@ export const COMMON_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     "--model",
     "--after",
     "--tracking",
-    "--max-instances",
+    "--max-tracks",
     "--export",
     "--frames",
     "--resume",

@@ -135,7 +135,7 @@ export class DemoTraining {
     if (request.file === undefined) narrator.command(`sleap-rtc demo --sample ${name}`);
     narrator.command(`sleap-rtc train ${request.file ?? name} --runner demo --epochs ${EPOCHS}`);
     const info = `${count(labelledFrames, "labelled frame")}, ${count(nodes.length, "keypoint")}`;
-    narrator.say(`Package ${name}: ${info}, ${formatBytes(bytes)}`);
+    narrator.say(`Labels ${name}: ${info}, ${formatBytes(bytes)}`);
     return path;
   }
 
@@ -145,6 +145,7 @@ export class DemoTraining {
     const screen = new JobScreen(io, {
       json: false,
       clock: systemClock,
+      showsSteps: true,
       ...(request.verbose ? { isVerbose: true } : { epochStep: EPOCH_STEP }),
     });
     try {

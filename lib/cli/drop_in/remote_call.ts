@@ -80,7 +80,8 @@ export async function runInRoom(line: CalledLine, io: Io): Promise<number> {
     const call = await callOf(line, flags.gpus);
     for (const warning of call.warnings ?? []) trainer.io.err(warning);
     requireOneWait(flags);
-    const context = await planContext(flags, trainer.io);
+    // The drop-in prints the trainer's whole output, so it is never quiet.
+    const context = await planContext(flags, trainer.io, true);
     const maps = mapsOf(flags.maps);
     await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
       prepare: () => call.prepare([...maps, ...context.maps]),

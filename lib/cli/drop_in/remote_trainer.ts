@@ -34,6 +34,7 @@ import { Detachment } from "../job/detachment.ts";
 import { printMissingVideos } from "../job/job_screens.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io, Writers } from "../terminal/io.ts";
+import { fullPath } from "../terminal/output_style.ts";
 import { plainLines } from "../view/job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS, type JobProgress } from "../view/job_progress.ts";
 import { GUI_VARIABLE, GuiChannel } from "./gui_channel.ts";
@@ -168,7 +169,7 @@ export class RemoteTrainer {
     if (event.type === "output" && event.isOfWorker !== true) {
       this.#streams[event.stream === "stdout" ? "out" : "err"](printable(event.text));
     } else if (event.type !== "epoch") {
-      const style = { isVerbose: false, epochStep: 1 };
+      const style = { isVerbose: false, showsSteps: true, epochStep: 1, showPath: fullPath };
       for (const line of plainLines(before, event, this.#view, style)) this.io.err(line);
     }
   }

@@ -7,6 +7,7 @@ import { path } from "@optique/run/valueparser";
 import type { LocalModels } from "../../api/models/local_models.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
+import type { NoteListener } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
@@ -21,6 +22,7 @@ import { rtcOption } from "../option/rtc_option.ts";
 import { gpuMemoryValue, typedValue, wordValue } from "../option/typed_value.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
+import { printDetail } from "../terminal/output_style.ts";
 import { dryRunReport } from "../view/dry_run.ts";
 import { reattachOption, requireNewFolder } from "./job_option.ts";
 import { type JobSessionFlags, withRoom } from "./job_session.ts";
@@ -147,15 +149,21 @@ export function sendPlanned(
 /**
  * Loads the settings for planning a job, such as mounts and path maps.
  *
+ * @param isVerbose Whether to print the notes that need no action.
  * @throws {ConfigError} If a setting is invalid.
  */
-export async function planContext(flags: SubmissionFlags, io: Io): Promise<PlanContext> {
+export async function planContext(
+  flags: SubmissionFlags,
+  io: Io,
+  isVerbose = flags.verbose || flags.dryRun,
+): Promise<PlanContext> {
   const { mounts = [] } = flags;
   const { loadConfig } = await import("../../settings/config.ts");
   const { openMounts } = await import("../../files/mounts/configured_mounts.ts");
   const mounted = { "worker.mounts": { value: mountsOf(mounts), from: "--mount" } };
   const settings = await loadConfig(mounts.length === 0 ? {} : mounted, io.env);
-  const tell = (note: string) => io.err(cleanText(note));
+  const tell: NoteListener = (note, kind) =>
+    kind === "detail" ? printDetail(cleanText(note), isVerbose, io) : io.err(cleanText(note));
   const ask = <T>(query: (room: Room) => Promise<T>) =>
     withRoom({ ...flags, keepsRights: true }, io, query);
   return {

@@ -25,9 +25,11 @@ import { marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { printBatchQuality } from "../batch/batch_summary.ts";
 import type { Io, Writers } from "../terminal/io.ts";
+import { type PathStyle, pathStyle, showsDetails } from "../terminal/output_style.ts";
 import { jobReport, type Measured, trainingLine } from "../view/job_report.ts";
 import { accuracyLines, metricsLines } from "../view/metrics_text.ts";
 import { flaggedLines, qualityLines } from "../view/quality_text.ts";
+import type { DisplayFlags } from "./job_screens.ts";
 import { viewingHints } from "./sleap_label.ts";
 
 const NO_ACCURACY = "The accuracy was not measured. That needs a worker newer than 0.4.0 and " +
@@ -58,9 +60,10 @@ export type ResultsReport = (
 export async function printResults<Result extends LocalResults>(
   result: Result,
   report: (result: Result & Measured, found: PredictionCount | undefined) => string,
-  isJson: boolean,
+  { json: isJson, verbose }: DisplayFlags,
   io: Writers,
 ): Promise<void> {
+  const showPath = pathStyle(io);
   const found = await countResultPredictions(result, io);
   const { readModelQuality } = await import("../../requests/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
@@ -90,13 +93,13 @@ export async function printResults<Result extends LocalResults>(
   const advice = found && trackAdvice(study, [found]);
   for (
     const line of [
-      ...pair.map(trainingLine),
+      ...showsDetails(io, verbose) ? pair.map(trainingLine) : [],
       ...metricsLines(metrics),
-      ...accuracy ? accuracyLines(accuracy) : [],
+      ...accuracy ? accuracyLines(accuracy, showPath) : [],
       ...await lacksAccuracy(result) ? [NO_ACCURACY] : [],
-      ...qualityLines(quality, { jobId: result.jobId, hasAccuracy: accuracy !== undefined }),
+      ...qualityLines(quality, { jobId: result.jobId, found: found ? [found] : [], showPath }),
       ...advice ? [advice] : [],
-      ...adviceLines(result, found),
+      ...adviceLines(result, found, showPath),
     ]
   ) {
     io.err(cleanText(line));
@@ -114,7 +117,7 @@ export function doneReporter(
       .join(" ");
     const summary = jobReport(result, false, found) + (lacks && `. ${lacks}`);
     io.reached?.({ standing: "done", jobId, folder, summary });
-    return jobReport(result, isJson, found);
+    return jobReport(result, isJson, found, pathStyle(io));
   };
 }
 
@@ -152,7 +155,11 @@ async function resultQuality(results: LocalResults, study: Study): Promise<Video
   return assessQuality([{ video: undefined, taskId: undefined, ...found }], study.ignoredFlags);
 }
 
-function adviceLines(results: LocalResults, found: PredictionCount | undefined): string[] {
+function adviceLines(
+  results: LocalResults,
+  found: PredictionCount | undefined,
+  showPath: PathStyle,
+): string[] {
   const { folder, files, isDiverged, missing } = results;
   const runs = files.filter(({ path }) => /(^|\/)offline-run-[^/]+\/run-[^/]+\.wandb$/.test(path));
   return [
@@ -164,9 +171,11 @@ function adviceLines(results: LocalResults, found: PredictionCount | undefined):
         "Train for more epochs, or run `sleap-rtc track` with a lower --peak-threshold " +
         "(default: 0.2).",
       ]
-      : viewingHints(results, results.state?.proofreading?.file)),
+      : viewingHints(results, results.state?.proofreading?.file, showPath)),
     ...runs.map(({ path }) =>
-      `To send the run to Weights & Biases: wandb sync ${shellWord(dirname(join(folder, path)))}`
+      `To send the run to Weights & Biases: wandb sync ${
+        shellWord(showPath(dirname(join(folder, path))))
+      }`
     ),
     ...(missing === undefined ? [] : [missingText(missing)]),
   ];

@@ -17,6 +17,7 @@ import {
 } from "../batch/batch_summary.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
+import { pathStyle } from "../terminal/output_style.ts";
 import type { Detachment } from "./detachment.ts";
 import { localJobsOf, requireNewFolder } from "./job_option.ts";
 import { type DisplayFlags, JobScreens } from "./job_screens.ts";
@@ -71,9 +72,10 @@ export async function showJob(
 export async function printJobEnd(
   id: JobId,
   end: FollowResult,
-  { json, report }: { readonly json: boolean; readonly report?: ResultsReport | undefined },
+  { json, verbose, report }: DisplayFlags & { readonly report?: ResultsReport | undefined },
   io: Io,
 ): Promise<number> {
+  const showPath = pathStyle(io);
   switch (end.type) {
     case "results": {
       const jobs = await localJobsOf(io);
@@ -85,7 +87,7 @@ export async function printJobEnd(
           state: await jobs.resultState(end.result),
         },
         report ?? doneReporter(json, io),
-        json,
+        { json, verbose },
         io,
       );
       return EXIT.ok;
@@ -105,15 +107,26 @@ export async function printJobEnd(
         summary: batchNotice(videos, quality?.rows),
         ...(jobId && { jobId }),
       });
-      io.out(batchReport(videos, json, end));
+      io.out(batchReport(videos, json, { ...end, showPath }));
       return EXIT.ok;
     }
     case "downloaded": {
       const { folder } = end;
-      const place = folder === undefined ? "were downloaded elsewhere" : `are in ${folder}`;
-      const summary = `Done: the results of ${id} ${place}`;
-      io.reached?.({ standing: "done", jobId: id, summary, ...(folder && { folder }) });
-      io.out(json ? jsonText({ event: "fetched", job_id: id, folder: folder ?? null }) : summary);
+      const summary = (path: string | undefined) =>
+        `Done: the results of ${id} ${
+          path === undefined ? "were downloaded elsewhere" : `are in ${path}`
+        }`;
+      io.reached?.({
+        standing: "done",
+        jobId: id,
+        summary: summary(folder),
+        ...(folder && { folder }),
+      });
+      io.out(
+        json
+          ? jsonText({ event: "fetched", job_id: id, folder: folder ?? null })
+          : summary(folder && showPath(folder)),
+      );
       return EXIT.ok;
     }
     default:

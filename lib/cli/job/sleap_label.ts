@@ -2,9 +2,11 @@
 
 import type { SavedResults } from "../../client/job/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
 import { findProgram } from "../../worker/trainer/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
+import type { PathStyle } from "../terminal/output_style.ts";
 
 /** Search locations for SLEAP itself, which a laptop may have without sleap-nn. */
 const SLEAP = {
@@ -19,10 +21,14 @@ const SLEAP = {
  *
  * @param proofread The file that counts after proofreading, in place of the first predictions.
  */
-export function viewingHints(results: SavedResults, proofread?: string | null): string[] {
+export function viewingHints(
+  results: SavedResults,
+  proofread?: string | null,
+  showPath: PathStyle = shownPath,
+): string[] {
   const files = predictionsIn(results);
   return (proofread ? files.with(0, proofread) : files).map((file) =>
-    `To view them in SLEAP: ${labelCommand(file)}`
+    `To view them in SLEAP: ${labelCommand(showPath(file))}`
   );
 }
 
@@ -37,7 +43,7 @@ export async function openInSleap(file: string, io: Io): Promise<void> {
   }
   const quiet = { stdin: "null", stdout: "null", stderr: "null" } as const;
   new Deno.Command(sleap, { args: ["label", file], detached: true, ...quiet }).spawn().unref();
-  io.err(`Opened in SLEAP: ${labelCommand(file)}`);
+  io.err(`Opened in SLEAP: ${labelCommand(shownPath(file))}`);
 }
 
 /** Returns the `sleap label` command, quoted for this platform's shell. */

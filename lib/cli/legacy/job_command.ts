@@ -138,7 +138,7 @@ async function runOnOld(
   });
   const folder = resolve(flags.output ?? place.outputFolder);
   await requireNewFolder(folder);
-  for (const note of job.notes) io.err(cleanText(note));
+  for (const { text } of job.notes) io.err(cleanText(text));
   io.err(`Using old worker ${worker}. Keep this command running: the job cannot be resumed.`);
   report({ event: "worker_chosen", worker });
   const files = await runOnOldWorker(job, {

@@ -18,6 +18,8 @@ export interface Writers {
   out(line: string): void;
   /** Writes a line of progress, a note or an error to standard error. */
   err(line: string): void;
+  /** Set for a detached job's log, which keeps every detail. */
+  readonly isLog?: true;
 }
 
 /** The latest state of a command's job, for notifications. */

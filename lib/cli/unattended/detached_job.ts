@@ -4,17 +4,17 @@ import type { Job } from "../../api/job.ts";
 import type { Room } from "../../api/room.ts";
 import type { BatchVideoView } from "../../api/view/job_event.ts";
 import type { FollowResult } from "../../api/view/follow_result.ts";
-import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { roomHints } from "../command/room_hint.ts";
 import { Detachment } from "../job/detachment.ts";
 import { type DisplayFlags, JobScreens } from "../job/job_screens.ts";
 import { printJobEnd } from "../job/shown_job.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Detacher, DownloadSubject, Io } from "../terminal/io.ts";
+import { failureLines } from "../view/video_list.ts";
 
 /** Extra work for the background process, besides downloading. */
 export type DetachedWork = Pick<DownloadSubject, "follow" | "isOutputShown">;
@@ -60,9 +60,7 @@ function reportUnsubmitted(
 ): number {
   const open = videos.filter(({ state }) => state !== "succeeded");
   const unsubmitted = open.length - taskIds.length;
-  for (const { name, state, error } of open) {
-    if (state === "failed") io.err(cleanText(`${name}: ${errorMessage(error)}`));
-  }
+  for (const line of failureLines(open)) io.err(line);
   if (unsubmitted > 0) {
     io.err(
       `${unsubmitted} of ${count(open.length, "video")} could not be submitted. ` +

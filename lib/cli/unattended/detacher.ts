@@ -4,6 +4,7 @@
  */
 
 import type { LogLevel } from "../../base/log.ts";
+import { detail, notice } from "../../base/note.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { installationFolder } from "../../settings/setting.ts";
@@ -13,7 +14,7 @@ import type { Detacher, Io } from "../terminal/io.ts";
 import { logIo, newLogName } from "./job_log.ts";
 import { backgroundPid, crashLogOf, keepBackground } from "../../downloader/launch.ts";
 import { PendingDownloads } from "../../downloader/pending_downloads.ts";
-import { handOverJson, handOverLines } from "./hand_over_text.ts";
+import { handOverJson, handOverNotes } from "./hand_over_text.ts";
 import { notifyTargets } from "./notifier.ts";
 
 /** The flags that the background process needs to know. */
@@ -70,17 +71,23 @@ export async function withDetacher(
     const info = { ...handOverJson(handOver), not_submitted: unsubmitted };
     const event = { event: "detached", job_id, standing, log: path, pid, ...info };
     io.out(flags.json ? jsonText(event) : job_id);
-    const lines = [
-      ...handOverLines(handOver),
-      pid === null
-        ? `The background process has stopped (see ${crashLogOf(downloads)}). ` +
-          "To restart it: sleap-rtc jobs"
-        : "The results will download in the background while this computer is on.",
-      `To watch the job, or to download its results after a restart: sleap-rtc follow ${job_id}`,
-      `To cancel it: sleap-rtc cancel ${job_id}`,
-      `Log: ${path}`,
+    const notes = [
+      ...handOverNotes(handOver),
+      notice(
+        pid === null
+          ? `The background process has stopped (see ${crashLogOf(downloads)}). ` +
+            "To restart it: sleap-rtc jobs"
+          : "The results will download in the background while this computer is on.",
+      ),
+      notice(
+        `To watch the job, or to download its results after a restart: sleap-rtc follow ${job_id}`,
+      ),
+      detail(`To cancel it: sleap-rtc cancel ${job_id}`),
+      detail(`Log: ${path}`),
     ];
-    for (const line of lines) io.err(withRoomFlags(line, flags));
+    for (const { text, kind } of notes) {
+      if (kind !== "detail" || flags.verbose) io.err(withRoomFlags(text, flags));
+    }
   };
 
   const both = (stream: "out" | "err") => (line: string) => {

@@ -33,5 +33,5 @@ export function logIo(path: string, io: Io): Io {
     }
   };
   const plain = { isTerminal: false, isErrTerminal: false, isColored: false };
-  return { ...io, ...plain, out: write, err: write };
+  return { ...io, ...plain, isLog: true, out: write, err: write };
 }

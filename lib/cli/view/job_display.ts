@@ -3,18 +3,21 @@
  * prints them.
  */
 
+import type { JobId } from "../../base/id.ts";
 import { bar, count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../client/job/event.ts";
 import { resumptionText } from "../../keeper/core/resumption_text.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";
+import type { PathStyle } from "../terminal/output_style.ts";
 import { hasLosses, type JobProgress } from "./job_progress.ts";
-import { linkingText, linkText, stallText } from "./link_text.ts";
+import { isSlowLink, linkingText, linkText, stallText } from "./link_text.ts";
 import { liveModelLines, plainModelLines } from "./model_lines.ts";
 import { plotLines } from "./plot.ts";
 import {
@@ -42,8 +45,11 @@ export interface LiveScreen {
 export interface PlainStyle {
   /** Whether to print the trainer's output too. It mostly repeats sleap-rtc's own lines. */
   readonly isVerbose: boolean;
+  /** Whether to print the steps that need no action, such as choosing a worker and connecting. */
+  readonly showsSteps: boolean;
   /** Print every Nth epoch, plus the first and the last. */
   readonly epochStep: number;
+  readonly showPath: PathStyle;
 }
 
 /** Fraction of the terminal's width that a bar takes, within the limits below. */
@@ -56,6 +62,15 @@ const PLOT_ROWS = 8;
 const OTHER_ROWS = 9;
 /** Rows reserved below the models, including the cursor's row. */
 const LATER_ROWS = 4;
+/** A smaller transfer takes seconds, so its progress counts as a routine step. */
+const LARGE_TRANSFER_BYTES = 10e6;
+const ROUTINE_EVENTS: ReadonlySet<SubmissionEvent["type"]> = new Set([
+  "worker_chosen",
+  "leased",
+  "handed_over",
+  "trained",
+  "saved",
+]);
 
 /** Returns the live display at `now`, fitted to the screen. */
 export function liveLines(view: JobProgress, screen: LiveScreen, now: Instant): string[] {
@@ -118,7 +133,7 @@ export function liveLines(view: JobProgress, screen: LiveScreen, now: Instant): 
   if (view.download !== undefined) {
     lines.push(label("results", transferText(view.download, barColumns, NOTHING_FETCHED)));
   }
-  if (view.saved !== undefined) lines.push(label("saved", savedText(view.saved)));
+  if (view.saved !== undefined) lines.push(label("saved", savedText(view.saved, shownPath)));
   return lines;
 }
 
@@ -127,8 +142,10 @@ export function plainLines(
   before: JobProgress,
   event: SubmissionEvent,
   after: JobProgress,
-  { isVerbose, epochStep }: PlainStyle,
+  style: PlainStyle,
 ): string[] {
+  if (!style.showsSteps && isRoutineStep(before, event)) return [];
+  const { isVerbose, epochStep, showPath } = style;
   switch (event.type) {
     case "reading":
       return before.reading === undefined
@@ -178,8 +195,10 @@ export function plainLines(
       if (event.resumed !== undefined) return failoverLines(event);
       return [
         event.epochsMax === undefined || after.models !== undefined
-          ? "Started"
-          : `Training started, at most ${count(event.epochsMax, "epoch")}`,
+          ? `Started: ${jobText(event.jobId, after)}`
+          : `Training started, at most ${count(event.epochsMax, "epoch")}: ${
+            jobText(event.jobId, after)
+          }`,
       ];
     case "epoch":
       return [
@@ -189,7 +208,10 @@ export function plainLines(
     case "output": {
       const lines = outputLines(event, isVerbose);
       if (lines.length > 0) return lines;
-      return [...framesLines(before.tracking, after.tracking), ...resultStageLines(before, after)];
+      return [
+        ...framesLines(before.tracking, after.tracking),
+        ...style.showsSteps ? resultStageLines(before, after) : [],
+      ];
     }
     case "worker_lost":
       if (before.lostForMs !== undefined) return [];
@@ -199,10 +221,29 @@ export function plainLines(
     case "downloaded":
       return stepLines("Downloaded", before.download, after.download, NOTHING_FETCHED);
     case "saved":
-      return [`Saved ${savedText(event)}`];
+      return [`Saved ${savedText(event, showPath)}`];
     default:
       return event satisfies never;
   }
+}
+
+/** Returns whether an event only says that a step went as expected. */
+function isRoutineStep(before: JobProgress, event: SubmissionEvent): boolean {
+  if (event.type === "linked") {
+    const endsTrouble = before.isLinking === true ||
+      (before.lostForMs ?? before.stalled) !== undefined;
+    return !endsTrouble && !isSlowLink(event);
+  }
+  // The other shards of a video wait while one of them runs.
+  if (event.type === "waiting") return (before.shards?.running ?? 0) > 0;
+  if ("bytesMax" in event) return event.bytesMax < LARGE_TRANSFER_BYTES;
+  return ROUTINE_EVENTS.has(event.type);
+}
+
+/** The parts of a split job have their own workers. */
+function jobText(jobId: JobId, { worker, models, shards }: JobProgress): string {
+  const isOnOne = worker !== undefined && (models ?? shards) === undefined;
+  return isOnOne ? `${jobId} on ${cleanText(workerName(worker))}` : jobId;
 }
 
 /**
@@ -282,9 +323,12 @@ function lossText(view: JobProgress): string {
   ]);
 }
 
-function savedText({ folder, files }: NonNullable<JobProgress["saved"]>): string {
+function savedText(
+  { folder, files }: NonNullable<JobProgress["saved"]>,
+  showPath: PathStyle,
+): string {
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-  return `${count(files.length, "file")}, ${formatBytes(bytes)}, in ${folder}`;
+  return `${count(files.length, "file")}, ${formatBytes(bytes)}, in ${showPath(folder)}`;
 }
 
 function epochLines(

@@ -16,6 +16,7 @@ import type { TrainingRecord } from "../../sleap/labels/result_contents.ts";
 import { qualityJson } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { listedFiles } from "../../sleap/runner/result_files.ts";
+import { fullPath, type PathStyle } from "../terminal/output_style.ts";
 
 /** The metrics of a job's models, its missing models, and its warnings. */
 export interface Measured {
@@ -48,6 +49,7 @@ export function jobReport(
   result: FinishedRun & Measured,
   isJson: boolean,
   found: PredictionCount | undefined,
+  showPath: PathStyle = fullPath,
 ): string {
   const { jobId, worker, folder, files, epochs, isStoppedEarly, metrics, warnings } = result;
   if (isJson) {
@@ -84,7 +86,7 @@ export function jobReport(
     // A prediction job has no epochs.
     ...(epochs > 0 && !result.isPair ? [count(epochs, "epoch"), ...lossTexts(result)] : []),
     ...(found === undefined ? [] : [foundText(found)]),
-    `results in ${folder}`,
+    `results in ${showPath(folder)}`,
   ];
   return info.join(", ");
 }

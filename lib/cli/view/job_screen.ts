@@ -9,6 +9,7 @@ import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";
+import { pathStyle, showsDetails } from "../terminal/output_style.ts";
 import { jsonEvent } from "./event_json.ts";
 import { liveLines, permanentLines, plainLines, type PlainStyle } from "./job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS, finishingStatus, type JobProgress } from "./job_progress.ts";
@@ -22,7 +23,7 @@ const LAST_LINES_MAX = 20;
  */
 const STILL_EVERY_MS = 10 * MINUTE_MS;
 
-export interface JobScreenOptions extends Partial<PlainStyle> {
+export interface JobScreenOptions extends Partial<Omit<PlainStyle, "showPath">> {
   readonly json: boolean;
   readonly clock: Pick<Clock, "now">;
   /** Defaults to the system timers. */
@@ -45,11 +46,18 @@ export class JobScreen {
 
   constructor(
     io: Io,
-    { json, clock, timers = systemTimers, isVerbose = false, epochStep = 1 }: JobScreenOptions,
+    {
+      json,
+      clock,
+      timers = systemTimers,
+      isVerbose = false,
+      showsSteps = showsDetails(io, isVerbose),
+      epochStep = 1,
+    }: JobScreenOptions,
   ) {
     this.#io = io;
     this.#isJson = json;
-    this.#style = { isVerbose, epochStep };
+    this.#style = { isVerbose, showsSteps, epochStep, showPath: pathStyle(io) };
     this.#clock = clock;
     this.#timers = timers;
     if (io.isTerminal && !json) {

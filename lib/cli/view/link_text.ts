@@ -19,6 +19,11 @@ export function linkPathText(path: LinkedEvent["path"]): string {
   return PATH_NAMES[path];
 }
 
+/** Returns whether {@linkcode linkText} has advice on making the link faster. */
+export function isSlowLink({ backend, path }: LinkedEvent): boolean {
+  return backend === "werift" || path === "relay";
+}
+
 /** Describes a newly opened link, and whether another network would be faster. */
 export function linkText({ backend, path, tookMs }: LinkedEvent): string {
   const isKnown = path !== "unknown";

@@ -14,6 +14,7 @@ import type {
   PredictionAccuracy,
 } from "../../sleap/labels/core/metrics_row.ts";
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
+import type { PathStyle } from "../terminal/output_style.ts";
 
 const MISSING = {
   not_evaluated: `${UNMEASURED_REASON} Train for longer, or label more frames.`,
@@ -52,11 +53,11 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
 }
 
 /** Returns the figures of a prediction on labelled frames, and where they are saved. */
-export function accuracyLines(accuracy: PredictionAccuracy): string[] {
+export function accuracyLines(accuracy: PredictionAccuracy, showPath: PathStyle): string[] {
   const { labelled_frames: frames, files, saved_in: file } = accuracy;
   return [
     `Accuracy on the labels, in ${validationText(frames, files)}:`,
-    ...[...figureLines(accuracy), `Saved in ${file}`].map((line) => `  ${line}`),
+    ...[...figureLines(accuracy), `Saved in ${showPath(file)}`].map((line) => `  ${line}`),
   ];
 }
 

@@ -4,7 +4,10 @@ import { dirname, relative } from "node:path";
 import type { PublicModel } from "../../api/public/contract.ts";
 import { count, formatPixels } from "../../base/text/amount.ts";
 import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
-import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
+import {
+  unmatchedPartsWarnings,
+  validationText,
+} from "../../sleap/labels/core/metrics_overview.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { type Column, tableLines } from "./table.ts";
 
@@ -29,8 +32,8 @@ const COLUMNS: readonly Column<PublicModel>[] = [
     head: "ERROR",
     droppedAt: 0,
     align: "right",
-    cell: ({ errorMedianPx: error, warnings }) =>
-      (warnings.length > 0 ? "* " : "") + formatPixels(error ?? null),
+    cell: (model) =>
+      (errorWarnings(model).length > 0 ? "* " : "") + formatPixels(model.errorMedianPx ?? null),
   },
 ];
 
@@ -89,8 +92,8 @@ export function modelTableLines(
   const problems = local.flatMap(({ name, problem }) =>
     problem === undefined ? [] : cleanText(`${name} is not usable, because ${problem}.`)
   );
-  const warnings = local.flatMap(({ name, warnings }) =>
-    warnings.map((warning) => cleanText(`* Warning for ${name}: ${warning}`))
+  const warnings = local.flatMap((model) =>
+    errorWarnings(model).map((warning) => cleanText(`* Warning for ${model.name}: ${warning}`))
   );
   const isTested = local.some(({ testErrorMedianPx }) => testErrorMedianPx !== undefined);
   const columns = LOCAL_COLUMNS.toSpliced(COLUMNS.length + 1, 0, ...isTested ? [TEST_COLUMN] : []);
@@ -108,6 +111,10 @@ export function modelTableLines(
     ...table,
     ...single.length > 0 ? ["", warning] : [],
   ];
+}
+
+function errorWarnings({ warnings, unmatchedParts }: PublicModel): string[] {
+  return [...warnings, ...unmatchedPartsWarnings(unmatchedParts)];
 }
 
 /** Returns a model as `--json` prints it. */

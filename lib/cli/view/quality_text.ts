@@ -2,34 +2,41 @@
 
 import { dirname } from "node:path";
 import { count, formatShare } from "../../base/text/amount.ts";
+import { someNames } from "../../base/text/name_list.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
+import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { flagsText } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-
-/** Maximum videos with a line of their own. The table lists them all. */
-const LISTED_MAX = 10;
-const UNCHECKED = "Accuracy itself is not checked, so compare some predictions with the video.";
+import { fullPath, type PathStyle } from "../terminal/output_style.ts";
 
 type CountedFigure = "droppedDetections" | "possibleSwaps";
 type ShareFigure = "completeFrames" | "swapFrames";
 
-/** Returns a line for each of the worst videos. Those without predictions are reported elsewhere. */
+/**
+ * Returns one line for all videos whose most serious flag is the same, worst first. Those without
+ * predictions are reported elsewhere.
+ */
 export function flaggedLines(rows: readonly VideoQuality[]): string[] {
-  const flagged = flaggedRows(rows);
-  const lines = flagged.slice(0, LISTED_MAX)
-    .map(({ video, flags }) => cleanText(`Check ${video}: ${flagsText(flags)}.`));
-  const more = flagged.length - lines.length;
-  return more === 0 ? lines : [...lines, `${count(more, "more video")} to check.`];
+  return [...Map.groupBy(flaggedRows(rows), ({ flags }) => flags[0]?.kind)].map(([kind, same]) => {
+    const names = someNames(same.map(({ video }) => video));
+    const [worst, other] = new Set(same.map(({ flags }) => flagsText(flags)));
+    return cleanText(
+      other === undefined
+        ? `Check ${names}: ${worst}.`
+        : `Check ${names} for ${kind}. In the first, ${worst}.`,
+    );
+  });
 }
 
 /** Returns the lines that end a summary. `file` is the saved table. */
 export function qualityLines(
   rows: readonly VideoQuality[],
-  { file, jobId, isExport, hasAccuracy }: {
-    /** Whether the predictions were compared with labels. */
-    readonly hasAccuracy?: boolean;
+  { file, jobId, isExport, found = [], showPath = fullPath }: {
+    /** The counts of the videos' predictions. */
+    readonly found?: readonly PredictionCount[];
+    readonly showPath?: PathStyle;
     readonly isExport?: boolean | undefined;
     readonly file?: string | undefined;
     readonly jobId?: string | undefined;
@@ -40,6 +47,9 @@ export function qualityLines(
   const measured = predicted.filter(({ figures }) => figures !== undefined).length;
   const flagged = flaggedRows(rows).length;
   const verdict = flagged === 0 ? "no flags" : `${flagged} of ${count(measured, "video")} flagged`;
+  // No rule flags this, so the verdict alone would pass a model that lacks whole body parts.
+  const lacksParts = found.some(({ missingParts }) => missingParts.length > 0);
+  const caveat = flagged === 0 && lacksParts ? ", but some body parts were never found" : "";
   const partial = rows.filter(({ figures }) => figures?.framesLeftOut !== undefined).length;
   const hasVerdict = measured > 0 && (file !== undefined || flagged === 0);
   const isProofread = rows.every((row) =>
@@ -49,7 +59,9 @@ export function qualityLines(
     ...flaggedLines(rows),
     ...figureLines(
       rows,
-      isExport || isProofread ? "Corrected places still count." : swapAdvice(jobId, rows),
+      isExport || isProofread
+        ? "This includes any that you have corrected."
+        : swapAdvice(jobId, rows, showPath),
     ),
     ...proofreadingLines(predicted, isExport),
     ...[...unmeasured].map(([reason, { length }]) =>
@@ -59,13 +71,18 @@ export function qualityLines(
       `An older worker measured ${count(partial, "video")} without the frames that it took for ` +
       "blank or frozen, which may only be dark or quiet. Upgrade it and track again for full figures.",
     ],
-    ...hasVerdict ? [`Quality: ${verdict}${file === undefined ? "" : `, table in ${file}`}`] : [],
-    ...measured > 0 && flagged === 0 && !hasAccuracy ? [UNCHECKED] : [],
+    ...hasVerdict
+      ? [`Quality: ${verdict}${caveat}${file === undefined ? "" : `, table in ${showPath(file)}`}`]
+      : [],
   ];
 }
 
 /** A colleague's computer knows no job of the study, so its folder stands for it. */
-function swapAdvice(jobId: string | undefined, rows: readonly VideoQuality[]): string {
+function swapAdvice(
+  jobId: string | undefined,
+  rows: readonly VideoQuality[],
+  showPath: PathStyle,
+): string {
   const command = (study: string) => `\`sleap-rtc review ${study} --swaps --output FOLDER\``;
   if (jobId !== undefined) {
     return `See them with \`sleap-rtc top --web\`, or fix them in SLEAP with ${command(jobId)}.`;
@@ -73,7 +90,9 @@ function swapAdvice(jobId: string | undefined, rows: readonly VideoQuality[]): s
   const folder = commonFolder([
     ...new Set(rows.flatMap(({ predictions }) => predictions ? dirname(predictions) : [])),
   ]);
-  return `Fix them in SLEAP with ${command(folder ? cleanText(shellWord(folder)) : "JOB")}.`;
+  return `Fix them in SLEAP with ${
+    command(folder ? cleanText(shellWord(showPath(folder))) : "JOB")
+  }.`;
 }
 
 function proofreadingLines(rows: readonly VideoQuality[], isExport: boolean | undefined): string[] {

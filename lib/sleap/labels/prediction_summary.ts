@@ -71,31 +71,58 @@ export function foundText(
 }
 
 /** Returns a warning for each sign that the predictions are incomplete. */
-export function foundWarnings(
+export function foundWarnings(found: PredictionCount): string[] {
+  return [...warningsByKind(found).values()];
+}
+
+/** Returns each kind of warning once, with the videos that it applies to. The commonest comes first. */
+export function sharedWarnings<Video extends { readonly found?: PredictionCount }>(
+  videos: readonly Video[],
+): { readonly videos: readonly Video[]; readonly text: string }[] {
+  const all = videos.flatMap((video) => {
+    const { found } = video;
+    return found ? [...warningsByKind(found).keys()].map((kind) => ({ kind, video, found })) : [];
+  });
+  return [...Map.groupBy(all, ({ kind }) => kind)].map(([kind, same]) => {
+    const counts = same.map(({ found }) => found);
+    const parts = Map.groupBy(counts.flatMap(({ missingParts }) => missingParts), String);
+    const missingParts = [...parts].map(([part, { length }]) =>
+      length === same.length ? part : `${part} (in ${length} of them)`
+    );
+    const text = warningsByKind({ ...joinCounts(counts), missingParts }).get(kind) ?? "";
+    return { videos: same.map(({ video }) => video), text };
+  }).toSorted((one, other) => other.videos.length - one.videos.length);
+}
+
+/** Warnings of one kind have the same advice. */
+function warningsByKind(
   { untrackedMax, tracks, missingParts, hasOnlyCentroids, hasLabels }: PredictionCount,
-): string[] {
+): Map<string, string> {
   const more = missingParts.length > NAMED_MAX
     ? ` and ${missingParts.length - NAMED_MAX} more`
     : "";
-  const warnings: string[] = [];
+  const warnings = new Map<string, string>();
   if (hasOnlyCentroids) {
-    warnings.push(
+    warnings.set(
+      "centroids",
       "The predictions have only centroids, and no body parts. " +
         "Use the centroid model together with its centered-instance model.",
     );
   }
   if (untrackedMax > 1) {
-    const advice = hasLabels
-      ? "Give them tracks in SLEAP."
+    const [kind, advice] = hasLabels
+      ? ["untracked_labels", "Give them tracks in SLEAP."]
       : tracks === 0
-      ? "Add --tracking, or run `sleap-rtc track PREDICTIONS --tracking`."
-      : "Check the tracking options, such as --max-tracks.";
-    warnings.push(
+      ? ["no_tracks", "Add --tracking, or run `sleap-rtc track PREDICTIONS --tracking`."]
+      : ["few_tracks", "Check the tracking options, such as --max-tracks."];
+    warnings.set(
+      kind,
       `Up to ${untrackedMax} animals in a frame have no identities, so they cannot be followed over time. ${advice}`,
     );
   }
   if (missingParts.length > 0) {
-    warnings.push(
+    warnings.set(
+      "missing_parts",
       `Body parts never found: ${missingParts.slice(0, NAMED_MAX).join(", ")}${more}. ` +
         "Label them in more frames, or lower --peak-threshold.",
     );

@@ -13,8 +13,21 @@ const SHOWN_LINES = 1_000;
 type Log = Omit<PageLog, "cursor" | "isRestart">;
 const EMPTY_LOG: Log = { lines: [], bars: [], dropped: 0, note: "", isComplete: false };
 
+interface LogProps {
+  readonly id: string;
+  readonly isLive: boolean;
+}
+
+/** A folded log is neither shown nor loaded until the user asks for it. */
+export function LogPanel({ isFolded, ...props }: LogProps & { readonly isFolded: boolean }): VNode {
+  const [isOpened, setOpened] = useState(false);
+  if (isOpened || !isFolded) return <OpenLog {...props} />;
+  const button = <button type="button" onClick={() => setOpened(true)}>Show the log</button>;
+  return <Panel id="log" title="Log" tools={button}>{null}</Panel>;
+}
+
 /** The last lines, or the last that contain the search text. */
-export function LogPanel({ id, isLive }: { readonly id: string; readonly isLive: boolean }): VNode {
+function OpenLog({ id, isLive }: LogProps): VNode {
   const { lines, bars, dropped, note, isComplete } = useLog(id, isLive);
   const [search, setSearch] = useState("");
   const [limit, setLimit] = useState(SHOWN_LINES);

@@ -174,6 +174,8 @@ export interface PageQuality {
   /** Why it has no figures; empty if it has. */
   readonly unmeasured: string;
   readonly flags: readonly PageFlag[];
+  /** Names the body parts that were never found. Empty unless the predictions are on this computer. */
+  readonly warning?: string;
   /** In order. There may be fewer than `possibleSwaps`. */
   readonly swaps: readonly PossibleSwap[];
 }

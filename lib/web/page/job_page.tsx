@@ -19,7 +19,7 @@ const BUTTONS: Readonly<Record<PageAction, readonly [label: string, question?: s
   stop: ["Stop", "Stop this job early, and keep its results so far?"],
   cancel: ["Cancel", "Cancel this job, and discard its unfinished work?"],
   rerun: ["Rerun"],
-  "rerun-failed": ["Rerun failed tasks"],
+  "rerun-failed": ["Rerun failed"],
   download: ["Download"],
 };
 
@@ -62,7 +62,7 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       />
       {models.length > 1 && <ModelsPanel id={id} models={models} />}
       {detail.tasks.length > 0 && (
-        <TasksPanel tasks={detail.tasks} quality={isBatch ? quality.rows : []} />
+        <TasksPanel isBatch={isBatch} tasks={detail.tasks} quality={isBatch ? quality.rows : []} />
       )}
       <MetricsPanel models={models} />
       <CurvesPanel models={models} />
@@ -71,11 +71,13 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       {detail.maySave && (
         <FilesPanel id={id} results={results} models={models} quality={quality.rows} />
       )}
-      {detail.mayReadLog ? <LogPanel id={id} isLive={isLive} /> : (
-        <Panel id="log" title="Log">
-          <p class="empty">Only this job's owner and the room's owner can read its log</p>
-        </Panel>
-      )}
+      {detail.mayReadLog
+        ? <LogPanel id={id} isLive={isLive} isFolded={isBatch} />
+        : (
+          <Panel id="log" title="Log">
+            <p class="empty">Only this job's owner and the room's owner can read its log</p>
+          </Panel>
+        )}
       {(detail.options.length > 0 || configured.length > 0) && (
         <Panel id="configuration" title="Configuration">
           <Facts facts={detail.options} />

@@ -36,11 +36,10 @@ export function useQuality(id: string, version: string): LoadedQuality {
 
 /** The reasons to check a video, or else why it was not measured, or that there are none. */
 export function QualityVerdict(
-  { row: { flags, unmeasured } }: { readonly row: PageQuality },
+  { row: { flags, warning, unmeasured } }: { readonly row: PageQuality },
 ): VNode {
-  if (flags.length > 0) {
-    return <span class="dot verdict flag">{flags.map(({ reason }) => reason).join("; ")}</span>;
-  }
+  const reasons = [...flags.map(({ reason }) => reason), ...warning ? [warning] : []];
+  if (reasons.length > 0) return <span class="dot verdict flag">{reasons.join("; ")}</span>;
   return unmeasured === ""
     ? <span class="dot verdict">no flags</span>
     : <span class="muted">not measured: {wrappable(unmeasured)}</span>;

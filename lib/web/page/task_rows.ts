@@ -100,7 +100,7 @@ export function proofreadText({ quality }: TaskRow): string {
 export function matchingRows(rows: readonly TaskRow[], search: string): TaskRow[] {
   const words = search.normalize().toLowerCase().split(/\s+/);
   return rows.filter((row) => {
-    const { flags = [], proofreading } = row.quality ?? {};
+    const { flags = [], warning, proofreading } = row.quality ?? {};
     const text = [
       row.name,
       stateText(row),
@@ -110,6 +110,7 @@ export function matchingRows(rows: readonly TaskRow[], search: string): TaskRow[
       proofreading?.state,
       proofreading?.exports,
       ...flags.map(({ reason }) => reason),
+      warning,
     ]
       .join(" ").normalize().toLowerCase();
     return words.every((word) => text.includes(word));

@@ -18,6 +18,8 @@ import {
 import { rememberOrder } from "./video_order.ts";
 
 interface TasksProps {
+  /** Whether each task is one video. Otherwise they are the parts of a split job. */
+  readonly isBatch: boolean;
   readonly tasks: readonly PageTask[];
   /** Empty unless the job is a batch. */
   readonly quality: readonly PageQuality[];
@@ -66,7 +68,8 @@ const COLUMNS: readonly Column[] = [
 ];
 const NUMERIC = [...FIGURES.map(([head]) => head), "Time"];
 
-export function TasksPanel({ tasks, quality }: TasksProps): VNode {
+export function TasksPanel({ isBatch, tasks, quality }: TasksProps): VNode {
+  const title = isBatch ? "Videos" : "Tasks";
   const [search, setSearch] = useState("");
   const [order, setOrder] = useState(WORST_FIRST);
   const all = taskRows(tasks, quality);
@@ -98,21 +101,21 @@ export function TasksPanel({ tasks, quality }: TasksProps): VNode {
       )}
       <input
         type="search"
-        aria-label="Search tasks"
+        aria-label={`Search ${title.toLowerCase()}`}
         placeholder="Search name, state, flag"
         onInput={(event) => setSearch(event.currentTarget.value)}
       />
     </>
   );
   return (
-    <Panel id="tasks" title="Tasks" tools={tools}>
+    <Panel id="tasks" title={title} tools={tools}>
       <Table
         heads={columns.map(([head]) => head)}
         rows={shown.map((row) => columns.map(([, cell]) => cell(row)))}
         numeric={NUMERIC}
         sorting={{ ...order, sortBy }}
       />
-      {found.length === 0 && <p class="empty">No matching tasks</p>}
+      {found.length === 0 && <p class="empty">No matching {title.toLowerCase()}</p>}
       {more}
       <QualityLimits rows={quality} />
     </Panel>
@@ -127,12 +130,14 @@ function summary(rows: readonly TaskRow[], hasOtherJobs: boolean): string {
   const among = (matches: (row: PageQuality) => boolean) =>
     rows.filter(({ quality }) => quality && matches(quality)).length;
   const flagged = among(({ flags }) => flags.length > 0);
+  const warned = among(({ warning }) => Boolean(warning));
   const corrected = among(({ proofreading }) => proofreading?.state === "corrected");
   const conflicts = among(({ proofreading }) => proofreading?.state === "conflict");
   const stale = among(({ proofreading }) => proofreading?.exports === "stale");
   const isMeasured = flagged + among(({ unmeasured }) => unmeasured === "") > 0;
   return (hasOtherJobs ? "Whole study: " : "") + [
     isMeasured ? `${flagged} of ${rows.length} flagged` : "Not measured, so none flagged",
+    warned > 0 && `${warned} with a warning on body parts`,
     corrected > 0 && `${corrected} corrected`,
     conflicts > 0 && count(conflicts, "conflict"),
     stale > 0 && `${stale} with stale exports`,

@@ -5,7 +5,7 @@ import {
   type BatchSize,
   batchSizeText,
   type KeeperSpace,
-  keepingText,
+  keepingNote,
 } from "../../../lib/api/submit/batch_size.ts";
 import type { DiskReport } from "../../../lib/protocol/link/disk_message.ts";
 import { peer } from "../../mesh/peers.ts";
@@ -52,7 +52,11 @@ const CASES: readonly (readonly [string, BatchSize, readonly KeeperSpace[], stri
   ["nobody answers", batch(), [], "No worker can keep this batch now. Keep this computer on."],
 ];
 for (const [what, size, spaces, expected] of CASES) {
-  Deno.test(`keeping a batch: ${what}`, () => equal(keepingText(size, spaces), expected));
+  Deno.test(`keeping a batch: ${what}`, () => {
+    const { text, kind } = keepingNote(size, spaces);
+    equal(text, expected);
+    equal(kind, expected.endsWith(SAFE) ? "detail" : undefined);
+  });
 }
 
 Deno.test("a batch's size includes mounted videos, and says when videos are not counted", () => {

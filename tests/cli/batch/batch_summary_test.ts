@@ -1,6 +1,7 @@
 /** Tests the summary that is printed at the end of a batch. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { join, resolve } from "node:path";
 import { Failure } from "../../../lib/base/failure.ts";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import {
@@ -99,4 +100,40 @@ Deno.test("detaching from a batch prints what still runs and how to resume", () 
     `The submitted videos stay in the queue. To cancel them: sleap-rtc cancel ${JOB}`,
     "To track the rest, run the same command with --resume",
   ]);
+});
+
+Deno.test("a warning or failure of many videos is one line, and JSON still lists each video's", () => {
+  const smaller = "The batch size was halved.";
+  const videos = Array.from({ length: 20 }, (_, at) =>
+    video(
+      `${at}.mp4`,
+      at < 12
+        ? {
+          state: "succeeded",
+          warnings: [smaller],
+          found: { ...TWO_FLIES, missingParts: at < 2 ? ["tail", "wing"] : ["tail"] },
+        }
+        : { state: "failed", error: new Failure("job_failed", "No such codec") },
+    ));
+  const io = fakeIo();
+  printBatchSummary(videos, io);
+  const names = "0.mp4, 1.mp4, 2.mp4, 3.mp4, 4.mp4 and 7 more";
+  deepEqual(io.errLines, [
+    `${names}: ${smaller}`,
+    `${names}: Body parts never found: tail, wing (in 2 of them). Label them in more frames, or lower --peak-threshold.`,
+    "12.mp4, 13.mp4, 14.mp4, 15.mp4, 16.mp4 and 3 more: No such codec",
+  ]);
+  const { warnings } = JSON.parse(batchReport(videos, true));
+  deepEqual([warnings.length, warnings[11]], [14, `11.mp4: ${smaller}`]);
+});
+
+Deno.test("a person sees relative paths, and a log and a notification absolute ones", () => {
+  const predictions = resolve("out", "a.slp");
+  const videos = [video("a.mp4", { state: "succeeded", found: TWO_FLIES, predictions })];
+  const [person, log] = [fakeIo(), fakeIo()];
+  printBatchSummary(videos, person);
+  printBatchSummary(videos, { ...log, isLog: true });
+  const paths = [person, log].map(({ outLines }) => outLines[1]?.split("  ").at(-1));
+  deepEqual(paths, [join("out", "a.slp"), predictions]);
+  equal(batchNotice(videos).split(" in ").at(-1), resolve("out"));
 });

@@ -47,7 +47,10 @@ async function told(
       await Deno.writeTextFile(join(folder, "predictions.slp"), text);
     }
     const result = resultOf(folder, { ...given, files });
-    await printResults(result, (one, found) => jobReport(one, isJson, found), isJson, io);
+    await printResults(result, (one, found) => jobReport(one, isJson, found), {
+      json: isJson,
+      verbose: false,
+    }, io);
     io.outLines.splice(0, 1, io.outLines[0]?.replace(/, results in .*/, "") ?? "");
   });
   return io;
@@ -125,7 +128,10 @@ Deno.test("a model's metrics appear in text and in JSON", () =>
     }
     const [result, io] = [resultOf(folder, { files: names.map(fileOf) }), fakeIo()];
     for (const isJson of [false, true]) {
-      await printResults(result, (one, found) => fetchedReport(one, isJson, { found }), isJson, io);
+      await printResults(result, (one, found) => fetchedReport(one, isJson, { found }), {
+        json: isJson,
+        verbose: false,
+      }, io);
     }
     deepEqual(io.errLines.slice(1), ["  Error: median 2.0 px, 95th percentile 7.0 px"]);
     equal(JSON.parse(io.outLines[1] ?? "").job.metrics[0].error_p95_px, 7);
@@ -142,7 +148,10 @@ Deno.test("the report of a pair has a line for each model, and no figures of onl
     const files = Object.keys(logs).map((name) => fileOf(`${name}/training_log.csv`));
     const result = resultOf(folder, { files, epochs: 2, isStoppedEarly: true });
     const io = fakeIo();
-    await printResults(result, (one, found) => jobReport(one, false, found), false, io);
+    await printResults(result, (one, found) => jobReport(one, false, found), {
+      json: false,
+      verbose: false,
+    }, io);
     deepEqual(io.outLines, [`Stopped early: job-12345678 on gpu, results in ${folder}`]);
     deepEqual(io.errLines.slice(0, 2), [
       "centroid: 1 epoch, val_loss 0.5000",

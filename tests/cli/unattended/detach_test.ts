@@ -12,7 +12,7 @@ import {
   type PendingDownload,
   PendingDownloads,
 } from "../../../lib/downloader/pending_downloads.ts";
-import { handOverLines } from "../../../lib/cli/unattended/hand_over_text.ts";
+import { handOverNotes } from "../../../lib/cli/unattended/hand_over_text.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
@@ -36,17 +36,17 @@ const DOWNLOAD: PendingDownload = {
 
 Deno.test("detach: the computer may be switched off only if workers keep every task", () => {
   const lines = (info: Partial<JobHandOver>) =>
-    handOverLines({
+    handOverNotes({
       ...{ tasks: 5, safe: 5, replicated: 0, keepers: [idOf("a")] },
       ...{ isStarted: false, refusal: undefined, obstacle: undefined, ...info },
-    });
+    }).map(({ text, kind }) => kind === "detail" ? `(${text})` : text);
   deepEqual(lines({ replicated: 2 }), [
     "Detached. You can switch this computer off.",
-    "Stored on a. Only 2 of 5 tasks have a second copy.",
+    "(Stored on a. Only 2 of 5 tasks have a second copy.)",
   ]);
   deepEqual(lines({ safe: 3, obstacle: "the disk is full." }), [
     "Detached, but workers have stored 3 of 5 tasks: the disk is full.",
-    "Stored on a. There is no second copy.",
+    "(Stored on a. There is no second copy.)",
     "Keep this computer on: its background process runs the rest.",
   ]);
   deepEqual(lines({ tasks: 1, safe: 0, keepers: [], obstacle: "the workers are draining" }), [

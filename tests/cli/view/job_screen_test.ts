@@ -6,18 +6,49 @@ import { instant } from "../../../lib/base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen, type JobScreenOptions } from "../../../lib/cli/view/job_screen.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import { peer } from "../../mesh/peers.ts";
 import { fakeIo, type FakeIoOptions } from "../fake_io.ts";
 import { JOB, show, STORY } from "./job_story.ts";
 
-Deno.test("plain output has one line per step of a submission", () => {
-  const io = show({});
+Deno.test("plain output has only the start and the progress of a job that goes well", () => {
+  deepEqual(show({}).outLines, [
+    "Training started, at most 3 epochs: job-12345678 on gpu-a",
+    "Before training: val_loss 0.9000",
+    "Epoch 1/3: train_loss 0.5000  val_loss 0.6000",
+    "Epoch 2/3: train_loss 0.2500  val_loss 0.2000",
+    "Epoch 3/3: train_loss 0.1250  val_loss 0.3000",
+  ]);
+});
+
+Deno.test("plain output keeps a slow link, a reconnection and a large transfer", () => {
+  const io = fakeIo();
+  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
+  const linked = { type: "linked", backend: "native", path: "host", tookMs: 45 } as const;
+  const events: SubmissionEvent[] = [
+    linked,
+    { ...linked, path: "relay" },
+    { type: "uploaded", bytes: 20e6, bytesMax: 40e6 },
+    { type: "worker_lost", worker: peer("gpu-a"), reason: "closed", leftMs: 60_000 },
+    linked,
+  ];
+  for (const event of events) screen.watch(event);
+  deepEqual(io.outLines, [
+    "Linked: through a relay, connected in 45ms; transfers are faster on the worker's network or VPN",
+    "Uploaded 20.0 MB of 40.0 MB (50 %)",
+    "Lost the connection to the worker; retrying for 1m; the worker keeps the partial upload",
+    "Linked: direct, same network, connected in 45ms",
+  ]);
+});
+
+Deno.test("detailed output has one line per step of a submission", () => {
+  const io = show({ showsSteps: true });
   deepEqual(io.outLines, [
     "Chose gpu-a (24 GB, A5000�, 1 of 3 available)",
     "Linked: direct, same network, connected in 45ms",
     "Reserved for job-12345678",
     "Uploaded 1.2 MB of 2.0 MB (60 %)",
     "Uploaded 2.0 MB of 2.0 MB (100 %)",
-    "Training started, at most 3 epochs",
+    "Training started, at most 3 epochs: job-12345678 on gpu-a",
     "Before training: val_loss 0.9000",
     "Epoch 1/3: train_loss 0.5000  val_loss 0.6000",
     "Epoch 2/3: train_loss 0.2500  val_loss 0.2000",

@@ -3,8 +3,9 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import fc from "fast-check";
 import { resolve } from "node:path";
-import { qualityLines } from "../../../lib/cli/view/quality_text.ts";
+import { flaggedLines, qualityLines } from "../../../lib/cli/view/quality_text.ts";
 import { shellWord } from "../../../lib/os/shell_word.ts";
+import { joinCounts } from "../../../lib/sleap/labels/prediction_summary.ts";
 import {
   readQualityRecord,
   type VideoMeasures,
@@ -258,9 +259,22 @@ Deno.test("the summary names the worst video first, and says what was not measur
   equal(verdict, "Quality: 2 of 3 videos flagged, table in /out/quality.csv");
 });
 
-Deno.test("a summary does not call a measured accuracy unchecked", () => {
-  const lines = qualityLines(assessQuality([measured("a.mp4")]), { hasAccuracy: true });
-  equal(lines.at(-1), "Quality: no flags");
+Deno.test("videos with the same flag share one line", () => {
+  const blank = (name: string, last: number) =>
+    measured(name, { picture: { ...PICTURE, blank: framesFrom(5, last) } });
+  const lines = (...inputs: ReturnType<typeof blank>[]) => flaggedLines(assessQuality(inputs));
+  deepEqual(lines(...[..."abcdefg"].map((name) => blank(name, 9))), [
+    "Check a, b, c, d, e and 2 more: the picture is blank in 5 frames (frames 5-9).",
+  ]);
+  deepEqual(lines(blank("short", 9), blank("long", 504)), [
+    "Check long, short for blank. In the first, the picture is blank in 500 frames (frames 5-504).",
+  ]);
+});
+
+Deno.test("a summary does not pass predictions that lack a body part", () => {
+  const found = [{ ...joinCounts([]), missingParts: ["tail"] }];
+  const lines = qualityLines(assessQuality([measured("a.mp4")]), { found });
+  equal(lines.at(-1), "Quality: no flags, but some body parts were never found");
 });
 
 Deno.test("a summary without flags has the doubts that remain, which an older worker lacks", () => {
@@ -277,7 +291,6 @@ Deno.test("a summary without flags has the doubts that remain, which an older wo
       shellWord(resolve("/out"))
     } --swaps --output FOLDER\`.`,
     "Quality: no flags",
-    "Accuracy itself is not checked, so compare some predictions with the video.",
   ]);
   const older = measured("b.mp4", { counts_every_frame: undefined });
   const keys = ["complete_frames", "dropped_detections", "possible_swaps", "swap_places"];

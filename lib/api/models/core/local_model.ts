@@ -35,6 +35,8 @@ export interface ModelStep {
   /** On the test labels of its configuration. */
   readonly testErrorMedianPx?: number | undefined;
   readonly overlap: Overlap;
+  /** The body parts that it found in none of its validation sets, or that have no labels there. */
+  readonly unmatchedParts?: readonly string[];
   /** Whether its evaluation found nothing to measure. */
   readonly isUnmeasured: boolean;
 }

@@ -9,6 +9,7 @@
  */
 
 import type { JobId } from "../../../base/id.ts";
+import { detail, notice, type UserNote } from "../../../base/note.ts";
 import { isPublicationId, LATEST_MODEL } from "../../../protocol/job/publication.ts";
 import { pipelineName } from "../../../sleap/config/model_pipeline.ts";
 import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
@@ -37,6 +38,10 @@ export interface NameInfo {
   readonly allowsHalf: boolean;
   /** The runner of the demo, if its models do not count. */
   readonly skippedRunner: string | undefined;
+  /** Whether the name is also that of a folder, which the user may have meant. */
+  readonly isAlsoFolder: boolean;
+  /** Rewrites a folder's path for a note. */
+  readonly showPath: (path: string) => string;
 }
 
 /** What a name means. */
@@ -51,7 +56,7 @@ export type Meaning =
   )
   & {
     /** Sentences for the user: what was skipped, and what was chosen. */
-    readonly notes: readonly string[];
+    readonly notes: readonly UserNote[];
   };
 
 type Candidate =
@@ -79,10 +84,17 @@ export function meaningOf(text: string, info: NameInfo): Meaning {
   const demo = skipped.find((one) => isDemo(one) && one.model)?.model;
   const notes = [
     ...demo
-      ? [`${text} skips the demo model in ${foldersOf(demo)}. To use it, give that folder.`]
+      ? [
+        `${text} skips the demo model in ${
+          foldersOf(demo, info.showPath)
+        }. To use it, give that folder.`,
+      ]
       : [],
-    ...skipNotes(text, skipped.filter((one) => !isDemo(one)), best !== undefined),
-  ];
+    ...skipNotes(text, skipped.filter((one) => !isDemo(one)), {
+      ...info,
+      hasAnswer: best !== undefined,
+    }),
+  ].map(notice);
   if (best === undefined) {
     const { fault, training } = real[0] ?? {};
     if (fault === undefined) return { type: "unknown", notes };
@@ -92,20 +104,26 @@ export function meaningOf(text: string, info: NameInfo): Meaning {
   const rivals = rivalsOf(best, text, usable, real);
   if (rivals.length > 1) return { type: "ambiguous", message: ambiguity(text, rivals), notes: [] };
   const { model, training } = best;
+  // Any other name already says which model it is.
+  const choice = text === LATEST_MODEL || info.isAlsoFolder ? notice : detail;
   if (training !== undefined) {
     const awaited = `${text} is the training ${training.jobId}, whose model has not arrived yet`;
-    return { type: "wait", training, notes: [...notes, awaited] };
+    return { type: "wait", training, notes: [...notes, choice(awaited)] };
   }
   const type = pipelineName(model.steps.map(({ type }) => type));
   const jobs = [...new Set(model.steps.flatMap(({ jobId }) => jobId ?? []))].join(" and ");
   const meaning = text === model.name ? `a ${type} model` : `the ${type} model ${model.name}`;
   const chosen = `${text} is ${meaning}${jobs && `, from ${jobs}`}`;
-  return { type: "model", model, notes: [...notes, chosen, ...measureWarning(model, info)] };
+  return {
+    type: "model",
+    model,
+    notes: [...notes, choice(chosen), ...measureWarning(model, info).map(notice)],
+  };
 }
 
 /** Returns words that name exactly this model. */
-export function foldersOf({ steps }: LocalModel): string {
-  return steps.map(({ folder }) => folder).join(" with ");
+export function foldersOf({ steps }: LocalModel, showPath = (path: string) => path): string {
+  return steps.map(({ folder }) => showPath(folder)).join(" with ");
 }
 
 /** Returns everything that has the name, newest first. */
@@ -182,10 +200,14 @@ function ambiguity(text: string, rivals: readonly Candidate[]): string {
     `Name one of them: ${listed.join(", ")}. \`sleap-rtc models\` compares them.`;
 }
 
-function skipNotes(text: string, skipped: readonly Candidate[], hasAnswer: boolean): string[] {
+function skipNotes(
+  text: string,
+  skipped: readonly Candidate[],
+  { hasAnswer, showPath }: NameInfo & { readonly hasAnswer: boolean },
+): string[] {
   const notes = skipped.flatMap(({ model, training, atMs, fault }) => {
     const reason = fault ?? (hasAnswer && atMs === undefined ? "it records no date" : undefined);
-    const what = model ? foldersOf(model) : `${training.runName} (${training.jobId})`;
+    const what = model ? foldersOf(model, showPath) : `${training.runName} (${training.jobId})`;
     return reason === undefined ? [] : `Warning: ${text} skips ${what}, because ${reason}.`;
   });
   const more = notes.length - LISTED_MAX;

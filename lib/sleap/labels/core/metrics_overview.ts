@@ -1,12 +1,23 @@
 /** Combines a model's validation sets, and words the frames and files that its figures rest on. */
 
 import { count } from "../../../base/text/amount.ts";
+import { someNames } from "../../../base/text/name_list.ts";
 import { nameOf } from "../../runner/foreign_path.ts";
 import type { ModelFigures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
 
 /** What is said of a model whose evaluation has found nothing to measure. */
 export const UNMEASURED_REASON =
   "It found no animals in its validation frames, or its training was cut off.";
+
+/** Returns a warning if a model's error says nothing about some body parts. */
+export function unmatchedPartsWarnings(parts: readonly string[] = []): string[] {
+  if (parts.length === 0) return [];
+  return [
+    `Its error leaves out the body parts that were never found, or not labelled: ${
+      someNames(parts)
+    }.`,
+  ];
+}
 
 /** A model's figures on all its validation frames. */
 export interface OverallFigures extends TotalFigures {
