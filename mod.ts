@@ -46,6 +46,8 @@ export { ConfigError } from "./lib/settings/setting.ts";
 export type {
   ConnectOptions,
   DownloadOptions,
+  ExportedRecording,
+  ExportOptions,
   GetModelOptions,
   JobStatus,
   PossibleSwap,
@@ -75,6 +77,7 @@ export type {
   ReviewCopy,
   ReviewOptions,
   StopOptions,
+  StudyExport,
   SubmittedJob,
   TaskStatus,
   TrackOptions,

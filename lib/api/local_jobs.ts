@@ -15,6 +15,7 @@ import type { TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import type { Review, ReviewOptions } from "./public/contract.ts";
 import type { ResultState } from "./study/single_result.ts";
+import { isWorkPlace } from "./study/study_records.ts";
 import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
 
@@ -97,7 +98,8 @@ export class LocalJobs {
   }
 
   /**
-   * Resolves an ID, an ID prefix or a run name to a job. Defaults to this computer's last job.
+   * Resolves an ID, an ID prefix or a run name to a job. Defaults to this computer's last job, apart
+   * from those of `export`, whose results are no use on their own.
    *
    * @param roomJobs Called only if local records are inconclusive. Returns `undefined` if there is
    *   no room.
@@ -110,9 +112,26 @@ export class LocalJobs {
   ): Promise<JobId> {
     return findJob(
       text,
-      () => this.list(onUnreadable),
+      async () => {
+        const jobs = await this.list(onUnreadable);
+        if (text !== undefined) return jobs;
+        const summaries = await this.#store.summaries(() => {});
+        return jobs.filter(({ jobId }) =>
+          !summaries.get(parentJobId(jobId))?.folders.some(isWorkPlace)
+        );
+      },
       async () => (await roomJobs())?.map(namedJob),
     );
+  }
+
+  /** Returns the last prediction that was submitted here, even if a training has followed it. */
+  async lastPrediction(onUnreadable: (reason: string) => void): Promise<JobId | undefined> {
+    const summaries = await this.#store.summaries(() => {});
+    return (await this.list(onUnreadable)).find(({ jobId }) => {
+      // A job that was only followed here may be of any kind.
+      const { folders = [], singleFolder } = summaries.get(parentJobId(jobId)) ?? {};
+      return (singleFolder !== null || folders.length > 0) && !folders.some(isWorkPlace);
+    })?.jobId;
   }
 
   /** Returns a job's results folder, and the results if they are downloaded. */

@@ -19,12 +19,19 @@ import type { JobDescription } from "../requests/job_description.ts";
 import { type JobPlan, type PlanContext, planJob } from "../requests/job_plan.ts";
 import type { TrainingModels } from "../requests/training_models.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
-import { type JobContext, RoomConnection, type RoomOptions } from "./connection/job_context.ts";
+import {
+  type JobContext,
+  type Observer,
+  operationSignal,
+  RoomConnection,
+  type RoomOptions,
+} from "./connection/job_context.ts";
 import { Job } from "./job.ts";
 import { LocalModels } from "./models/local_models.ts";
 import type { ModelSources } from "./models/model_choice.ts";
 import { listPublished, type PublishedModel, requirePublished } from "./models/published_models.ts";
 import type {
+  ExportOptions,
   GetModelOptions,
   JobStatus,
   PublicJobFilter,
@@ -32,6 +39,7 @@ import type {
   PublicModelFilter,
   PublicRoom,
   PublishOptions,
+  StudyExport,
   SubmittedJob,
   TrackOptions,
   TrainOptions,
@@ -49,6 +57,7 @@ import {
   requestOfInput,
   tellKeeping,
 } from "./submit/prepared_plan.ts";
+import type { TableJob, TableOutcome } from "./tables/study_export.ts";
 import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
 import { listJobRows, type RowQuery } from "./tasks/job_rows.ts";
@@ -56,7 +65,7 @@ import { watchedJobs } from "./tasks/job_watch.ts";
 import { ListedFlags } from "./tasks/listed_flags.ts";
 import { LiveTraining } from "./tasks/live_training.ts";
 import { resultOf } from "./view/follow_result.ts";
-import { onlyProgress } from "./view/job_event.ts";
+import { type ObservedEvent, onlyProgress } from "./view/job_event.ts";
 import type { JobRow } from "./view/job_row.ts";
 import type { JobView } from "./view/task_view.ts";
 import type { FolderWatchOptions } from "./watch/folder_watch.ts";
@@ -151,6 +160,21 @@ export class Room implements PublicRoom {
     // Checks the options as `train` does.
     describeJob({ ...options, kind: "train" });
     return await writeDefaultConfigs(options, resolve(folder));
+  };
+
+  readonly export = async (options: ExportOptions = {}): Promise<StudyExport> => {
+    const { exportStudy, requireTables } = await import("./tables/study_export.ts");
+    const { tell, ignoreFlags = [] } = this.#settings;
+    const signal = operationSignal(this, options);
+    signal.throwIfAborted();
+    const watch = ({ event }: ObservedEvent) => event.type === "note" && tell(event.note);
+    return requireTables(
+      await exportStudy(options, {
+        ...{ jobsFolder: this.options.jobsFolder, store: this.#connection.store, signal, tell },
+        ignoredFlags: () => Promise.resolve(ignoreFlags),
+        run: (job) => this.runTableJob(job, { watch, signal }),
+      }),
+    );
   };
 
   readonly close = (): Promise<void> => {
@@ -302,6 +326,16 @@ export class Room implements PublicRoom {
   }
 
   /**
+   * Runs the job of an export, and returns the outcome of each file.
+   *
+   * @throws {Failure} If the room is unreachable, or no worker would run it.
+   */
+  async runTableJob(job: TableJob, observer: Observer): Promise<readonly TableOutcome[]> {
+    const { runTableJob } = await import("./tables/table_job.ts");
+    return await runTableJob(job, this, { ...observer, context: this.#planContext });
+  }
+
+  /**
    * Tracks each video that appears in the plan's folders, until the room is closed.
    *
    * @throws {Failure} If the room refuses this member. Outages are waited out.
@@ -324,14 +358,7 @@ export class Room implements PublicRoom {
    */
   async submit(description: JobDescription): Promise<Job & SubmittedJob> {
     this.options.signal.throwIfAborted();
-    await using plan = await planJob(description, {
-      ...this.#settings,
-      trainingModels: (id, runner) => this.trainingModels(id, runner),
-      chooseModels: async (names) => {
-        const { chooseModels } = await import("./models/model_choice.ts");
-        return await chooseModels(names, this.#modelSources);
-      },
-    });
+    await using plan = await planJob(description, this.#planContext);
     await using prepared = await this.prepare(plan);
     const { jobId, handOver, batch } = await this.newJob(prepared).detach({
       watch: ({ event }) => event.type === "note" && this.#settings.tell(event.note),
@@ -345,6 +372,17 @@ export class Room implements PublicRoom {
       handOver: { tasks, safe, replicated, obstacle },
       rejected: failed.map(({ name, error }) => ({ input: name, reason: errorMessage(error) })),
     });
+  }
+
+  get #planContext(): PlanContext {
+    return {
+      ...this.#settings,
+      trainingModels: (id, runner) => this.trainingModels(id, runner),
+      chooseModels: async (names) => {
+        const { chooseModels } = await import("./models/model_choice.ts");
+        return await chooseModels(names, this.#modelSources);
+      },
+    };
   }
 
   get #modelSources(): ModelSources {

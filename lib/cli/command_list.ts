@@ -41,6 +41,7 @@ const KEEP_RIGHTS: readonly string[] = [
   "cancel",
   "results",
   "review",
+  "export",
   "cleanup-cognito",
   "demo",
   "version",
@@ -99,6 +100,11 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
       "review",
       "Collect a job's worst predictions in a project, to correct them in SLEAP",
       async () => (await import("./review.ts")).reviewCommand,
+    ),
+    entry(
+      "export",
+      "Write one current table for each recording of a study",
+      async () => (await import("./export.ts")).exportStudyCommand,
     ),
     entry(
       "run",

@@ -1,6 +1,6 @@
 /** The `review` command: writes SLEAP projects for correcting the poses or identities of a job. */
 
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
@@ -11,6 +11,7 @@ import type { Review, ReviewCopy } from "../api/public/contract.ts";
 import { REVIEW_FRAMES } from "../api/review/review_size.ts";
 import { exportCommand } from "../api/study/export_command.ts";
 import { count } from "../base/text/amount.ts";
+import { shownPath } from "../os/shown_path.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { localJobsOf, resolveJobId } from "./job/job_option.ts";
@@ -29,7 +30,7 @@ const parser = merge(
   object("Review", {
     job: optional(argument(nameValue("JOB"), {
       description:
-        message`Job ID, ID prefix, run name or results folder (default: your last job, or the study that it exported)`,
+        message`Job ID, ID prefix, run name or results folder (default: your last prediction)`,
     })),
     output: option("--output", path({ metavar: "FILE" }), {
       description: message`New .slp project to write, or with --swaps a folder`,
@@ -72,7 +73,8 @@ export const reviewCommand = defineCommand({
     if (job !== undefined && await jobs.meansFolder(job, io.err)) {
       return print(null, await jobs.reviewFolder(job, { output, frames, swaps }));
     }
-    const jobId = await resolveJobId(flags, io);
+    const last = job === undefined ? await jobs.lastPrediction(io.err) : undefined;
+    const jobId = last ?? await resolveJobId(flags, io);
     using _foreground = await (await import("../downloader/launch.ts")).inForeground(
       [jobId],
       io.env,
@@ -84,12 +86,16 @@ export const reviewCommand = defineCommand({
   },
 });
 
-function reviewLines({ file, frames, copies, animals }: Review, output: string): string[] {
+function reviewLines({ file, frames, copies }: Review, output: string): string[] {
   if (copies !== undefined) {
     return copyLines(
       copies.map((one) => ({ ...one, file: join(output, relative(file, one.file)) })),
       output,
-    ).concat(`To export the proofread tracks: ${exportCommand(output, ["csv"], animals)}`);
+    ).concat(
+      `To export the proofread tracks: ${
+        exportCommand(/\.slp$/i.test(output) ? dirname(file) : file)
+      }`,
+    );
   }
   const videos = [...Map.groupBy(frames, ({ video }) => video)]
     .toSorted(([, one], [, other]) => other.length - one.length);
@@ -97,7 +103,7 @@ function reviewLines({ file, frames, copies, animals }: Review, output: string):
     `Wrote ${count(frames.length, "frame")} from ${count(videos.length, "video")} to ${output}`,
     ...videos.slice(0, NAMED_MAX).map(([video, own]) => {
       const reasons = [...new Set(own.map(({ reason }) => reason))].slice(0, 2).join("; ");
-      return `  ${video}: ${count(own.length, "frame")} (${reasons})`;
+      return `  ${shownPath(video)}: ${count(own.length, "frame")} (${reasons})`;
     }),
     ...videos.length > NAMED_MAX ? [`  and ${count(videos.length - NAMED_MAX, "more video")}`] : [],
     "Open it in SLEAP. In each suggested frame, double-click every animal and correct it.",

@@ -118,7 +118,7 @@ export const trackCommand = defineCommand({
     "sleap-rtc track day1 --after job-abcdefghijkl --detach",
     "sleap-rtc track predictions.slp --tracking",
     "sleap-rtc track clip.mp4 --model run --export csv --export h5",
-    "sleap-rtc track proofread --export csv",
+    "sleap-rtc track predictions.slp --export csv",
     "sleap-rtc track labels.pkg.slp --runner demo --model demo-run",
     "sleap-rtc track labels.slp --model run --only suggested --dry-run",
   ],

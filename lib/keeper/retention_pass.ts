@@ -257,7 +257,7 @@ export async function pruneClientFolder(
   }
 }
 
-const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags"];
+const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags", "seen"];
 /** Their files belong to no job, and expire by their own age. */
 const AGED_FOLDERS = [CACHE_FOLDER, "studies"];
 

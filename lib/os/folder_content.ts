@@ -41,12 +41,17 @@ export async function modifiedMs(path: string): Promise<number | undefined> {
 /** Returns whether `path` is a folder such as `/tmp`: writable by everyone, with the sticky bit. */
 export async function isPublicFolder(path: string): Promise<boolean> {
   try {
-    return (((await Deno.stat(path)).mode ?? 0) & 0o1002) === 0o1002;
+    return isPublicMode((await Deno.stat(path)).mode);
   } catch (error) {
     const { NotFound, PermissionDenied } = Deno.errors;
     if (error instanceof NotFound || error instanceof PermissionDenied) return false;
     throw error;
   }
+}
+
+/** Like {@linkcode isPublicFolder}, for a folder's mode. */
+export function isPublicMode(mode: number | null | undefined): boolean {
+  return ((mode ?? 0) & 0o1002) === 0o1002;
 }
 
 /** The entries of `folder` with their modification times. */

@@ -244,6 +244,15 @@ async function planExport(
   const { files, subfolders, notes } = await filesToExport(given.files);
   requireExportOptions(given);
   notes.forEach((note) => context.tell(note));
+  return planFileExport(given, { files, subfolders }, context);
+}
+
+/** Plans the export of files that were chosen already. */
+export function planFileExport(
+  given: BatchPlan["description"],
+  { files, subfolders }: Pick<BatchPlan, "files" | "subfolders">,
+  context: PlanContext,
+): BatchPlan {
   const description = { ...given, resume: true, recursive: true };
   return {
     isBatch: true,

@@ -9,9 +9,13 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { JobSource } from "./job_source.ts";
-import { isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";
+import { archivedFiles, isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { RemoteJobs } from "./remote_jobs.ts";
 import type { ShownJob } from "./shown_job.ts";
+
+const STALE_HEAD =
+  "The study has these outdated files, which this ZIP leaves out. For current tables, run " +
+  "`sleap-rtc export` in the study's folder, and download the ZIP again.\n\n";
 
 /** Where results are read. */
 export interface ResultSources {
@@ -94,7 +98,7 @@ async function* membersOf(
   const shared = sharedFolders(tasks.map(({ input }) => input));
   const missing: string[] = [];
   const stale: string[] = [];
-  const folders = new Set<string>();
+  const [folders, sent] = [new Set<string>(), new Set<string | undefined>()];
   for (const [at, task] of tasks.entries()) {
     const name = pathNames(task.input).slice(shared.length).map(safeName).join("/");
     // Two names may differ only in unsafe characters or case, which some file systems ignore.
@@ -105,9 +109,16 @@ async function* membersOf(
       missing.push(`${task.input}: ${files}\n`);
       continue;
     }
+    const pathOf = ({ name, isTable }: OfferedFile) =>
+      tasks.length > 1 && !isTable ? `${folder}/${name}` : name;
     for (const file of files) {
-      const path = tasks.length > 1 ? `${folder}/${file.name}` : file.name;
-      if (file.warning !== "") stale.push(`${path}: ${file.warning}\n`);
+      if (file.warning !== "") stale.push(`${pathOf(file)}: ${file.warning}\n`);
+    }
+    for (const file of archivedFiles(files)) {
+      const path = pathOf(file);
+      // An export may have had several versions of one recording.
+      if (sent.has(file.local)) continue;
+      if (file.local !== undefined) sent.add(file.local);
       yield {
         path,
         content: { readable: await openResult(task.id ?? jobId, file, sources.remote) },
@@ -115,7 +126,7 @@ async function* membersOf(
     }
   }
   if (missing.length > 0) yield { path: "not-included.txt", content: missing.join("") };
-  if (stale.length > 0) yield { path: "STALE-FILES.txt", content: stale.join("") };
+  if (stale.length > 0) yield { path: "STALE-FILES.txt", content: STALE_HEAD + stale.join("") };
 }
 
 /** Returns a task's files, or why they are not available. */
@@ -135,7 +146,7 @@ async function filesOf(
     return await offeredFiles(downloaded, row?.proofreading ?? await jobs.proofreading(id));
   }
   const results = await remoteResults(id, remote);
-  return typeof results === "string" ? results : await offeredFiles(results);
+  return typeof results === "string" ? results : await offeredFiles(results, row?.proofreading);
 }
 
 /** Returns the results, or why they are not available. */

@@ -5,7 +5,8 @@ import { infoIfPresent } from "../os/folder_content.ts";
 import { commonFolder } from "../os/platform/paths.ts";
 import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
 import type { Proofreading, VideoExport } from "../sleap/quality/proofreading.ts";
-import { isPredictionsFile } from "../sleap/runner/result_files.ts";
+import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
+import { isExportedFile, isPredictionsFile } from "../sleap/runner/result_files.ts";
 
 /** A file to save. */
 export interface OfferedFile {
@@ -15,8 +16,13 @@ export interface OfferedFile {
   readonly local: string | undefined;
   /** Why it must not be analysed. Empty if it may be. */
   readonly warning: string;
+  /** Whether it is one of the study's tables. Its name is then its path within the study. */
+  readonly isTable?: true;
 }
 
+const UNCORRECTED = "lacks the latest corrections";
+/** Keeps a corrected file apart from the result of the same name. */
+const CORRECTED_FOLDER = "corrected/";
 const EXPORT_WARNINGS: Readonly<Record<VideoExport["state"], string>> = {
   current: "",
   missing: "",
@@ -31,7 +37,13 @@ export async function offeredFiles(
   proofreading?: Proofreading,
 ): Promise<OfferedFile[]> {
   if (readText !== undefined) {
-    return files.map(({ path }) => ({ name: path, local: undefined, warning: "" }));
+    const isStale = (path: string) =>
+      proofreading?.state === "corrected" && (isPredictionsFile(path) || isExportedFile(path));
+    return files.map(({ path }) => ({
+      name: path,
+      local: undefined,
+      warning: isStale(path) ? UNCORRECTED : "",
+    }));
   }
   const names = new Map(files.map(({ path }) => [join(folder, path), path]));
   const { state, file, versions = [], exports = [] } = proofreading ?? {};
@@ -39,14 +51,16 @@ export async function offeredFiles(
     ...file && (state !== "untouched" || !files.some(({ path }) => isPredictionsFile(path)))
       ? [file]
       : versions,
-    ...exports.filter((one) => dirname(one.file) === folder || one.state === "current")
+    ...exports.filter((one) =>
+      !one.table && (dirname(one.file) === folder || one.state === "current")
+    )
       .map((one) => one.file),
   ];
   for (const path of later) {
     if (names.has(path) || !await isPlainFile(path, folder)) continue;
     const usual = dirname(path) === folder || state === "untouched"
       ? basename(path)
-      : `corrected/${basename(path)}`;
+      : CORRECTED_FOLDER + basename(path);
     const isTaken = names.values().some((name) => name === usual);
     // The table of an untouched copy only repeats that of its predictions.
     if (isTaken && state === "untouched") continue;
@@ -55,10 +69,37 @@ export async function offeredFiles(
   const warningOf = (path: string) => {
     if (state === "conflict" && versions.includes(path)) return "one of several differing versions";
     const isSuperseded = (state === "corrected" || state === "conflict") && path !== file;
-    if (isPredictionsFile(basename(path)) && isSuperseded) return "lacks the latest corrections";
+    if (isPredictionsFile(basename(path)) && isSuperseded) return UNCORRECTED;
     return EXPORT_WARNINGS[exports.find((one) => one.file === path)?.state ?? "current"];
   };
-  return [...names].map(([local, name]) => ({ name, local, warning: warningOf(local) }));
+  const offered: OfferedFile[] = [...names].map(([local, name]) => ({
+    name,
+    local,
+    warning: warningOf(local),
+  }));
+  for (const { file: local, table: name, state } of exports) {
+    if (!name || state !== "current" || !await isPlainFile(local, folder)) continue;
+    offered.push({ name, local, warning: "", isTable: true });
+  }
+  return offered;
+}
+
+/**
+ * Returns the files for a ZIP, which has each recording once and gives the right files the obvious names.
+ * Those that must not be analysed are left out, and so are the exports that the study's tables repeat.
+ */
+export function archivedFiles(offered: readonly OfferedFile[]): OfferedFile[] {
+  const formats = new Set(
+    offered.flatMap(({ name, isTable }) => isTable ? exportFormatOf(name) : []),
+  );
+  const kept = offered.filter(({ name, warning, isTable }) =>
+    isTable || warning === "" && !(isExportedFile(name) && formats.has(exportFormatOf(name)))
+  );
+  const names = new Set(kept.map(({ name }) => name));
+  return kept.map((file) => {
+    const plain = file.name.startsWith(CORRECTED_FOLDER) ? basename(file.name) : file.name;
+    return names.has(plain) ? file : { ...file, name: plain };
+  });
 }
 
 /** Other people may write to a study, and a link in it could lead to any file of this computer. */

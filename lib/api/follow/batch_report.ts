@@ -1,12 +1,14 @@
 /** Ends a batch: saves its quality table, and warns of files and exports that no longer count. */
 
 import type { JobId } from "../../base/id.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { downloadedDigest } from "../study/study_folders.ts";
+import { isWorkPlace } from "../study/study_records.ts";
 import { proofreadingOf, StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
-import { mixedModelWarning, type ReportedVideo, studyWarnings } from "../study/study_warnings.ts";
+import { mixedModelWarning, type ReportedVideo, studyWarning } from "../study/study_warnings.ts";
 import type { BatchQuality } from "../view/follow_result.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import { saveBatchQuality, type TableOptions, type VideoAtPlace } from "./batch_quality.ts";
@@ -25,6 +27,10 @@ export async function reportBatch(
   { videos, placed, all }: BatchVideos,
   options: TableOptions & { readonly known: KnownPredictions },
 ): Promise<{ videos: BatchVideoView[]; quality: BatchQuality }> {
+  // `export` reports on the whole study, once it has moved these files into place.
+  if (all.some(({ place }) => isWorkPlace(place.stem))) {
+    return { videos: [...videos], quality: { rows: [], file: undefined } };
+  }
   const exportPlaces = all.flatMap(({ place }) => place instanceof ExportPlace ? place : []);
   await using study = new StudyState(options.known, { exportPlaces });
   const finished = all.filter(({ results }) => results !== undefined);
@@ -41,21 +47,21 @@ export async function reportBatch(
   const changed = list.map(({ video }) => video).filter(({ state, files, copies }) =>
     exportPlaces.length > 0 || state !== "untouched" || files.length + copies.length > 1
   );
-  for (const warning of [...await updateRecords(study, changed), mixedModelWarning(list)]) {
+  const models = list.map(({ file, video: { tracking } }) => ({ name: shownPath(file), tracking }));
+  for (const warning of [...await updateRecords(study, changed), mixedModelWarning(models)]) {
     if (warning !== undefined) options.log.write("warning", warning);
   }
-  const texts = studyWarnings(list);
-  const warnings = new Map([...reported.keys()].map((stem, at) => [stem, texts[at]]));
   return {
     quality,
     videos: videos.map((video, at) => {
       const { place, results } = placed[at] ?? {};
       if (place === undefined || results === undefined) return video;
-      const studyWarning = warnings.get(place.stem);
+      const own = reported.get(place.stem);
+      const warning = own && studyWarning(own);
       return {
         ...video,
         ...place instanceof ExportPlace && { exports: exportPathsIn(results) },
-        ...studyWarning && { studyWarning, warnings: [...video.warnings ?? [], studyWarning] },
+        ...warning && { studyWarning: warning, warnings: [...video.warnings ?? [], warning] },
       };
     }),
   };

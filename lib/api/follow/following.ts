@@ -15,6 +15,7 @@ import { JobFollower } from "./job_follower.ts";
 import { JoinedDelivery } from "./joined_delivery.ts";
 import { partTarget } from "./part_results.ts";
 import type { FollowSettings } from "./task_driver.ts";
+import { checkVanishedFolders } from "./vanished_folder.ts";
 
 export interface FollowOptions extends BatchObserver, BatchSelection {
   /** Whether to repeat what an earlier command has shown. */
@@ -120,6 +121,7 @@ export async function followJob(
     if (failed) throw new Failure("job_failed", `The job failed: ${failureReason(failed)}`);
     return { type: "downloaded", folder: (await context.store.tasks.results(id, target))?.folder };
   }
+  if (output === undefined) await checkVanishedFolders(id, chosen, context);
   await using following = new Following(jobOfRunId(id), context, target, options);
   await following.delivery.load(options);
   return await following.end();

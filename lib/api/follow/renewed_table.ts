@@ -64,7 +64,7 @@ export async function renewQualityTable(
   const index = await readIndex(folder);
   const adopted = index.unedited === usual ? undefined : await recognize(usual);
   const earlier = [...adopted ?? [], ...index.rows].filter((row) => existsSync(row.predictions));
-  const merged = await withoutSuperseded(mergeSources([...earlier, ...sources]), state);
+  const merged = await oneForEachRecording(mergeSources([...earlier, ...sources]), state);
   const assessed = assessQuality(await mapInGroups(merged, readTableSource), ignored);
   const text = studyCsv(await state.addTo(assessed), folder);
   const replaced = adopted ? usual : existsSync(usual) ? index.unedited : undefined;
@@ -102,18 +102,20 @@ function mergeSources(sources: readonly TableSource[]): TableSource[] {
   return [...rows.values()];
 }
 
-/** Leaves out a file if the version that counts has a row, so that a video is not counted twice. */
-async function withoutSuperseded(
+/** Keeps one row for each recording: that of the file that counts, if it has one. */
+async function oneForEachRecording(
   rows: readonly TableSource[],
   state: StudyState,
 ): Promise<TableSource[]> {
-  const listed = new Set<string | null>(rows.map(({ predictions }) => predictions));
-  const kept: TableSource[] = [];
+  const kept = new Map<string, { row: TableSource; rank: number }>();
   for (const row of rows) {
-    const { file } = await state.video(row.predictions);
-    if (file === row.predictions || !listed.has(file)) kept.push(row);
+    const key = await state.recordingKey(row.predictions);
+    const { file, files } = await state.video(row.predictions);
+    const counts = files.some(({ path, counts }) => counts && path === row.predictions);
+    const rank = Number(counts) + Number(file === row.predictions);
+    if (rank > (kept.get(key)?.rank ?? -1)) kept.set(key, { row, rank });
   }
-  return kept;
+  return [...kept.values()].map(({ row }) => row);
 }
 
 function tableDigest(table: string): string {

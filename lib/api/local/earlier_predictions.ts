@@ -15,10 +15,10 @@ import { localFiles, RequestComparison } from "../../client/job/request_info.ts"
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
-import { shellWord } from "../../os/shell_word.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { exportCommand } from "../study/export_command.ts";
 import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
 import type { SavedRun } from "./local_tasks.ts";
 
@@ -152,9 +152,8 @@ export class EarlierPredictions implements AsyncDisposable {
     if (!Array.isArray(formats)) return undefined;
     const options = { ...info.options, export: formats.toSorted() };
     if (await this.#comparison.difference({ ...info, options }, job)) return undefined;
-    const flags = formats.map((format) => `--export ${format}`).join(" ");
     return "Resume with the original --export options. To export the existing predictions, run: " +
-      `sleap-rtc track ${shellWord(dirname(predictions))} ${flags}`;
+      exportCommand(dirname(predictions), formats.map(String));
   }
 
   async #fact<Name extends keyof KnownPrediction>(

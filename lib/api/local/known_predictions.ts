@@ -7,9 +7,10 @@ import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
-import { poseSignatureSchema } from "../../sleap/labels/pose_signature.ts";
+import { poseDifferenceSchema, poseSignatureSchema } from "../../sleap/labels/pose_signature.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { isExportedFile } from "../../sleap/runner/result_files.ts";
+import { SeenResults } from "./seen_results.ts";
 
 const countSchema: z.ZodType<PredictionCount> = z.object({
   animals: z.number(),
@@ -27,6 +28,10 @@ const factsSchema = z.object({
   count: countSchema.optional(),
   sha256: z.string().optional(),
   signature: poseSignatureSchema.optional(),
+  /** How it differs from other files, by their digests. */
+  differences: z.record(z.string(), poseDifferenceSchema).optional(),
+  /** Of a video. */
+  fingerprint: z.string().optional(),
   /** The first file of each video that it refers to. */
   videos: z.array(z.string()).optional(),
   /** The last time that it was reused. `basis` identifies everything else that was checked. */
@@ -39,10 +44,12 @@ const FORMAT = cacheFormat("predictions", factsSchema);
 
 /** The facts that one installation has, in a cache for each folder of predictions. */
 export class KnownPredictions {
+  readonly seen: SeenResults;
   readonly #jobsFolder: string;
   readonly #caches = new Map<string, StampedCache<KnownPrediction>>();
 
   constructor(jobsFolder: string) {
+    this.seen = new SeenResults(jobsFolder);
     this.#jobsFolder = jobsFolder;
   }
 
@@ -75,10 +82,7 @@ export class KnownPredictions {
     countFile: (path: string) => Promise<PredictionCount>,
   ): Promise<PredictionCount> {
     for (const { path: name, bytes, sha256 } of files.filter((file) => isExportedFile(file.path))) {
-      const [file, info] = [join(folder, name), await infoIfPresent(join(folder, name))];
-      if (info?.size === bytes) {
-        this.#cacheOf(file).set(basename(file), stampOf(info, Infinity), { sha256 });
-      }
+      await this.addMoved(join(folder, name), { bytes, sha256 });
     }
     const info = await Deno.stat(path);
     const count = await countFile(path);
@@ -91,6 +95,16 @@ export class KnownPredictions {
     cache.set(basename(path), stamp, { count, sha256: saved?.sha256 });
     cache.save();
     return count;
+  }
+
+  /** Saves the digest of a file that has just been moved into place. */
+  async addMoved(
+    path: string,
+    { bytes, sha256 }: { bytes: number; sha256: string },
+  ): Promise<void> {
+    const info = await infoIfPresent(path);
+    if (info?.size !== bytes) return;
+    this.#cacheOf(path).set(basename(path), stampOf(info, Infinity), { sha256 });
   }
 
   save(): void {

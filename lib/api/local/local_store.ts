@@ -27,8 +27,10 @@ import {
 } from "../view/submission_record.ts";
 import { KnownPredictions } from "./known_predictions.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
+import { MovedFolders, type Relocation } from "./moved_folders.ts";
 import { SavedFlags } from "./saved_flags.ts";
 import { SavedStudies } from "./saved_studies.ts";
+import { VideoPlace } from "./video_place.ts";
 
 const nextTaskSchema = compiledForMany(submittedTaskSchema);
 
@@ -38,6 +40,8 @@ const summarySchema = z.object({
   isTraining: z.boolean(),
   /** The folders of a batch's predictions. */
   folders: z.array(z.string()),
+  /** The output folder of a prediction that is no batch. */
+  singleFolder: z.string().nullable(),
   isResumed: z.boolean(),
   /** The folder of the first file, if it only exports. */
   exportedFolder: z.string().nullable(),
@@ -47,7 +51,13 @@ export type SubmissionSummary = z.infer<typeof summarySchema>;
 
 const resumedSchema = z.object({ resume: z.literal(true) });
 
-const SUMMARIES = cacheFormat("submitted", summarySchema);
+const pathsSchema = z.looseObject({
+  files: z.array(z.string()).optional(),
+  models: z.array(z.string()).optional(),
+  output: z.string().optional(),
+});
+
+const SUMMARIES = cacheFormat("submissions", summarySchema);
 
 /** The jobs of one installation. A submission is a file of JSON lines: its header, then its tasks. */
 export class LocalStore {
@@ -56,6 +66,7 @@ export class LocalStore {
   readonly studies: SavedStudies;
   readonly predictions: KnownPredictions;
   readonly #folder: string;
+  readonly #moves: MovedFolders;
   readonly #summaries: StampedCache<SubmissionSummary>;
 
   constructor(folder: string) {
@@ -64,6 +75,7 @@ export class LocalStore {
     this.studies = new SavedStudies(folder);
     this.predictions = new KnownPredictions(folder);
     this.#folder = join(folder, "submitted");
+    this.#moves = new MovedFolders(folder);
     this.#summaries = new StampedCache(folder, SUMMARIES);
   }
 
@@ -106,7 +118,11 @@ export class LocalStore {
     for (const text of rest) {
       tasks.push(withSharedParts(read(text, nextTaskSchema()), tasks.at(-1)));
     }
-    return { ...header, tasks };
+    const expected = tasks.flatMap(({ id: task, stem, is_export }) =>
+      stem === undefined || is_export ? [] : { task, predictions: new VideoPlace(stem).predictions }
+    );
+    const relocate = await this.#moves.find(jobId, expected);
+    return relocate ? relocated({ ...header, tasks }, relocate) : { ...header, tasks };
   }
 
   /**
@@ -141,7 +157,7 @@ export class LocalStore {
   }
 
   /** Returns a summary of each job. Only the files that have changed are read. */
-  summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
+  async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
     const summarize = async (id: JobId) => {
       const job = await this.submission(id);
       return job && {
@@ -150,17 +166,29 @@ export class LocalStore {
         isTraining: job.tasks[0]?.request_facts?.options["kind"] === "train",
         isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
         exportedFolder: job.tasks[0]?.is_export ? dirname(resolve(job.tasks[0].package)) : null,
+        singleFolder: !job.is_batch && job.tasks[0]?.request_facts?.options["kind"] === "track"
+          ? resolve(job.tasks[0].output_folder)
+          : null,
         folders: [
           ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
         ],
       };
     };
-    return indexJobFiles({
+    const summaries = await indexJobFiles({
       folder: this.#folder,
       ending: ".jsonl",
       cache: this.#summaries,
       summarize,
     }, onUnreadable);
+    const relocate = this.#moves.known();
+    return relocate === undefined ? summaries : new Map(
+      summaries.entries().map(([id, summary]) => [id, {
+        ...summary,
+        folders: summary.folders.map(relocate),
+        singleFolder: summary.singleFolder && relocate(summary.singleFolder),
+        exportedFolder: summary.exportedFolder && relocate(summary.exportedFolder),
+      }]),
+    );
   }
 
   /** Returns the stamp of each submission, run record and file of flags. */
@@ -204,4 +232,27 @@ export class LocalStore {
   #pathOf(jobId: JobId): string {
     return join(this.#folder, `${jobId}.jsonl`);
   }
+}
+
+/** Returns a submission with the paths that its study has now. */
+function relocated(job: Submission, relocate: Relocation): Submission {
+  const described = pathsSchema.safeParse(job.description).data;
+  const { files, models, output } = described ?? {};
+  const description = {
+    ...described,
+    ...files && { files: files.map(relocate) },
+    ...models && { models: models.map(relocate) },
+    ...output && { output: relocate(output) },
+  };
+  return {
+    ...job,
+    ...described && { description },
+    tasks: job.tasks.map((task) => ({
+      ...task,
+      name: relocate(task.name),
+      package: relocate(task.package),
+      output_folder: relocate(task.output_folder),
+      ...task.stem !== undefined && { stem: relocate(task.stem) },
+    })),
+  };
 }

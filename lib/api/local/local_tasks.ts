@@ -18,7 +18,7 @@ import type { FinishedRun } from "../../client/job/following.ts";
 import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
 import { trackingRecord } from "../../client/job/provenance.ts";
 import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
-import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { placeOfResult, type ResultLayout } from "../../client/job/result_layout.ts";
 import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
   acceptedOrigins,
@@ -33,6 +33,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "./export_place.ts";
+import { MovedFolders } from "./moved_folders.ts";
 import { VideoPlace } from "./video_place.ts";
 import {
   type LocalState,
@@ -92,12 +93,14 @@ export class LocalTasks {
   readonly #folder: string;
   readonly #records: JobRecords;
   readonly #journals: TaskStore;
+  readonly #moves: MovedFolders;
   /** The store returns each line of a journal only once. */
   readonly #journaled = new Map<JobId, Task>();
 
   constructor(folder: string) {
     this.#folder = folder;
     this.#records = new JobRecords(folder);
+    this.#moves = new MovedFolders(folder);
     this.recordStamps = replacedFileStamps(folder, ".json");
     // The keeper that writes the journals reports damaged lines.
     this.#journals = new TaskStore(folder, SILENT_LOG);
@@ -122,7 +125,7 @@ export class LocalTasks {
       predictions: isVideo ? await originOf(place, taskId, task) : "unread",
       isUnassessed: existsSync(this.#markerOf(taskId)),
     });
-    return { ...state, id: taskId, task, run: record && savedRun(record) };
+    return { ...state, id: taskId, task, run: record && await this.#relocated(savedRun(record)) };
   }
 
   /**
@@ -216,6 +219,22 @@ export class LocalTasks {
 
   markAssessed(id: JobId): Promise<void> {
     return removeIfPresent(this.#markerOf(id));
+  }
+
+  /** Gives a run the folders that its results have now. */
+  async #relocated(run: SavedRun): Promise<SavedRun> {
+    const { saved, job_id: runId, output_folder: output } = run;
+    const predictions = saved?.files.find(({ path }) => isPredictionsFile(path));
+    const expected = saved && predictions
+      ? [{
+        task: jobOfRunId(runId),
+        predictions: join(saved.folder, placeOfResult(predictions.path, saved.layout ?? [])),
+      }]
+      : [];
+    const relocate = await this.#moves.find(parentJobId(runId), expected);
+    if (relocate === undefined) return run;
+    const moved = saved && { ...saved, folder: relocate(saved.folder) };
+    return { ...run, output_folder: relocate(output), saved: moved };
   }
 
   #taskOf(id: JobId, keeper: ReadOptions["keeper"]): Task | undefined {

@@ -10,6 +10,7 @@ import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
+import { MovedFolders } from "./moved_folders.ts";
 
 const savedStudySchema = z.object({
   /** The job of the last command, which exists only if it had new videos. */
@@ -31,9 +32,11 @@ export type SavedStudy = z.infer<typeof savedStudySchema>;
 /** The studies of one installation. Repeating a command replaces its file. */
 export class SavedStudies {
   readonly #folder: string;
+  readonly #moves: MovedFolders;
 
   constructor(folder: string) {
     this.#folder = join(folder, "studies");
+    this.#moves = new MovedFolders(folder);
   }
 
   /** @throws {Error} If the disk fails. */
@@ -46,12 +49,21 @@ export class SavedStudies {
 
   /** Yields the studies one at a time. A damaged file is skipped, and the next `--resume` replaces it. */
   async *all(): AsyncGenerator<SavedStudy> {
+    const relocate = this.#moves.known();
     for (const name of await namesIn(this.#folder)) {
       if (!name.endsWith(".json")) continue;
       try {
         const text = await Deno.readTextFile(join(this.#folder, name));
         const study = decodeJson(text, savedStudySchema);
-        if (study.ok) yield study.value;
+        if (!study.ok) continue;
+        const videos = relocate && study.value.videos.map(({ name, stem, exported }) => (
+          {
+            name: relocate(name),
+            stem: relocate(stem),
+            ...exported && { exported: relocate(exported) },
+          }
+        ));
+        yield { ...study.value, ...videos && { videos } };
       } catch (error) {
         // Another command may have just pruned it.
         if (!(error instanceof Deno.errors.NotFound)) throw error;

@@ -12,6 +12,7 @@ import { type CopyRecord, recordedPath } from "../study/study_records.ts";
 import type { StudyState, VideoFile } from "../study/study_state.ts";
 import { describeCopy } from "../study/study_upkeep.ts";
 import { versionProblem } from "../study/study_warnings.ts";
+import { findMovedVideos } from "./moved_videos.ts";
 
 interface WantedCopy {
   readonly predictions: string;
@@ -96,7 +97,8 @@ export class CopyWriter implements AsyncDisposable {
       // This names the source, and not the copy, if it is unreadable.
       await labels.requireSelfContained([source]);
       await copyContent(source, copy);
-      const videos = await labels.addSuggestions({ copy, source, frames });
+      const moved = await findMovedVideos(source, labels);
+      const videos = await labels.addSuggestions({ copy, source, frames, moved });
       const { sha256 } = await digestFile(copy);
       if (!await moveIfAbsent(copy, file)) return undefined;
       return { sha256, videos: videos.map((video) => video ?? file) };

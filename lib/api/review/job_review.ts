@@ -12,6 +12,7 @@ import { chooseFrames, countDistinctDoubts } from "../../sleap/labels/review/cor
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "../public/contract.ts";
+import { findMovedVideos } from "./moved_videos.ts";
 import type { SubmittedJobs } from "./prediction_origin.ts";
 import {
   absentVideoWarnings,
@@ -91,7 +92,7 @@ async function readSources(
   const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
   const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
   await using labels = new ForeignLabels();
-  const sources: ReviewedFile[] = [];
+  const [sources, read] = [new Array<ReviewedFile>(), new Set<string>()];
   for (const [file, videos] of files) {
     signal?.throwIfAborted();
     if (file === undefined) continue;
@@ -103,10 +104,14 @@ async function readSources(
         );
         continue;
       }
+      // Two trackings of one recording may lead to the same file.
+      if (read.has(current ?? file)) continue;
+      read.add(current ?? file);
       const source = await labels.reviewSource({
         file: current ?? file,
         sections,
         flags: videos.flatMap(flagsOf),
+        moved: await findMovedVideos(current ?? file, labels),
       });
       const fault = skeletonFault(source, sources[0]);
       if (fault === undefined) sources.push({ ...source, file, rows: videos });

@@ -11,12 +11,16 @@ import {
 } from "../../client/job/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import { StudyState } from "../study/study_state.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
 const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
 
 /** What this computer knows about earlier jobs. */
-export type SubmittedJobs = Pick<LocalStore, "submission" | "tasks" | "publishedFolders">;
+export type SubmittedJobs = Pick<
+  LocalStore,
+  "submission" | "tasks" | "publishedFolders" | "predictions"
+>;
 
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
@@ -41,12 +45,19 @@ export function hasModel(request: RequestInfo | undefined): boolean {
 /**
  * Returns the labels on this computer that the models of a prediction were trained on: the files saved
  * with each model, and the projects themselves, which may have been labelled further.
+ *
+ * @param near The folder of the predictions. If the project has moved, the others have moved with it.
  */
 export async function trainingLabels(
   { models, model_job: job }: RequestInfo,
   history: SubmittedJobs,
+  near: string,
 ): Promise<string[]> {
-  const folders = models.files.map(({ path }) => dirname(path));
+  await using study = new StudyState(history.predictions);
+  const folders: string[] = [];
+  for (const file of models.files) {
+    folders.push(dirname(await study.search.locate(file, near) ?? file.path));
+  }
   const trainings: (RequestInfo | undefined)[] = [];
   if (job !== undefined && isJobId(job)) {
     folders.push(...await history.publishedFolders(job));
@@ -64,7 +75,9 @@ export async function trainingLabels(
       await readProvenance(join(dirname(folder), PROVENANCE_NAME));
     if (record?.request.options["kind"] === "train") trainings.push(record.request);
   }
-  const projects = trainings.flatMap((training) => training?.inputs.files ?? [])
-    .map(({ path }) => path).filter((path) => /\.slp$/i.test(path) && existsSync(path));
-  return [...new Set([...saved, ...projects])];
+  for (const { path } of trainings.flatMap((training) => training?.inputs.files ?? [])) {
+    const project = /\.slp$/i.test(path) ? await study.search.locate({ path }, near) : undefined;
+    if (project !== undefined) saved.push(project);
+  }
+  return [...new Set(saved)];
 }

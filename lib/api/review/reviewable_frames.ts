@@ -70,7 +70,10 @@ export async function reviewableFrames(
   }
   warnings.push(...timingWarnings(uneven));
   const labelled = trained && hasModel(trained)
-    ? await readLabelled(trained, history, warnings)
+    ? await readLabelled(
+      await trainingLabels(trained, history, dirname(sources[0]?.file ?? "")),
+      warnings,
+    )
     : [];
   if (labelled.length === 0) return predicted.flatMap(({ frames }) => frames);
   const pictured = await withPictures<Pick<ReviewCandidate, "video" | "frame">>(
@@ -87,9 +90,9 @@ export async function reviewableFrames(
   );
 }
 
-async function readLabelled(request: RequestInfo, history: SubmittedJobs, warnings: string[]) {
+async function readLabelled(paths: readonly string[], warnings: string[]) {
   const files = [];
-  for (const path of await trainingLabels(request, history)) {
+  for (const path of paths) {
     try {
       const frames = await withLabelsFile(path, "r", (file) => labelledFrames(file, path, false));
       files.push({ path, frames });

@@ -4,6 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
@@ -11,6 +12,7 @@ import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggeste
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "../public/contract.ts";
+import { exportCommand, useFlag } from "../study/export_command.ts";
 import { StudyState, type VideoFile, type VideoState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { versionProblem } from "../study/study_warnings.ts";
@@ -54,7 +56,8 @@ export async function reviewSwaps(
   requireSearched(jobId, all);
   const folder = isOneFile ? dirname(path) : path;
   await using study = new StudyState(known, { copyFolders: [folder] });
-  const byFile = await rowsByPredictions(all, folder, study);
+  const warnings = unpredictedWarnings(all);
+  const byFile = await rowsByPredictions(all, folder, study, warnings);
   const sources = [...byFile.keys()];
   if (isOneFile && sources.length > 1) {
     throw new UsageError(
@@ -64,7 +67,6 @@ export async function reviewSwaps(
   const targets = isOneFile
     ? new Map(sources.map((source) => [source, path]))
     : await assignCopies(sources, path, study);
-  const warnings = unpredictedWarnings(all);
   const copies: ReviewCopy[] = [];
   const written: WrittenCopy[] = [];
   try {
@@ -74,11 +76,9 @@ export async function reviewSwaps(
       const rows = byFile.get(predictions) ?? [];
       const places = rows.flatMap((row) => suggestedSwaps(row, placesMax));
       const wanted = { predictions, reviewed: rows[0]?.predictions, file, isNew: isOneFile };
-      const outcome = await writer.copy(wanted, places).catch(
-        leftOut,
-      );
+      const outcome = await writer.copy(wanted, places).catch(leftOut);
       if (outcome.type === "left_out") {
-        warnings.push(`Left out ${predictions}: ${outcome.reason}`);
+        warnings.push(`Left out ${shownPath(predictions)}: ${outcome.reason}`);
         continue;
       }
       const kept = outcome.type === "kept";
@@ -107,19 +107,59 @@ export async function reviewSwaps(
   };
 }
 
-/** Rows may name any version of a video, or its predictions on the disk that the study was copied from. */
+/**
+ * Returns the rows of each recording, by the predictions that its copy belongs to. Rows may name any
+ * version of it, or its predictions on the disk that the study was copied from.
+ */
 async function rowsByPredictions(
   all: readonly VideoQuality[],
   folder: string,
   study: StudyState,
+  warnings: string[],
 ): Promise<Map<string, readonly VideoQuality[]>> {
-  const byFile = new Map<string, readonly VideoQuality[]>();
+  const recordings = new Map<string, [file: string, rows: VideoQuality[]][]>();
   for (const [file, rows] of Map.groupBy(all, ({ predictions }) => predictions)) {
     if (file === undefined) continue;
-    const { predictions, copies } = await study.video(file);
-    const own = copies.find((copy) => copy.folder === folder);
-    const source = (own && await study.links.sourceOf(own)) ?? predictions ?? own?.path ?? file;
+    const key = await study.recordingKey(file);
+    recordings.set(key, [...recordings.get(key) ?? [], [file, rows]]);
+  }
+  const byFile = new Map<string, readonly VideoQuality[]>();
+  const unsettled: string[] = [];
+  for (const named of recordings.values()) {
+    const states = await Promise.all(named.map(([file]) => study.recording(file)));
+    // The places of one tracking say nothing about another.
+    const counting = states.findIndex(({ files, predictions }) =>
+      files.some(({ counts, family }) => counts && family.predictions === predictions)
+    );
+    const [[file = "", rows = []] = [], video] = [
+      named[counting] ?? named[0],
+      states[counting] ?? states[0],
+    ];
+    const own = video?.families.flatMap(({ copies }) => copies).find((copy) =>
+      copy.folder === folder
+    );
+    const isUndecided = counting < 0 && (video?.file !== null ||
+      new Set(states.map(({ predictions }) => predictions)).size > 1);
+    if (own === undefined && isUndecided) {
+      unsettled.push(file);
+      continue;
+    }
+    const source = (own && await study.links.sourceOf(own)) ?? video?.predictions ?? own?.path ??
+      file;
+    const other = own && video?.families.slice(1).some(({ predictions }) => predictions === source);
+    if (other && video?.file === null && video.files.every(({ isCorrected }) => !isCorrected)) {
+      unsettled.push(file);
+    }
     if (!byFile.has(source)) byFile.set(source, rows);
+  }
+  for (const first of unsettled.slice(0, 1)) {
+    warnings.push(
+      `Left out ${
+        count(unsettled.length, "file")
+      } whose video was also tracked elsewhere, such as ` +
+        `${shownPath(first)}. To choose the results that count, run: ` +
+        `${exportCommand(dirname(first))} ${useFlag(dirname(first))}`,
+    );
   }
   return byFile;
 }
@@ -175,7 +215,9 @@ async function copyWarnings(
   const unsearched = written.flatMap(({ rows }) => rows.filter((row) => !row.possibleSwaps));
   return [
     ...edited.slice(0, 1).map((first) =>
-      `Copied ${count(edited.length, "edited file")} with the edits, such as ${first}. ` +
+      `Copied ${count(edited.length, "edited file")} with the edits, such as ${
+        shownPath(first)
+      }. ` +
       "The places were found before that, so some may be fixed already."
     ),
     ...unsearched.slice(0, 1).map(({ video }) =>
@@ -203,16 +245,20 @@ async function stateWarnings(copies: readonly ReviewCopy[], study: StudyState): 
       !video.files.some(({ path, counts }) => counts && dirname(path) === dirname(file));
     if (isBehind && video.file !== null) behind.push({ file, current: video.file });
   }
+  const problems = videos.flatMap((video) => versionProblem(video) ?? []);
   return [
-    ...videos.flatMap((video) => versionProblem(video) ?? []),
+    ...problems.slice(0, 1).map((first) =>
+      first +
+      (problems.length > 1 ? ` (and likewise ${count(problems.length - 1, "more video")})` : "")
+    ),
     ...behind.slice(0, 1).map(({ file, current }) =>
-      `${current} has changed since ${file} was made, and has all corrections. To copy it again, ` +
-      `move ${file} away and repeat this command.` +
-      (behind.length > 1
-        ? ` The same applies to ${
-          count(behind.length - 1, "more file")
-        }: see current_file in quality.csv.`
-        : "")
+      `${shownPath(current)} has changed since ${
+        shownPath(file)
+      } was made, and counts instead. To ` +
+      `copy it again, choose a new --output, or move ${
+        shownPath(file)
+      } away and repeat this command.` +
+      (behind.length > 1 ? ` The same applies to ${count(behind.length - 1, "more file")}.` : "")
     ),
     ...await updateRecords(study, videos),
   ];

@@ -94,12 +94,16 @@ export class CopyLinks {
     const copies = new Set<RecordedCopy>();
     for (const [folder, isLinked] of this.#copyFolders(dirname(file))) {
       const { bySource, lost } = await this.#located(folder)(basename(file));
-      const run = (await this.#folders.tracking(file))?.job_id;
+      const tracking = await this.#folders.tracking(file);
+      const [run, video] = [tracking?.job_id, videoFingerprint(tracking)];
       for (const copy of bySource.get(file) ?? []) copies.add(copy);
       for (const copy of run ? this.listedIn(folder).byRun.get(run) ?? [] : []) {
         if (isLinked || await this.sourceOf(copy) === undefined) copies.add(copy);
       }
-      for (const copy of isLinked ? lost : []) {
+      // The recording may have been tracked again after the first predictions were removed.
+      for (const copy of video ? lost.get(video) ?? [] : []) copies.add(copy);
+      for (const copy of isLinked ? lost.get(undefined) ?? [] : []) {
+        if (copy.record.run !== undefined) continue;
         if (await this.#contents.areRelated(file, copy.path)) copies.add(copy);
       }
     }
@@ -120,7 +124,7 @@ export class CopyLinks {
         sources.set(copy, await this.sourceOf(copy));
       }
       const bySource = Map.groupBy(sources.keys(), (copy) => sources.get(copy));
-      const lost = (bySource.get(undefined) ?? []).filter(({ record }) => record.run === undefined);
+      const lost = Map.groupBy(bySource.get(undefined) ?? [], ({ record }) => record.video);
       return { bySource, lost };
     })
   );

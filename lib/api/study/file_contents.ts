@@ -3,12 +3,20 @@
 import { memoized } from "../../base/memoized.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
-import { type PoseSignature, sharePoses } from "../../sleap/labels/pose_signature.ts";
+import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
+import {
+  type PoseDifference,
+  type PoseSignature,
+  sharePoses,
+} from "../../sleap/labels/pose_signature.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import { fileInfo } from "./study_folders.ts";
+
+/** The same errors as `node:fs` reports them. */
+const UNREADABLE: readonly unknown[] = ["ENOENT", "EACCES"];
 
 /** A snapshot of files. Each answer is `undefined` for a file that is absent or unreadable. */
 export class FileContents implements AsyncDisposable {
@@ -27,14 +35,41 @@ export class FileContents implements AsyncDisposable {
     this.#fact(path, "signature", () => this.#reader.labels.poseSignature(path))
   );
 
-  /** Returns the name of a file's first video. Its folder and format may differ between computers. */
-  readonly videoName = memoized(async (path: string): Promise<string | undefined> => {
-    const [first] = await this.#fact(path, "videos", async () => {
+  readonly fingerprint = memoized((path: string): Promise<string | undefined> =>
+    this.#fact(path, "fingerprint", () => fingerprintFile(path))
+  );
+
+  /** Returns the first file of each video that an `.slp` file refers to. */
+  readonly videoFiles = memoized((path: string): Promise<string[] | undefined> =>
+    this.#fact(path, "videos", async () => {
       const [listed = []] = await this.#reader.labels.listVideos([path]);
       return listed.map(({ files: [first = ""] }) => first);
-    }) ?? [];
+    })
+  );
+
+  /** Returns the name of a file's first video. Its folder and format may differ between computers. */
+  async videoName(path: string): Promise<string | undefined> {
+    const [first] = await this.videoFiles(path) ?? [];
     return first && recordingName(first);
-  });
+  }
+
+  /** Returns the frame rate that an `.slp` file records for its first video. SLEAP 1.4 records none. */
+  async frameRate(path: string): Promise<number | undefined> {
+    return await unlessUnreadable(() => this.#reader.labels.frameRate(path));
+  }
+
+  /** Returns the frames in which two files show different poses or tracks. */
+  async difference(path: string, other: string): Promise<PoseDifference | undefined> {
+    const [info, sha256] = [fileInfo(path), await this.sha256(other)];
+    if (info === undefined || sha256 === undefined) return undefined;
+    const { differences } = this.#known.get(path, stampOf(info));
+    const found = differences?.[sha256] ??
+      await unlessUnreadable(() => this.#reader.labels.poseDifference(path, other));
+    if (found !== undefined && differences?.[sha256] === undefined) {
+      this.#known.add(path, stampOf(info), { differences: { ...differences, [sha256]: found } });
+    }
+    return found;
+  }
 
   /** Returns a digest of a file's poses, or of its bytes if those cannot be compared. */
   async poses(path: string): Promise<string | undefined> {
@@ -68,13 +103,19 @@ export class FileContents implements AsyncDisposable {
     read: () => Promise<NonNullable<KnownPrediction[Name]>>,
   ): Promise<KnownPrediction[Name] | undefined> {
     const info = fileInfo(path);
-    try {
-      return info && await this.#known.fact({ path, stamp: stampOf(info) }, name, read);
-    } catch (error) {
-      const { NotFound, PermissionDenied } = Deno.errors;
-      if ([LabelsRefused, NotFound, PermissionDenied].some((kind) => error instanceof kind)) return;
-      throw error;
-    }
+    return info &&
+      await unlessUnreadable(() => this.#known.fact({ path, stamp: stampOf(info) }, name, read));
+  }
+}
+
+async function unlessUnreadable<Value>(read: () => Promise<Value>): Promise<Value | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    const { NotFound, PermissionDenied } = Deno.errors;
+    if ([LabelsRefused, NotFound, PermissionDenied].some((kind) => error instanceof kind)) return;
+    if (error instanceof Error && "code" in error && UNREADABLE.includes(error.code)) return;
+    throw error;
   }
 }
 

@@ -106,16 +106,9 @@ export class SavedAs {
   }
 
   /** Returns the predictions and copies that have a record, whether or not they still exist. */
-  readonly #recorded = memoized(async (folder: string): Promise<ReadonlySet<string>> => {
-    const own = await this.#folders.provenance(join(folder, PROVENANCE_NAME));
-    const names = [
-      ...own?.results.map(({ path }) => path).filter((path) => path === basename(path)) ?? [],
-      ...[...this.#folders.list(folder).files].filter((name) => name.endsWith(RECORD_ENDING))
-        .map((name) => name.slice(0, -RECORD_ENDING.length)),
-    ];
-    const predictions = names.filter((name) => SLP.test(name)).map((name) => join(folder, name));
-    return new Set([...predictions.sort(), ...this.#links.lyingIn(folder).keys()]);
-  });
+  readonly #recorded = memoized(async (folder: string): Promise<ReadonlySet<string>> =>
+    new Set([...await this.#folders.recordedIn(folder), ...this.#links.lyingIn(folder).keys()])
+  );
 
   readonly #byName = memoized(async (folder: string) =>
     Map.groupBy(await this.#recorded(folder), recordingName)

@@ -7,7 +7,7 @@ import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { proofreadingOf, StudyState } from "./study_state.ts";
 import { updateRecords } from "./study_upkeep.ts";
-import { studyWarnings } from "./study_warnings.ts";
+import { studyWarning } from "./study_warnings.ts";
 
 /** How far a job's predictions have been proofread, and what follows for its exports. */
 export interface ResultState {
@@ -24,7 +24,7 @@ export async function resultState(
   await using study = new StudyState(known);
   const file = join(folder, saved.path);
   const video = await study.video(file);
-  const [warning] = studyWarnings([{ video, file, record: video.tracking }]);
+  const warning = studyWarning({ video, file, record: video.tracking });
   return {
     proofreading: proofreadingOf(video),
     warnings: [...warning ? [warning] : [], ...await updateRecords(study, [video])],

@@ -13,7 +13,7 @@ import { type Proofreading, staleExports } from "../../sleap/quality/proofreadin
 import { QUALITY_TABLE, qualityCsv, qualityLine } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { recordedPath } from "./study_records.ts";
-import type { VideoState } from "./study_state.ts";
+import { proofreadingOf, type VideoState } from "./study_state.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;
@@ -76,7 +76,7 @@ export async function renewStudyColumns(videos: readonly VideoState[]): Promise<
     const text = old.replace(CELLS, (cells, cell = '""') => {
       const file = resolve(folder, cell.slice(1, -1).replaceAll('""', '"'));
       const video = byFile.get(file);
-      return video ? stateCells(file, video, folder) : cells;
+      return video ? stateCells(file, proofreadingOf(video), folder) : cells;
     });
     if (text !== old) await replaceText(path, text);
   }

@@ -1,8 +1,9 @@
 /** Reads the folders of a study and the records in them, each at most once. */
 
 import { homedir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, extname, join, resolve } from "node:path";
 import type { z } from "zod";
+import { isJobId, type JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import {
@@ -13,8 +14,12 @@ import {
 } from "../../client/job/provenance.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
 import { readTextInline, readTextSync, TextFileError } from "../../os/disk/text_file.ts";
+import { isPublicMode } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
+import { isStorageFolder } from "../../os/storage_folder.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
+import { MODEL_LOG_NAME } from "../../sleap/labels/model_log.ts";
 import {
   CORRECTION_ENDING,
   type CorrectionRecord,
@@ -24,6 +29,9 @@ import {
   folderRecordSchema,
   OLD_COPY_RECORD,
   oldCopyRecordSchema,
+  TABLES_RECORD,
+  type TablesRecord,
+  tablesRecordSchema,
 } from "./study_records.ts";
 
 const RECORD_BYTES_MAX = 256 * 1024 ** 2;
@@ -43,6 +51,7 @@ export class StudyFolders {
   /** A sentence for each record that cannot be read, by its folder. */
   readonly problems = new Map<string, string>();
   readonly #home = homedir();
+  readonly #unreadable = new Set<string>();
   readonly #provenances = new Map<string, Promise<Provenance | undefined>>();
 
   readonly list = memoized((folder: string): Listing => {
@@ -54,18 +63,72 @@ export class StudyFolders {
       }
     } catch (error) {
       if (!isUnreachable(error)) throw error;
+      this.#unreadable.add(folder);
     }
     return { files, folders };
   });
 
+  /**
+   * Returns whether a folder may be one study's. The folders in `/mnt`, `/tmp` or a home folder belong to
+   * anything, may be shares that hang, or need macOS's consent.
+   */
+  readonly maySearch = memoized((folder: string): boolean =>
+    ancestorsOf(folder).length > 2 && !isWithin(folder, this.#home) &&
+    !isPublicMode(pathInfo(folder)?.mode)
+  );
+
+  /** Returns a folder and those above it that may hold the rest of its study, the nearest first. */
+  readonly around = memoized((folder: string): string[] =>
+    ancestorsOf(folder).filter((one, level) =>
+      level <= 1 || level <= LEVELS_MAX && this.maySearch(one)
+    )
+  );
+
   /** Returns the folders in which the rest of a study may lie, the nearest first. */
-  readonly neighbours = memoized((folder: string): string[] => {
-    const above = ancestorsOf(folder);
-    // The folders in `/mnt`, `/home` or a home folder may be shares that hang, or need macOS's consent.
-    const searched = above.filter((one, level) =>
-      level <= 1 || level <= Math.min(LEVELS_MAX, above.length - 3) && !isWithin(one, this.#home)
-    );
-    return [...new Set(searched.flatMap(this.#withSubfolders))];
+  readonly neighbours = memoized((folder: string): string[] => [
+    ...new Set(this.around(folder).flatMap(this.#withSubfolders)),
+  ]);
+
+  /** Returns `top` and its subfolders at all depths, without hidden ones and those of trained models. */
+  below(
+    top: string,
+    { max, followsLinks }: { readonly max: number; readonly followsLinks: boolean },
+  ): { folders: string[]; unreadable: string[]; isComplete: boolean } {
+    const [folders, linked] = [[top], new Array<string>()];
+    const [visited, broken] = [new Set<string>(), new Array<string>()];
+    // A folder that is also reached through a link keeps its own path.
+    const found: string[] = [];
+    for (let folder; found.length < max && (folder = folders.pop() ?? linked.pop());) {
+      const { files, folders: inner } = this.list(folder);
+      const real = followsLinks && !this.#unreadable.has(folder)
+        ? Deno.realPathSync(folder)
+        : folder;
+      if (visited.has(real) || folder !== top && files.has(MODEL_LOG_NAME)) continue;
+      visited.add(real);
+      found.push(folder);
+      for (const name of [...inner].filter((one) => !isStorageFolder(one)).sort().reverse()) {
+        const path = join(folder, name);
+        if (!files.has(name)) folders.push(path);
+        else if (!followsLinks) continue;
+        else if (pathInfo(path)?.isDirectory) linked.push(path);
+        // A share that is not mounted leaves a broken link. One with an extension led to a file.
+        else if (folder === top && !pathInfo(path) && extname(name) === "") broken.push(path);
+      }
+    }
+    const unreadable = [...found.filter((folder) => this.#unreadable.has(folder)), ...broken];
+    return { folders: found, unreadable, isComplete: folders.length + linked.length === 0 };
+  }
+
+  /** Returns the `.slp` files in a folder that have a provenance record, whether or not they still exist. */
+  readonly recordedIn = memoized(async (folder: string): Promise<string[]> => {
+    const own = await this.provenance(join(folder, PROVENANCE_NAME));
+    const ending = provenancePathOf("");
+    return [
+      ...own?.results.map(({ path }) => path).filter((path) => path === basename(path)) ?? [],
+      ...[...this.list(folder).files].filter((name) => name.endsWith(ending))
+        .map((name) => name.slice(0, -ending.length)),
+    ].filter((name) => /\.slp$/i.test(name) && !name.startsWith("."))
+      .map((name) => join(folder, name)).sort();
   });
 
   /** Links are left out for the same reason. */
@@ -80,6 +143,15 @@ export class StudyFolders {
 
   readonly record = memoized((folder: string): FolderRecord => this.#readRecord(folder));
 
+  /** Returns what `export` has recorded in the folder of a study. */
+  readonly tablesRecord = memoized((folder: string): TablesRecord | undefined =>
+    this.#read(
+      join(folder, TABLES_RECORD),
+      tablesRecordSchema,
+      "Delete it, and repeat `sleap-rtc export` with your formats.",
+    )
+  );
+
   /** Returns the name of the copy of each predictions file, as version 0.3.0 has recorded it. */
   oldCopies(folder: string): Record<string, string> {
     return this.#read(join(folder, OLD_COPY_RECORD), oldCopyRecordSchema) ?? {};
@@ -93,6 +165,12 @@ export class StudyFolders {
   correction(file: string): CorrectionRecord | undefined {
     const path = file + CORRECTION_ENDING;
     return this.has(path) ? this.#read(path, correctionSchema) : undefined;
+  }
+
+  /** Returns the poses with which the user has decided against a file, and the path of the chosen one. */
+  rejection(file: string): { poses: string; chosen: string } | undefined {
+    const rejection = this.record(dirname(file)).rejected?.[basename(file)];
+    return rejection && { ...rejection, chosen: resolve(dirname(file), rejection.chosen) };
   }
 
   provenance(path: string): Promise<Provenance | undefined> {
@@ -140,7 +218,11 @@ export class StudyFolders {
       { format: 1, copies: {}, copy_folders: [], exports: {} };
   }
 
-  #read<Value>(path: string, schema: z.ZodType<Value>): Value | undefined {
+  #read<Value>(
+    path: string,
+    schema: z.ZodType<Value>,
+    advice = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.",
+  ): Value | undefined {
     const info = fileInfo(path);
     if (info === undefined) return undefined;
     // The reader allocates its whole limit. Another command may have just replaced the file.
@@ -148,7 +230,6 @@ export class StudyFolders {
     try {
       const decoded = decodeJson(readTextSync(path, { what: "study record", bytesMax }), schema);
       if (decoded.ok) return decoded.value;
-      const advice = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.";
       this.problems.set(dirname(path), `${path} is damaged or from a later release. ${advice}`);
     } catch (error) {
       if (!(error instanceof TextFileError)) throw error;
@@ -164,11 +245,20 @@ export function downloadedDigest(record: Provenance | undefined, file: string): 
   return record?.results.find(({ path }) => path.normalize() === name)?.sha256;
 }
 
+/** Returns the task that has made a result. */
+export function taskOf(record: Provenance | undefined): JobId | undefined {
+  return record && isJobId(record.job_id) ? jobOfRunId(record.job_id) : undefined;
+}
+
 /** Returns `undefined` unless `path` leads to a file that this user may see. */
 export function fileInfo(path: string): Deno.FileInfo | undefined {
+  const info = pathInfo(path);
+  return info?.isFile ? info : undefined;
+}
+
+function pathInfo(path: string): Deno.FileInfo | undefined {
   try {
-    const info = Deno.statSync(path);
-    return info.isFile ? info : undefined;
+    return Deno.statSync(path);
   } catch (error) {
     if (isUnreachable(error)) return undefined;
     throw error;

@@ -6,6 +6,7 @@
 import { isAbsolute, relative } from "node:path";
 import { z } from "zod";
 import { withSlashes } from "../../os/platform/paths.ts";
+import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
 
 /** The hidden record of a folder that has proofreading copies, or whose files have some elsewhere. */
 export const FOLDER_RECORD = ".sleap-rtc-study.json";
@@ -14,10 +15,17 @@ export const OLD_COPY_RECORD = ".sleap-rtc-copies.json";
 /** Follows the name of a file whose corrections are in another file. */
 export const CORRECTION_ENDING = ".provenance.corrected.json";
 
-/** Other people may write to a folder, so its record cannot name a copy outside it. */
-const copyNameSchema = z.string().refine((name) =>
-  /\.slp$/i.test(name) && !isAbsolute(name) && !name.split(/[\\/]/).includes("..")
+/** The folder that `export` fills, and the hidden record beside it, which marks a study's folder. */
+export const TABLES_FOLDER = "tables";
+export const TABLES_RECORD = ".sleap-rtc-tables.json";
+/** The hidden folder beside those, to which its jobs download. */
+export const TABLES_WORK = ".sleap-rtc-tables";
+
+/** Other people may write to a folder, so its record cannot name a file outside it. */
+const innerPathSchema = z.string().refine((name) =>
+  !isAbsolute(name) && !name.split(/[\\/]/).includes("..")
 );
+const copyNameSchema = innerPathSchema.refine((name) => /\.slp$/i.test(name));
 
 const copySchema = z.object({
   /** The predictions. */
@@ -53,6 +61,8 @@ export const folderRecordSchema = z.object({
   copy_folders: z.array(z.string()),
   /** For a file in this folder, the stems of its exports in other folders. */
   exports: z.record(z.string(), z.array(z.string())),
+  /** The files in this folder that the user has decided against, for as long as they have these poses. */
+  rejected: z.record(z.string(), z.object({ poses: z.string(), chosen: z.string() })).optional(),
 });
 export type FolderRecord = z.infer<typeof folderRecordSchema>;
 
@@ -68,6 +78,74 @@ export const correctionSchema = z.object({
 });
 /** Keeps an uncorrected file from counting again once the corrected one is archived. */
 export type CorrectionRecord = z.infer<typeof correctionSchema>;
+
+const tableSchema = z.object({
+  /** Null if the recording has nothing to write in this format. */
+  sha256: z.string().nullable(),
+  /** The digests of the file that it was made from, and of that file's poses. */
+  input: z.string(),
+  poses: z.string(),
+  /** The `EXPORT_REVISION` by which it was last found to be right. */
+  revision: z.int(),
+});
+/** A file that `export` has written, and may therefore replace or remove. */
+export type TableRecord = z.infer<typeof tableSchema>;
+
+const factsSchema = tableSchema.pick({ input: true, poses: true }).extend({
+  /** The path of the measurements of those poses. */
+  measured: z.string().nullable(),
+  fps: z.number().nullable(),
+  /** Null if it was not measured. */
+  flags: z.array(z.string()).nullable(),
+  warnings: z.array(z.string()),
+});
+/** What the index says about the version of a recording that has tables. */
+export type RecordingFacts = z.infer<typeof factsSchema>;
+
+const knownSchema = z.object({
+  /** The video's path when it was tracked, and its fingerprint. */
+  video: z.string(),
+  fingerprint: z.string().optional(),
+  predictions: z.string(),
+  facts: factsSchema.optional(),
+});
+/** A recording that an export has seen. It counts as lost if its files vanish. */
+export type KnownRecording = z.infer<typeof knownSchema>;
+
+export const tablesRecordSchema = z.object({
+  format: z.literal(1),
+  formats: z.array(z.enum(EXPORT_FORMATS)).min(1),
+  animals: z.int().min(1).optional(),
+  /** The names of the recordings without a file that the user has given up. */
+  dropped: z.array(z.string()),
+  /** By the name of their tables, without an extension. */
+  recordings: z.record(innerPathSchema, knownSchema),
+  /** By their paths in the folder of the tables. */
+  tables: z.record(innerPathSchema, tableSchema),
+  /** The digests of the index. Two are listed while it is being replaced. */
+  index: z.array(z.string()),
+  /** Set while the user wants a combined table. `basis` identifies the tables that it has. */
+  combined: z.object({ sha256: z.array(z.string()), basis: z.string() }).optional(),
+});
+export type TablesRecord = z.infer<typeof tablesRecordSchema>;
+
+/** An MP4 file needs the ending that keeps `track` from taking it for a recording. */
+const TABLE_ENDINGS: Readonly<Record<ExportFormat, string>> = {
+  csv: ".csv",
+  h5: ".analysis.h5",
+  nwb: ".nwb",
+  mp4: ".predictions.rendered.mp4",
+};
+
+/** Returns the path of a recording's table within the folder of the tables. */
+export function tableName(recording: string, format: ExportFormat): string {
+  return recording + TABLE_ENDINGS[format];
+}
+
+/** Returns whether a job downloads to `path` on behalf of `export`. */
+export function isWorkPlace(path: string): boolean {
+  return withSlashes(path).includes(`/${TABLES_WORK}/`);
+}
 
 /** Returns `path` as a record in `folder` stores it. */
 export function recordedPath(folder: string, path: string): string {

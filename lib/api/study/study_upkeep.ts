@@ -3,19 +3,22 @@
 import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import type { Sighting } from "../local/seen_results.ts";
 import { videoFingerprint } from "./copy_links.ts";
 import { renewStudyColumns } from "./study_columns.ts";
-import { downloadedDigest } from "./study_folders.ts";
+import { downloadedDigest, taskOf } from "./study_folders.ts";
 import {
   type CopyRecord,
   CORRECTION_ENDING,
   type CorrectionRecord,
   type FolderRecord,
+  isWorkPlace,
   recordedPath,
 } from "./study_records.ts";
-import type { StudyState, VideoFile, VideoState } from "./study_state.ts";
+import type { Family, StudyState, VideoFile, VideoState } from "./study_state.ts";
 
 /** A change to the record of a folder. */
 type RecordChange = readonly [folder: string, change: (record: FolderRecord) => void];
@@ -30,7 +33,8 @@ export async function updateRecords(
     void failures.push(`Cannot record what has been proofread: ${errorMessage(error)}`);
   const changes: RecordChange[] = [];
   for (const video of videos) {
-    changes.push(...await linkChanges(study, video));
+    changes.push(...exportLinks(study, video));
+    for (const family of video.families) changes.push(...await copyLinks(study, video, family));
     await recordCorrections(study, video).catch(failed);
   }
   for (const [folder, own] of Map.groupBy(changes, ([folder]) => folder)) {
@@ -39,6 +43,7 @@ export async function updateRecords(
       .catch(failed);
   }
   await renewStudyColumns(videos).catch(failed);
+  await recordSightings(study, videos).catch(failed);
   return [...study.folders.problems.values(), ...failures.slice(0, 1)];
 }
 
@@ -49,7 +54,7 @@ export async function updateRecords(
  */
 export async function describeCopy(
   { contents }: StudyState,
-  { predictions, tracking }: VideoState & { readonly predictions: string },
+  { predictions, tracking }: Family & { readonly predictions: string },
   { folder, base }: { readonly folder: string; readonly base: VideoFile | undefined },
 ): Promise<CopyRecord> {
   return {
@@ -68,17 +73,47 @@ export async function describeCopy(
   };
 }
 
-async function linkChanges(study: StudyState, video: VideoState): Promise<RecordChange[]> {
-  const { predictions, tracking, copies, files, exports } = video;
+/** Lets this computer's jobs find their results after a move, and know of their corrections. */
+export async function recordSightings(
+  { seen }: StudyState,
+  videos: readonly VideoState[],
+): Promise<void> {
+  const sightings = new Map<JobId, Sighting>();
+  for (const { families, files, state, file, versions, superseded } of videos) {
+    const edited = files.find((one) =>
+      one.isCorrected && (one.path === file || versions.includes(one.path))
+    );
+    const corrected = edited &&
+      { file: edited.path, ...state !== "conflict" && { sha256: edited.sha256 } };
+    for (const { predictions, tracking } of superseded.length > 0 ? [] : families) {
+      const task = taskOf(tracking);
+      if (task && predictions) sightings.set(task, { predictions, ...corrected && { corrected } });
+    }
+  }
+  await seen.add(sightings);
+}
+
+function exportLinks(study: StudyState, { tracking, copies, exports }: VideoState): RecordChange[] {
   const changes: RecordChange[] = [];
   for (const { place } of tracking || copies.length > 0 ? exports : []) {
-    if (place.isBesideSource || !study.folders.has(place.predictions)) continue;
+    if (place.isBesideSource || isWorkPlace(place.stem) || !study.folders.has(place.predictions)) {
+      continue;
+    }
     const [folder, name] = [dirname(place.predictions), basename(place.predictions)];
     changes.push([
       folder,
       ({ exports }) => addOnce(exports[name] ??= [], recordedPath(folder, place.stem)),
     ]);
   }
+  return changes;
+}
+
+async function copyLinks(
+  study: StudyState,
+  { files }: VideoState,
+  family: Family,
+): Promise<RecordChange[]> {
+  const [{ predictions, copies }, changes] = [family, new Array<RecordChange>()];
   if (predictions === undefined) return changes;
   for (const copy of copies) {
     const [{ path, folder, record }, home] = [copy, dirname(predictions)];
@@ -92,10 +127,10 @@ async function linkChanges(study: StudyState, video: VideoState): Promise<Record
       ? { ...record.base, file: source }
       : record.base;
     const isUndescribed = record.run === undefined && base === undefined &&
-      !files.find((file) => file.path === path)?.isOfOtherPredictions;
+      !files.some((file) => file.path === path && file.tracking === undefined);
     const untouched = files.find((file) => file.path === predictions && !file.isCorrected);
     const renewed = isUndescribed
-      ? await describeCopy(study, { ...video, predictions }, { folder, base: untouched })
+      ? await describeCopy(study, { ...family, predictions }, { folder, base: untouched })
       : { ...record, source, base };
     changes.push([folder, ({ copies }) => void (copies[recordedPath(folder, path)] = renewed)]);
   }

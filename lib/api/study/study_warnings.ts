@@ -1,13 +1,13 @@
-/** Says which of a video's files and exports must not be used, and what to use or do instead. */
+/** Says which of a recording's files and exports must not be used, and what to do instead. */
 
 import { basename, dirname, relative } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import type { Provenance } from "../../client/job/provenance.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import { staleExports } from "../../sleap/quality/proofreading.ts";
+import type { VideoExport } from "../../sleap/quality/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
-import { exportCommand } from "./export_command.ts";
-import { CORRECTION_ENDING } from "./study_records.ts";
+import { exportCommand, useFlag } from "./export_command.ts";
 import type { VideoState } from "./study_state.ts";
 import type { PlacedExport } from "./video_exports.ts";
 
@@ -20,135 +20,99 @@ export interface ReportedVideo {
   readonly record: Provenance | undefined;
 }
 
-/** Returns at most one warning for each video. One command renews all exports of a folder. */
-export function studyWarnings(reported: readonly ReportedVideo[]): (string | undefined)[] {
-  const due = new Map(reported.map((one) => [one, dueExports(one)]));
-  const folderOf = ({ video }: ReportedVideo) => dirname(video.file ?? "");
-  const byFolder = Map.groupBy(reported.filter((one) => due.get(one)?.length), folderOf);
-  const commands = new Map([...byFolder].map(([folder, all]) => {
-    const input = all.length === 1 ? all[0]?.video.file ?? folder : folder;
-    const formats = all.flatMap((one) => due.get(one) ?? []).flatMap(({ file }) =>
-      exportFormatOf(file) ?? []
-    );
-    return [folder, exportCommand(input, formats, all[0]?.record?.request.options["max_tracks"])];
-  }));
-  return reported.map((one) => {
-    const own = due.get(one) ?? [];
-    const elsewhere = own.find(({ place }) =>
-      !place.isBesideSource && place.predictions === one.video.file
-    );
-    const advice = elsewhere
-      ? `To renew the exports, repeat the command that wrote them to ${dirname(elsewhere.file)}.`
-      : `To renew the exports, run: ${commands.get(folderOf(one))}`;
-    const sentences = [
-      ...versionSentences(one),
-      ...exportSentences(one, own),
-      ...own.length > 0 ? [advice] : [],
-    ];
-    return sentences.length === 0 ? undefined : sentences.map((text) => cleanText(text)).join(" ");
+/** Returns a warning unless the recording has a current export in each format that it has any in. */
+export function studyWarning(reported: ReportedVideo): string | undefined {
+  const { video, file } = reported;
+  const problem = versionProblem(video);
+  if (problem !== undefined) return cleanText(problem);
+  const due = dueExports(reported);
+  if (video.file === null || due.length === 0) return undefined;
+  const names = (some: readonly VideoExport[]) =>
+    [...new Set(some.map((one) => nameBeside(file, one.file)))].join(", ");
+  const sentences = [...Map.groupBy(due, ({ state }) => state)].map(([state, some]) => {
+    const [is, was] = some.length === 1 ? ["is", "was"] : ["are", "were"];
+    const texts: Readonly<Record<string, string>> = {
+      stale: video.state === "corrected"
+        ? `${is} older than the corrections in ${nameBeside(file, video.file ?? "")}`
+        : `${is} out of date`,
+      missing: `${is} missing`,
+      changed: `${was} edited or replaced after the export`,
+      outdated:
+        `${was} written by sleap-rtc 0.3.0 or earlier, and may be wrong. Upgrade any older worker`,
+    };
+    return `${names(some)} ${texts[state]}.`;
   });
+  // A study that was exported before remembers its formats.
+  const formats = video.tables.length > 0
+    ? []
+    : due.flatMap((one) => exportFormatOf(one.file) ?? []);
+  return cleanText(
+    `${sentences.join(" ")} For current tables, run: ${exportCommand(dirname(file), formats)}`,
+  );
 }
 
-/** Explains why none of a video's files counts, if that is so. */
+/** Explains why none of a recording's files counts, if that is so. */
 export function versionProblem({ state, versions, superseded }: VideoState): string | undefined {
+  const [first, [left]] = [versions[0], superseded];
+  if (first === undefined) return undefined;
   if (state === "conflict") {
-    return `${versions.join(" and ")} are different versions of the same video, so none counts. ` +
-      "Compare them in SLEAP. Once one has all your corrections, copy it over the other.";
+    return `${
+      versions.map(shownPath).join(" and ")
+    } are different versions of the same video, so ` +
+      `none counts. To choose one, run: ${exportCommand(dirname(first))}`;
   }
-  if (superseded.length === 0) return undefined;
-  const marks = superseded.map((path) => path + CORRECTION_ENDING).join(" and ");
-  return `The corrections that were in ${
-    versions[0]
-  } are no longer there. Put that file back, or ` +
-    `delete ${marks} if you have abandoned them.`;
+  return left === undefined ? undefined : `${lostVersion(first)} ${lostAdvice(left)}`;
+}
+
+/** Says that the file that counts has left the study. */
+export function lostVersion(file: string): string {
+  return `The corrected or chosen version, ${
+    shownPath(file)
+  }, is no longer with these predictions.`;
+}
+
+/** @param left The version that would count instead. */
+export function lostAdvice(left: string): string {
+  return `Put it back, or give it up with: ${exportCommand(dirname(left))} ${useFlag(left)}`;
 }
 
 /** Warns if the videos' records name different weights. */
-export function mixedModelWarning(reported: readonly ReportedVideo[]): string | undefined {
+export function mixedModelWarning(
+  reported: readonly { readonly name: string; readonly tracking: Provenance | undefined }[],
+): string | undefined {
   const byModel = Map.groupBy(
     reported,
-    ({ video: { tracking } }) =>
+    ({ tracking }) =>
       tracking?.request.models.files.filter(({ path }) => /\.(ckpt|h5)$/.test(path))
         .map(({ sha256, fingerprint }) => sha256 ?? fingerprint).sort().join() ?? "",
   );
   byModel.delete("");
   if (byModel.size < 2) return undefined;
   const groups = [...byModel.values()].slice(0, 3).map(({ length, 0: first }) =>
-    `${count(length, "video")} such as ${cleanText(basename(first?.file ?? ""))}`
+    `${count(length, "video")} such as ${cleanText(first?.name ?? "")}`
   );
-  return `These predictions come from ${byModel.size} different models: ${
-    groups.join(", and ")
-  }. ` +
-    "Each provenance record names its model.";
+  return `These predictions come from ${byModel.size} different models: ${groups.join(", and ")}.`;
 }
 
-/** Returns the exports that only another job can replace. */
-function dueExports({ video, file, record }: ReportedVideo): PlacedExport[] {
-  if (video.file === null) return [];
-  return video.exports.filter((one) => {
+/** Returns the exports that are not current, and that no current one replaces. */
+function dueExports({ video, file, record }: ReportedVideo): VideoExport[] {
+  const all: (VideoExport & Partial<PlacedExport>)[] = [...video.exports, ...video.tables];
+  return all.filter((one) => {
+    const format = exportFormatOf(one.file);
     if (one.state === "current") return false;
-    const isRequested = one.place.predictions === file &&
-      record?.results.some(({ path }) => exportFormatOf(path) === exportFormatOf(one.file));
+    const isRequested = one.place?.predictions === file &&
+      record?.results.some(({ path }) => exportFormatOf(path) === format);
     if (one.state === "missing" && !isRequested) return false;
-    const others = replacements(one, video);
-    // A file with several videos has several exports in one format.
-    return one.place.predictions === video.file
-      ? !others.some((other) => one.place.usualPathOf(other.file) === one.file)
-      : others.length === 0;
+    // A script reads the study's own tables, so no other export replaces one of them.
+    return one.place === undefined ||
+      !all.some((other) =>
+        other.state === "current" && exportFormatOf(other.file) === format &&
+        // A file with several videos has several exports in one format.
+        (other.place?.stem !== one.place?.stem || one.place?.usualPathOf(other.file) === one.file)
+      );
   });
-}
-
-function replacements({ file }: PlacedExport, { exports }: VideoState): PlacedExport[] {
-  return exports.filter((one) =>
-    one.state === "current" && exportFormatOf(one.file) === exportFormatOf(file)
-  );
-}
-
-function versionSentences({ video, file }: ReportedVideo): string[] {
-  const problem = versionProblem(video);
-  if (problem !== undefined) return [problem];
-  if (video.file === null || video.files.some(({ path, counts }) => counts && path === file)) {
-    return [];
-  }
-  const what = video.state === "corrected" ? "corrected version" : "current version";
-  return [`The ${what} of the same video is ${nameBeside(file, video.file)}.`];
-}
-
-function exportSentences({ video, file }: ReportedVideo, due: readonly PlacedExport[]): string[] {
-  if (video.files.length === 0) return [];
-  const names = (some: readonly PlacedExport[]) =>
-    [...new Set(some.map((one) => nameBeside(file, one.file)))].join(", ");
-  const shown = [...due.filter(({ state }) => state === "missing"), ...staleExports(video)];
-  const isKept = (one: PlacedExport) =>
-    replacements(one, video).some((other) => one.place.usualPathOf(other.file) === one.file);
-  const problems = Map.groupBy(shown, (one) => isKept(one) ? "kept" : one.state);
-  const sentences = [...problems].map(([problem, some]) => {
-    const [is, was] = some.length === 1 ? ["is", "was"] : ["are", "were"];
-    const stale = video.state === "conflict"
-      ? "may lack corrections"
-      : some.every(({ place }) => place.predictions === video.file) && video.state !== "untouched"
-      ? `${is} older than the edited ${nameBeside(file, video.file ?? "")}`
-      : `${is} out of date`;
-    const texts: Readonly<Record<string, string>> = {
-      stale,
-      missing: `${is} missing`,
-      changed: `${was} edited or replaced after the export`,
-      outdated:
-        `${was} written by sleap-rtc 0.3.0 or earlier, and may be wrong. Upgrade any older worker`,
-      kept: `${was} not replaced, because it was edited or comes from elsewhere`,
-    };
-    return `${names(some)} ${texts[problem]}.`;
-  });
-  const current = new Set(
-    shown.filter((one) => !due.includes(one)).flatMap((one) => replacements(one, video)),
-  );
-  if (current.size === 0) return sentences;
-  return [
-    ...sentences,
-    `The current ${current.size === 1 ? "export is" : "exports are"} ${names([...current])}.`,
-  ];
 }
 
 function nameBeside(file: string, other: string): string {
-  return relative(dirname(file), dirname(other)) === "" ? basename(other) : other;
+  return relative(dirname(file), dirname(other)) === "" ? basename(other) : shownPath(other);
 }

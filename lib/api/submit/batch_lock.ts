@@ -1,4 +1,4 @@
-/** Keeps two commands on this computer from submitting the same new videos at once. */
+/** Keeps two commands on this computer from submitting the same new videos or exports at once. */
 
 import { join, resolve } from "node:path";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
@@ -16,23 +16,42 @@ const POLL_MS = 200;
  *
  * @throws The signal's reason, if it is aborted.
  */
-export async function lockBatch(
+export function lockBatch(
   { files: [first = ""], description: { output, resume }, context }: BatchPlan,
-  { jobsFolder, signal }: Pick<RoomOptions, "jobsFolder" | "signal">,
+  options: Pick<RoomOptions, "jobsFolder" | "signal">,
 ): Promise<Disposable | undefined> {
-  const key = new TextEncoder().encode(JSON.stringify([resolve(first), output && resolve(output)]));
+  const tell = () => context.tell("Waiting until another command has submitted the same batch");
+  return waitForLock(
+    [resolve(first), output && resolve(output)],
+    options,
+    resume ? tell : undefined,
+  );
+}
+
+/**
+ * Takes the lock that `names` identify. Returns `undefined` if the disk cannot hold one.
+ *
+ * @param onWait Called once if another command has the lock. Without it, this one goes on unlocked.
+ * @throws The signal's reason, if it is aborted.
+ */
+export async function waitForLock(
+  names: readonly (string | undefined)[],
+  { jobsFolder, signal }: Pick<RoomOptions, "jobsFolder" | "signal">,
+  onWait: (() => void) | undefined,
+): Promise<Disposable | undefined> {
+  const key = new TextEncoder().encode(JSON.stringify(names));
   const folder = join(jobsFolder, CACHE_FOLDER);
   const path = join(folder, `batch.${sha256OfBytes(key).slice(0, 32)}.lock`);
   for (let attempt = 0;; attempt++) {
     try {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
       const lock = await tryLockFile(path, { isOptional: true });
-      if (lock !== undefined || !resume) return lock;
+      if (lock !== undefined || onWait === undefined) return lock;
     } catch {
       // A finished batch can be reported on a full disk. A submission reports that disk itself.
       return undefined;
     }
-    if (attempt === 0) context.tell("Waiting until another command has submitted the same batch");
+    if (attempt === 0) onWait();
     await delay(POLL_MS, signal);
   }
 }

@@ -22,7 +22,7 @@ import { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
-import { supersededFiles } from "./current_exports.ts";
+import { partialStudyWarnings, supersededFiles } from "./current_exports.ts";
 import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
 import { withScanProgress } from "./scan_progress.ts";
 
@@ -108,6 +108,11 @@ async function scanFiles(
   const superseded = isExportOnly
     ? await supersededFiles(files, description.files, study)
     : undefined;
+  if (isExportOnly) {
+    (await partialStudyWarnings(description.files, study)).forEach((warning) =>
+      context.tell(warning)
+    );
+  }
   const skipped = new Set(description.skip);
   const inputs = new FileSet([...files, ...description.files]);
   const videos: (Omit<BatchVideo, "found"> & FinishedVideo)[] = [];

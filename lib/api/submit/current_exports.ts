@@ -2,8 +2,10 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import type { TrackingOptions } from "../../requests/tracking_request.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
@@ -11,6 +13,7 @@ import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
 import type { StudyState } from "../study/study_state.ts";
+import { exportCommand } from "../study/export_command.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.
@@ -68,6 +71,29 @@ export async function supersededFiles(
     }
   }
   return superseded;
+}
+
+/** Warns of each named folder of copies that has only a part of its study. */
+export async function partialStudyWarnings(
+  named: readonly string[],
+  study: StudyState,
+): Promise<string[]> {
+  const warnings: string[] = [];
+  const paths = named.map((path) => resolve(path));
+  for (const folder of paths.filter((path) => study.links.listedIn(path).byPath.size > 0)) {
+    const { recordings } = await study.recordings(folder);
+    const absent = recordings.flatMap(({ state: { files } }) =>
+      files.some((one) => paths.some((path) => isWithin(path, one.path))) ? [] : files.slice(0, 1)
+    );
+    if (absent[0] === undefined) continue;
+    warnings.push(
+      `Warning: ${shownPath(folder)} has no copy of ${
+        count(absent.length, "tracked video")
+      }, such ` +
+        `as ${shownPath(absent[0].path)}. For the whole study, run: ${exportCommand(folder)}`,
+    );
+  }
+  return warnings;
 }
 
 /** The recorded path may also be that of the same file on the disk that the study was copied from. */

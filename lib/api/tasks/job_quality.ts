@@ -3,12 +3,14 @@
 import { existsSync } from "node:fs";
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
+import { jobIdSchema } from "../../protocol/name/name.ts";
 import { studyOf } from "../../requests/study.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
@@ -79,7 +81,19 @@ export class JobQuality {
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
     const { rows, exportPlaces } = await this.#assess(options, "study");
     await using study = new StudyState(this.#store.predictions, { exportPlaces });
-    return await study.addTo(rows);
+    const seenIn = memoized((job: JobId) => study.seen.read(job));
+    // The folder of a corrected video may have been moved to an unknown place.
+    return (await study.addTo(rows)).map((row) => {
+      const task = row.predictions === undefined
+        ? jobIdSchema.safeParse(row.taskId).data
+        : undefined;
+      const file = task && seenIn(parentJobId(task))[task]?.corrected?.file;
+      if (file === undefined) return row;
+      return {
+        ...row,
+        proofreading: { state: "corrected", file: null, versions: [file], exports: [] },
+      };
+    });
   }
 
   /**

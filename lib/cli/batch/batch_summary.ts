@@ -96,16 +96,7 @@ export function printBatchSummary(
         "Try a lower --peak-threshold, more epochs, or more labels with `sleap-rtc review`.",
     );
   }
-  const unlisted = new Set(videos.filter(({ studyWarning }) => studyWarning).slice(WARNINGS_MAX));
-  for (const warning of [...studyWarnings(videos, unlisted), ...groupedWarnings(shown)]) {
-    io.err(warning);
-  }
-  if (unlisted.size > 0) {
-    io.err(
-      `Files or exports are out of date for ${count(unlisted.size, "more video")}. ` +
-        "See the last columns of the quality table, or add --json.",
-    );
-  }
+  for (const warning of [...studyWarnings(shown), ...groupedWarnings(shown)]) io.err(warning);
   for (const line of failureLines(shown)) io.err(line);
 }
 
@@ -180,13 +171,12 @@ export function batchNotice(
   return batchReport(videos, false).replace(/\.?$/, (end) => warnings ? `. ${warnings}` : end);
 }
 
-/** @param unlisted The videos whose `studyWarning` is left out. */
-function studyWarnings(
-  videos: readonly BatchVideoView[],
-  unlisted: ReadonlySet<BatchVideoView>,
-): string[] {
-  return videos.filter((video) => video.studyWarning && !unlisted.has(video))
-    .map(({ name, studyWarning }) => `${cleanText(name)}: ${studyWarning}`);
+/** Returns one line for all videos whose files or exports are out of date. One command renews them. */
+function studyWarnings(videos: readonly BatchVideoView[]): string[] {
+  const [first, ...others] = videos.filter(({ studyWarning }) => studyWarning);
+  if (first === undefined) return [];
+  const more = others.length === 0 ? "" : ` (and ${count(others.length, "more video")})`;
+  return [`${cleanText(first.name)}${more}: ${first.studyWarning}`];
 }
 
 /** Returns one line for each warning but `studyWarning`, with the videos that it applies to. */

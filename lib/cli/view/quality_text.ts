@@ -32,7 +32,7 @@ export function flaggedLines(rows: readonly VideoQuality[]): string[] {
 
 /** Returns the lines that end a summary. `file` is the saved table. */
 export function qualityLines(
-  rows: readonly VideoQuality[],
+  all: readonly VideoQuality[],
   { file, jobId, isExport, found = [], showPath = fullPath }: {
     /** The counts of the videos' predictions. */
     readonly found?: readonly PredictionCount[];
@@ -42,6 +42,7 @@ export function qualityLines(
     readonly jobId?: string | undefined;
   } = {},
 ): string[] {
+  const rows = oneForEachRecording(all);
   const predicted = rows.filter(({ predictions }) => predictions !== undefined);
   const unmeasured = Map.groupBy(predicted.flatMap(({ unmeasured }) => unmeasured ?? []), String);
   const measured = predicted.filter(({ figures }) => figures !== undefined).length;
@@ -95,14 +96,26 @@ function swapAdvice(
   }.`;
 }
 
+/** An export may name several versions of a recording. The one that counts stands for it. */
+function oneForEachRecording(rows: readonly VideoQuality[]): VideoQuality[] {
+  const recordings = Map.groupBy(rows, (row) => {
+    const { file, versions = [] } = row.proofreading ?? {};
+    const key = file ?? versions.toSorted().join();
+    return key === "" ? row : `${row.videoIndex} ${key}`;
+  });
+  return [...recordings.values()].flatMap((same) =>
+    same.find(({ predictions, proofreading }) => predictions === proofreading?.file) ??
+      same.slice(0, 1)
+  );
+}
+
 function proofreadingLines(rows: readonly VideoQuality[], isExport: boolean | undefined): string[] {
   const states = rows.flatMap(({ proofreading }) => proofreading ?? []);
   const corrected = states.filter(({ state }) => state === "corrected").length;
-  const conflicts =
-    new Set(states.flatMap((one) => one.state === "conflict" ? one.versions.join() : [])).size;
+  const conflicts = states.filter(({ state }) => state === "conflict").length;
   if (corrected + conflicts === 0) return [];
   return [
-    `Proofreading: ${corrected} of ${count(rows.length, isExport ? "file" : "video")} corrected` +
+    `Proofreading: ${corrected} of ${count(rows.length, "video")} corrected` +
     (conflicts === 0 ? "" : `, and ${count(conflicts, "video")} with differing versions`) +
     (isExport ? "." : ". The figures here are from before the corrections."),
   ];

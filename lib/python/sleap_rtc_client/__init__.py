@@ -8,6 +8,7 @@
 
 from .accuracy import Accuracy
 from .error import SleapRtcError
+from .export import ExportedRecording, StudyExport
 from .job import Job
 from .model import Epoch, ModelProgress
 from .quality import PossibleSwap, Proofreading, QualityFlag, QualityTable, SwapTrack, VideoExport, VideoQuality
@@ -22,6 +23,7 @@ __all__ = [
     "Accuracy",
     "Epoch",
     "Explanation",
+    "ExportedRecording",
     "Job",
     "JobInfo",
     "JobTable",
@@ -40,6 +42,7 @@ __all__ = [
     "ReviewFrame",
     "Room",
     "SleapRtcError",
+    "StudyExport",
     "SwapTrack",
     "TaskFailure",
     "TrainedModel",

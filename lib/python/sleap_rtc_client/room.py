@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
 from .batch import predict
+from .export import StudyExport, study_export
 from .job import Job
 from .option import options_of, text_of, values_of
 from .program import Event, Program
@@ -183,6 +184,25 @@ class Room:
         suggests up to ``frames`` of its likeliest swaps. Existing copies are kept.
         """
         return write_review(self._program, job_id, output, frames, swaps)
+
+    def export(
+        self,
+        study: PathLike = ".",
+        *,
+        formats: str | list[str] | None = None,
+        max_tracks: int | None = None,
+        combined: bool = False,
+        use: Paths | None = None,
+        drop: str | list[str] | None = None,
+    ) -> StudyExport:
+        """Writes one table for each recording of a study. If it returns, all of them are current.
+
+        Raises:
+            SleapRtcError: If a recording has a conflict, has failed or has lost its file. The other
+                tables are written first.
+        """
+        named = {"format": formats, "max_tracks": max_tracks, "combined": combined, "use": use, "drop": drop}
+        return study_export(self._program.ask("export", os.path.abspath(study), *options_of(named)))
 
     def rerun(
         self,

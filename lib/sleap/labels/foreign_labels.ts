@@ -17,7 +17,12 @@ import {
   type SuggestionQuery,
 } from "./review/review_source.ts";
 import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
-import { type PoseSignature, poseSignatureSchema } from "./pose_signature.ts";
+import {
+  type PoseDifference,
+  poseDifferenceSchema,
+  type PoseSignature,
+  poseSignatureSchema,
+} from "./pose_signature.ts";
 import type { PredictionCount } from "./prediction_summary.ts";
 import {
   type PoseRange,
@@ -139,6 +144,15 @@ export class ForeignLabels implements AsyncDisposable {
 
   async poseSignature(file: string): Promise<PoseSignature> {
     return await this.#ask({ type: "pose_signature", file }, poseSignatureSchema);
+  }
+
+  /** Returns the frame rate that `file` records for its first video. */
+  async frameRate(file: string): Promise<number | undefined> {
+    return await this.#ask({ type: "frame_rate", file }, z.number().optional());
+  }
+
+  async poseDifference(file: string, other: string): Promise<PoseDifference> {
+    return await this.#ask({ type: "pose_difference", file, other }, poseDifferenceSchema);
   }
 
   /** Returns the poses of `file` in a range of frames. */

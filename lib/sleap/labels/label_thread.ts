@@ -10,7 +10,7 @@ import type { PoseRange } from "./preview_schema.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
-import { listVideos, relinkVideos } from "./training_package/video_list.ts";
+import { listVideos, readFrameRate, relinkVideos } from "./training_package/video_list.ts";
 
 /** HDF5's memory limit. Higher: untrusted labels can use more; lower: long image lists fail. */
 const HDF5_BYTES_MAX = 1024 ** 3;
@@ -23,6 +23,8 @@ export type LabelQuery =
   | { readonly type: "are_whole"; readonly files: readonly string[] }
   /** List the external videos of each of `files`. */
   | { readonly type: "videos"; readonly files: readonly string[] }
+  /** The frame rate of the first video of `file`. */
+  | { readonly type: "frame_rate"; readonly file: string }
   /** Write `target`, which is `source` with other paths for some videos. */
   | {
     readonly type: "relink_videos";
@@ -46,6 +48,8 @@ export type LabelQuery =
   | { readonly type: "count_predictions"; readonly file: string }
   /** What identifies the poses of `file`. */
   | { readonly type: "pose_signature"; readonly file: string }
+  /** The frames in which the poses of two files differ. */
+  | { readonly type: "pose_difference"; readonly file: string; readonly other: string }
   /** The poses of `file` in a range of frames. */
   | { readonly type: "poses"; readonly file: string; readonly range: PoseRange }
   /** The first video of `file`, and its number of animals over time. */
@@ -68,6 +72,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, (path) => withLabelsFile(path, "r", () => true));
     case "videos":
       return await forEach(query.files, listVideos);
+    case "frame_rate":
+      return await readFrameRate(query.file);
     case "relink_videos":
       return await relinkVideos(query, query.replacements);
     case "shapes": {
@@ -86,6 +92,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await countPredictions(query.file);
     case "pose_signature":
       return await (await import("./pose_hashing.ts")).readPoseSignature(query.file);
+    case "pose_difference":
+      return await (await import("./pose_hashing.ts")).readPoseDifference(query.file, query.other);
     case "poses":
       return await readPoses(query.file, query.range);
     case "preview_predictions":

@@ -7,7 +7,12 @@
 
 import { createHash } from "node:crypto";
 import type { File } from "h5wasm/node";
-import { type PoseSignature, SAMPLED_POSES } from "./pose_signature.ts";
+import {
+  DIFFERING_RANGES_MAX,
+  type PoseDifference,
+  type PoseSignature,
+  SAMPLED_POSES,
+} from "./pose_signature.ts";
 import { reviewMarkSchema } from "./review/review_source.ts";
 import { LabelTable, rowsOf } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
@@ -37,13 +42,59 @@ export function readPoseSignature(path: string): Promise<PoseSignature> {
   });
 }
 
+/** @throws {LabelsRefused} If a file is not as SLEAP writes it. */
+export async function readPoseDifference(one: string, other: string): Promise<PoseDifference> {
+  // What one file adds to a frame, the other takes away.
+  const sums = new Map<number, number>();
+  for (const [path, sign] of [[one, 1], [other, -1]] as const) {
+    await withLabelsFile(path, "r", (file) => {
+      const names = trackNames(file, TRACKS_MAX).map((name) =>
+        createHash("sha256").update(String(name)).digest().readInt32LE()
+      );
+      forEachPose(file, ({ frame, low, track, role }) => {
+        const hash = mix(mix(low, names[track] ?? 0), role);
+        sums.set(frame, ((sums.get(frame) ?? 0) + sign * hash) | 0);
+      });
+    });
+  }
+  const frames = Float64Array.from(sums.keys().filter((frame) => sums.get(frame) !== 0)).sort();
+  const ranges: [number, number][] = [];
+  for (const frame of frames) {
+    const last = ranges.at(-1);
+    if (last?.[1] === frame - 1) last[1] = frame;
+    else if (ranges.length < DIFFERING_RANGES_MAX) ranges.push([frame, frame]);
+    else break;
+  }
+  return { frames: frames.length, ranges };
+}
+
 /** Gives each pose two 32-bit hashes, whose sums do not depend on the order of the poses. */
 function hashPoses(file: File): { sums: number[]; sample: number[] } {
+  const sample: number[] = [];
+  let [lowSum, highSum] = [0, 0];
+  forEachPose(file, ({ low, high, isEmpty, track, role }) => {
+    if (!isEmpty) keepSmallest(sample, low >>> 0);
+    lowSum = (lowSum + mix(mix(low, track), role)) >>> 0;
+    highSum = (highSum + mix(mix(high, role), track)) >>> 0;
+  });
+  return { sums: [lowSum, highSum], sample };
+}
+
+interface HashedPose {
+  readonly frame: number;
+  /** Two hashes of its frame and coordinates. */
+  readonly low: number;
+  readonly high: number;
+  readonly isEmpty: boolean;
+  readonly track: number;
+  /** Encodes its video, whether it is a label, and whether it was made from a prediction. */
+  readonly role: number;
+}
+
+function forEachPose(file: File, take: (pose: HashedPose) => void): void {
   const poses = new RowCursor(file, "instances", POSE_COLUMNS);
   const labelled = new RowCursor(file, "points", ["x", "y", "visible"]);
   const predicted = new RowCursor(file, "pred_points", ["x", "y", "visible"]);
-  const sample: number[] = [];
-  let [lowSum, highSum] = [0, 0];
   const frames = rowsOf(LabelTable.open(file, "frames"), FRAME_COLUMNS);
   for (const [video = 0, frame = 0, start = 0, end = 0] of frames) {
     for (let pose = start; pose < end; pose++) {
@@ -60,13 +111,10 @@ function hashPoses(file: File): { sums: number[]; sample: number[] } {
         high = mix(mix(high, y), x);
         isEmpty &&= !isShown;
       }
-      if (!isEmpty) keepSmallest(sample, low >>> 0);
       const role = 4 * video + 2 * poses.value(0) + Number(poses.value(2) >= 0);
-      lowSum = (lowSum + mix(mix(low, poses.value(1)), role)) >>> 0;
-      highSum = (highSum + mix(mix(high, role), poses.value(1))) >>> 0;
+      take({ frame, low, high, isEmpty, track: poses.value(1), role });
     }
   }
-  return { sums: [lowSum, highSum], sample };
 }
 
 /** Adds a word to a hash, with the constants of MurmurHash3's finalizer. */

@@ -15,6 +15,18 @@ export const poseSignatureSchema = z.object({
 });
 export type PoseSignature = z.infer<typeof poseSignatureSchema>;
 
+/** Stretches that a difference lists. */
+export const DIFFERING_RANGES_MAX = 3;
+
+export const poseDifferenceSchema = z.object({
+  /** The number of frames that differ. */
+  frames: z.int(),
+  /** The first and last frame of their first stretches. */
+  ranges: z.array(z.tuple([z.int(), z.int()])).max(DIFFERING_RANGES_MAX),
+});
+/** The frames in which two files have different poses, or different names for their tracks. */
+export type PoseDifference = z.infer<typeof poseDifferenceSchema>;
+
 /** Returns whether two files have so many poses in common that both come from the same predictions. */
 export function sharePoses(one: readonly number[], other: readonly number[]): boolean {
   const shared = one.filter((hash) => other.includes(hash)).length;

@@ -3,7 +3,7 @@
 /** Which of a video's `.slp` files counts, and whether its exports were made from that file. */
 export interface Proofreading {
   /**
-   * `conflict`: several files differ from the predictions, and from each other.
+   * `conflict`: corrected files differ from each other, or from another tracking of the video.
    * `unrecorded`: no record shows what the predictions were.
    */
   readonly state: "untouched" | "corrected" | "conflict" | "unrecorded";
@@ -13,6 +13,8 @@ export interface Proofreading {
   readonly versions: readonly string[];
   /** The exports of all the video's files. */
   readonly exports: readonly VideoExport[];
+  /** The input that it was tracked from, if it has proofreading copies. */
+  readonly recording?: string;
 }
 
 /** A table or rendered video that a job has saved. */
@@ -27,6 +29,8 @@ export interface VideoExport {
    * - `missing`: it was deleted or moved.
    */
   readonly state: "current" | "stale" | "outdated" | "changed" | "missing";
+  /** If `sleap-rtc export` has written it, its path within its study, such as `tables/day1/cage1.csv`. */
+  readonly table?: string;
 }
 
 /** Returns the exports that exist, but must not be taken for the video's poses. */

@@ -37,10 +37,10 @@ export function FilesPanel(
       {(stale > 0 || isCorrected) && (
         <p class="cause stale">
           {stale > 0 &&
-            `The exports of ${
+            `The tables of ${
               count(stale, "video")
-            } are stale. "sleap-rtc results ${id}" says how to renew them. `}
-          In the ZIP, STALE-FILES.txt lists any files that you should not analyse.
+            } are out of date. Run "sleap-rtc export" in the study's folder. `}
+          The ZIP has the corrected files, and leaves out the outdated ones.
         </p>
       )}
       <ul class="files">

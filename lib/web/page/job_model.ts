@@ -183,6 +183,8 @@ export interface PageQuality {
 /** How far a video has been proofread. */
 export interface PageProofreading {
   readonly state: Proofreading["state"];
+  /** The folder and name of the input that it was tracked from. Empty without proofreading copies. */
+  readonly recording: string;
   /** `stale` if some format has exports, but no current one. Empty if there are none at all. */
   readonly exports: "current" | "stale" | "";
   /** The paths of the files that count, and of those that do not. */

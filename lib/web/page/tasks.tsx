@@ -43,6 +43,12 @@ const COLUMNS: readonly Column[] = [
     ({ jobId, name, quality }) =>
       quality?.taskId === "" ? name : <JobLink key="link" id={jobId}>{name}</JobLink>,
   ],
+  ["Recording", ({ name, quality }) => {
+    const recording = quality?.proofreading?.recording;
+    // An export lists proofreading copies, whose names do not say which day they are from.
+    return /\.predictions.*\.slp$/i.test(name) && recording && !recording.endsWith(name) &&
+      recording;
+  }],
   ["State", (row) => <JobStateDot key="state" job={row} />],
   ...FIGURES.map(([head, figure, format]): Column => [head, ({ quality }) => {
     const value = quality?.[figure] ?? null;

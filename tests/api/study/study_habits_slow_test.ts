@@ -2,22 +2,32 @@
 
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve, sep } from "node:path";
 import fc from "fast-check";
 import { proofreadingOf } from "../../../lib/api/study/study_state.ts";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { withFolder } from "../../support/condition.ts";
-import { edit, Laptop, type Poses, posesIn, write } from "./study_scene.ts";
+import { edit, type JobFacts, Laptop, type Poses, posesIn, tableIn, write } from "./study_scene.ts";
 
-const tableIn = (path: string): Poses => JSON.parse(Deno.readTextFileSync(path));
 const hasAll = (edits: readonly number[], wanted: readonly number[]) =>
   wanted.every((one) => edits.includes(one));
+
+const versionKey = ({ video, model = 0, edits }: Poses) => `${video} ${model} ${edits.toSorted()}`;
+const isSame = (one: string, other: string) =>
+  versionKey(posesIn(one)) === versionKey(posesIn(other));
 
 class Owner {
   readonly #top: string;
   /** The edits of each video's file that counted when it was archived. Further work replaces them. */
   readonly #archived = new Map<string, readonly number[]>();
+  /** The name of each video in the study's folder of videos. */
+  readonly #videos = new Map<string, string>();
+  /** The versions that the owner has decided against. */
+  readonly #rejected = new Set<string>();
+  /** The videos that an export has seen, and that therefore must not vanish silently. */
+  readonly #exported = new Set<string>();
+  readonly #hasArchived = new Set<string>();
   #laptop: Laptop;
   #root: string;
   #folders = ["tracked", "proofread"];
@@ -34,10 +44,32 @@ class Owner {
     // Every day's recording has the same name.
     track: async (pick: number) => {
       const video = `cage${++this.#serial}`;
-      await this.#laptop.track(
-        join(this.#folder(0), pick % 2 ? video : `day${this.#serial}/video`),
-        video,
-      );
+      const name = pick % 2 ? video : `day${this.#serial}/video`;
+      this.#videos.set(video, name);
+      await this.#track(this.#folder(0), video, { isBare: (pick & 2) > 0 });
+    },
+    // Another model tracks one video, or all. Every fourth time, it is the same model again.
+    trackAgain: async (pick: number) => {
+      const videos = [...this.#videos.keys()];
+      const facts = { model: pick % 4 === 0 ? 0 : ++this.#serial, isBare: (pick & 4) > 0 };
+      const folder = join(this.#root, `again${++this.#serial}`);
+      for (const video of pick & 8 ? videos : videos.splice(pick % videos.length, 1)) {
+        await this.#track(folder, video, facts);
+      }
+    },
+    tables: (pick: number) => this.#tables(pick),
+    // The owner picks one of the versions that the export names.
+    choose: async (pick: number) => {
+      const { problems } = await this.#laptop.tables(this.#root);
+      const offered = problems.flatMap((line) => /--use '?(.*?)'?$/.exec(line)?.[1] ?? []);
+      for (const path of offered.splice(pick % offered.length, 1).map((one) => resolve(one))) {
+        const { recordings } = await this.#laptop.tables(this.#root, { use: [path] });
+        for (const { file } of recordings) if (file !== null) this.#decide(file);
+        ok(
+          !path.endsWith(".slp") || recordings.some(({ file }) => file && isSame(file, path)),
+          `${path} does not count`,
+        );
+      }
     },
     review: () => this.#review(),
     correct: (pick: number) => this.#edit(pick, (path) => path),
@@ -62,7 +94,9 @@ class Owner {
     },
     putTableBack: (pick: number) => {
       const [[from], [to]] = [this.#pick(".csv", pick), this.#pick(".csv", pick >> 3)];
-      if (from && to && from !== to) copyFileSync(from, to);
+      const isOwn = (path: string) =>
+        !basename(path).startsWith("tables") && !path.includes(`tables${sep}`);
+      if (from && to && from !== to && isOwn(from) && isOwn(to)) copyFileSync(from, to);
     },
     archive: (pick: number) => this.#archive(pick),
     move: () =>
@@ -89,10 +123,11 @@ class Owner {
   /** Checks the answer for each file against the edits that the files and tables really have. */
   async check(): Promise<void> {
     for (const [video, paths] of Map.groupBy(this.#files(".slp"), (path) => posesIn(path).video)) {
-      const versions = paths.map((path) => posesIn(path).edits);
-      const wanted = [...versions.flat(), ...this.#archived.get(video) ?? []];
+      const versions = paths.map(posesIn);
+      const wanted = this.#wantedEdits(video);
       for (const path of paths) {
-        const { state, file, files, exports } = await this.#laptop.state(path);
+        const { state, file, exports, tables } = await this.#laptop.state(path);
+        const { files } = await this.#laptop.recording(path);
         deepEqual(files.map((one) => one.path).sort(), paths, `the versions of ${path}`);
         ok(
           file === null || hasAll(posesIn(file).edits, wanted),
@@ -100,10 +135,10 @@ class Owner {
         );
         ok(state !== "untouched" || wanted.length === 0, `${path} is called untouched`);
         ok(
-          state !== "conflict" || new Set(versions.map(String)).size > 1,
+          state !== "conflict" || new Set(versions.map(versionKey)).size > 1,
           `${path} has a conflict`,
         );
-        for (const { file } of exports.filter((one) => one.state === "current")) {
+        for (const { file } of [...exports, ...tables].filter((one) => one.state === "current")) {
           ok(
             tableIn(file).video === video && hasAll(tableIn(file).edits, wanted),
             `${file} is stale`,
@@ -111,6 +146,90 @@ class Owner {
         }
       }
     }
+  }
+
+  /** Exports from any folder, and reads the tables as a script would. */
+  async #tables(pick: number): Promise<void> {
+    const folders = [this.#root, ...this.#files(".slp").map((path) => dirname(path))];
+    if (folders.length === 1 && this.#exported.size === 0) return;
+    const { folder, problems, recordings } = await this.#laptop.tables(
+      folders[pick % folders.length] ?? "",
+    );
+    equal(folder, join(this.#root, "tables"));
+    const tables = new Map(
+      this.#files(".csv").filter((path) => path.startsWith(folder + sep)).map((
+        path,
+      ) => [path, tableIn(path)]),
+    );
+    for (const path of this.#files(".slp")) this.#exported.add(posesIn(path).video);
+    for (const video of this.#exported) {
+      const name = `videos/${this.#videos.get(video)}`;
+      const [row, ...twins] = recordings.filter((one) => one.name === name);
+      ok(row !== undefined && twins.length === 0, `${name} does not have one row`);
+      const [open, table] = [this.#openVersions(video), tables.get(join(folder, `${name}.csv`))];
+      tables.delete(join(folder, `${name}.csv`));
+      if (row.problem !== null) {
+        equal(table, undefined, `${name} has a problem and a table`);
+        ok(problems.length > 0);
+        const isPlain = new Set(open.map(versionKey)).size === 1 && !this.#hasArchived.has(video);
+        ok(!isPlain, `${name} has only one version, but is ${row.problem}`);
+        continue;
+      }
+      ok(
+        table?.video === video && hasAll(table.edits, this.#wantedEdits(video)),
+        `${name} is stale`,
+      );
+      ok(
+        open.some((one) => versionKey(one) === versionKey(table)),
+        `no file has the poses of ${name}`,
+      );
+      const rival = open.find(({ model }) => model !== table.model);
+      // The uncorrected copy of predictions that were archived gives way to a new tracking.
+      ok(
+        rival === undefined || this.#hasArchived.has(video),
+        `${name} was also tracked by another model`,
+      );
+      equal(row.corrected, table.edits.length > 0);
+    }
+    deepEqual([...tables.keys()], [], "these tables belong to no recording");
+    const again = await this.#laptop.tables(this.#root);
+    deepEqual(
+      [again.sent, again.written, again.removed],
+      [[], [], []],
+      "a repeated export has work to do",
+    );
+  }
+
+  async #track(folder: string, video: string, facts: JobFacts): Promise<void> {
+    const name = this.#videos.get(video) ?? "";
+    await this.#laptop.track(join(folder, name), video, {
+      ...facts,
+      videoPath: join(this.#root, "videos", `${name}.mp4`),
+    });
+  }
+
+  #openVersions(video: string): Poses[] {
+    return this.#files(".slp").map(posesIn).filter((one) =>
+      one.video === video && !this.#rejected.has(versionKey(one))
+    );
+  }
+
+  #wantedEdits(video: string): number[] {
+    return [
+      ...this.#openVersions(video).flatMap(({ edits }) => edits),
+      ...this.#archived.get(video) ?? [],
+    ];
+  }
+
+  /** A version that counts after a choice rules out those that it does not continue. */
+  #decide(file: string): void {
+    const chosen = posesIn(file);
+    const rivals = this.#files(".slp").map(posesIn).filter(({ video, model, edits }) =>
+      video === chosen.video && (model !== chosen.model || !hasAll(chosen.edits, edits))
+    );
+    for (const rival of rivals) this.#rejected.add(versionKey(rival));
+    this.#rejected.delete(versionKey(chosen));
+    this.#archived.delete(chosen.video);
   }
 
   async #review(): Promise<void> {
@@ -152,6 +271,7 @@ class Owner {
     for (const path of this.#pick(".slp", pick)) {
       await this.#laptop.export(path);
       const [{ file }, { video }] = [await this.#laptop.state(path), posesIn(path)];
+      this.#hasArchived.add(video);
       if (file !== null) this.#archived.set(video, posesIn(file).edits);
       const gone = this.#files(".slp").filter((one) =>
         dirname(one) === dirname(path) && posesIn(one).video === video
@@ -200,6 +320,11 @@ class Owner {
 
 const HABITS = [
   "track",
+  "track",
+  "trackAgain",
+  "tables",
+  "tables",
+  "choose",
   "review",
   "review",
   "correct",
@@ -217,7 +342,7 @@ const HABITS = [
   "colleague",
 ] as const;
 
-Deno.test("no stale table is called current, and no advice discards a correction", async () => {
+Deno.test("each recording gets one right table, and no advice discards a correction", async () => {
   await using _reader = borrowResultReader();
   const steps = fc.array(fc.tuple(fc.constantFrom(...HABITS), fc.nat(63)), {
     maxLength: 16,
@@ -232,6 +357,7 @@ Deno.test("no stale table is called current, and no advice discards a correction
           await owner.habits[habit](pick);
           await owner.check();
         }
+        await owner.habits.tables(first);
       })),
     { numRuns: 200 },
   );

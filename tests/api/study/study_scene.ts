@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { parse } from "csv-parse/sync";
 import { Dataset, File, ready } from "h5wasm/node";
 import { plannedView } from "../../../lib/api/follow/batch_delivery.ts";
 import { readPlacedVideos } from "../../../lib/api/follow/batch_quality.ts";
@@ -11,16 +12,24 @@ import { VideoFolder } from "../../../lib/api/follow/video_folder.ts";
 import { ExportPlace } from "../../../lib/api/local/export_place.ts";
 import { LocalStore } from "../../../lib/api/local/local_store.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
-import type { Review } from "../../../lib/api/public/contract.ts";
+import type { ExportOptions, Review } from "../../../lib/api/public/contract.ts";
 import { reviewFolder } from "../../../lib/api/review/reviews.ts";
 import { StudyState, type VideoState } from "../../../lib/api/study/study_state.ts";
-import { hasCurrentExports, supersededFiles } from "../../../lib/api/submit/current_exports.ts";
+import {
+  hasCurrentExports,
+  partialStudyWarnings,
+  supersededFiles,
+} from "../../../lib/api/submit/current_exports.ts";
+import { type ExportReport, exportStudy } from "../../../lib/api/tables/study_export.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { csvCell } from "../../../lib/base/text/csv.ts";
 import { saveProvenance } from "../../../lib/client/job/provenance.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";
 import { filesToExport } from "../../../lib/requests/export_files.ts";
+import { exportStems } from "../../../lib/requests/result_stems.ts";
 import { studyOf } from "../../../lib/requests/study.ts";
+import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
 import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { measured } from "../../sleap/quality/sample_measures.ts";
@@ -97,6 +106,10 @@ export function posesIn(path: string): Poses {
   }
 }
 
+export function tableIn(path: string): Poses {
+  return JSON.parse(parse(Deno.readTextFileSync(path))[0]?.[0] ?? "");
+}
+
 /** Opens a file, adds edits, and saves it as `target`. */
 export function edit(path: string, edits: readonly number[], target = path): string {
   const poses = posesIn(path);
@@ -104,10 +117,14 @@ export function edit(path: string, edits: readonly number[], target = path): str
 }
 
 /** How a job differs from the usual one. */
-interface JobFacts {
+export interface JobFacts {
   readonly exportRevision?: number;
   readonly model?: number;
   readonly ending?: string;
+  /** Where the video is. By default, it lies outside the study. */
+  readonly videoPath?: string;
+  /** Whether the job exports nothing. */
+  readonly isBare?: boolean;
 }
 
 /** One person's computer. */
@@ -136,15 +153,22 @@ export class Laptop {
       files.push({ path, ...await digestFile(write(join(folder.files, path), content)) });
     }
     const digest = await digestFile(input);
-    const described = { path: input, ...digest, modified: null, fingerprint: digest.sha256 };
+    const described = {
+      path: input,
+      ...digest,
+      modified: null,
+      fingerprint: await fingerprintFile(input),
+    };
     const request_facts = {
       submitted_at: new Date().toISOString(),
       sleap_rtc_version: "1",
       inputs: { files: [described] },
-      models: { files: [{ ...described, path: "best.ckpt", sha256: `model ${model}` }] },
+      models: {
+        files: [{ ...described, path: `model${model}/best.ckpt`, sha256: `model ${model}` }],
+      },
       videos: { files: [] },
       worker_videos: [],
-      options: { max_tracks: 2 },
+      options: { max_tracks: 2, tracking: true },
     };
     const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
     await saveProvenance(saved, { request_facts }, {
@@ -158,9 +182,10 @@ export class Laptop {
   /** Tracks a video with `--export csv`, and returns its predictions. */
   async track(stem: string, video: string, facts: JobFacts = {}): Promise<string> {
     const [place, poses] = [new VideoPlace(stem), { video, edits: [], model: facts.model ?? 0 }];
-    await this.download(place, write(join(this.#home, `${video}.mp4`), video), {
+    const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
+    await this.download(place, write(facts.videoPath ?? join(this.#home, `${video}.mp4`), video), {
       "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
-      ...exported(poses, facts),
+      ...facts.isBare ? bare : exported(poses, facts),
     }, facts);
     return place.predictions;
   }
@@ -189,6 +214,38 @@ export class Laptop {
     return due.map(({ predictions }) => predictions);
   }
 
+  /** Runs `export`. The report also lists the files that it has sent to a worker. */
+  async tables(
+    study: string,
+    options: ExportOptions = {},
+  ): Promise<ExportReport & { sent: string[] }> {
+    const sent: string[] = [];
+    const report = await exportStudy({ ...options, study }, {
+      ...{ jobsFolder: this.#home, store: this.store, signal: new AbortController().signal },
+      tell() {},
+      ignoredFlags: () => Promise.resolve([]),
+      run: async ({ files, subfolders, output, formats }) => {
+        const stems = exportStems(files, output, subfolders);
+        for (const [at, file] of files.entries()) {
+          const results = formats.map((ending) => exported(posesIn(file), { ending }));
+          await this.download(
+            new ExportPlace(file, stems[at]),
+            file,
+            Object.assign({}, ...results),
+          );
+          sent.push(file);
+        }
+        return [];
+      },
+    });
+    return { ...report, sent };
+  }
+
+  async partialWarnings(folder: string): Promise<string[]> {
+    await using study = new StudyState(this.store.predictions);
+    return await partialStudyWarnings([folder], study);
+  }
+
   review(folder: string, output: string): Promise<Review> {
     return reviewFolder(folder, { output, swaps: true }, this.store);
   }
@@ -214,6 +271,11 @@ export class Laptop {
     return [...logged, ...end.videos.flatMap(({ warnings = [] }) => warnings)].join("\n");
   }
 
+  async recording(file: string): Promise<VideoState> {
+    await using study = new StudyState(this.store.predictions);
+    return await study.recording(file);
+  }
+
   async state(file: string): Promise<VideoState> {
     await using study = new StudyState(this.store.predictions);
     return await study.video(file);
@@ -224,7 +286,7 @@ function exported(poses: Poses, { ending = "csv" }: JobFacts): Record<string, st
   const places = [{ kind: "contact" as const, range: [3, 5] satisfies [number, number] }];
   const { record } = measured(poses.video, { max_tracks: 2, possible_swaps: { count: 1, places } });
   return {
-    [`predictions.${ending}`]: JSON.stringify(poses),
+    [`predictions.${ending}`]: csvCell(JSON.stringify(poses)),
     [QUALITY_NAME]: JSON.stringify({ format: 1, ...record }),
   };
 }

@@ -35,6 +35,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal(await laptop.report(at(TRACKED)), "");
     edit(at(COPY), [1]);
     deepEqual(await summary(), ["corrected", COPY]);
+    match(
+      await laptop.report(at(TRACKED)),
+      /csv is older than the corrections in .*sleap-rtc export/,
+    );
     await laptop.export(at("proofread"));
     deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
     const cells = (folder: string) =>
@@ -47,10 +51,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       cells("proofread"),
       `"corrected","cage1.predictions.slp","cage1.predictions.csv","../${tableOf(TRACKED)}"`,
     );
-    match(
-      await laptop.report(at(TRACKED)),
-      /csv is out of date\. The current export is .*proofread.cage1\.predictions\.csv\.$/,
-    );
+    equal(await laptop.report(at(TRACKED)), "", "a current table has replaced the stale one");
     rmSync(at(tableOf(TRACKED)));
     doesNotMatch(await laptop.report(at(TRACKED)), /missing|renew/);
   },
@@ -135,11 +136,12 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.export(edit(at(COPY), [1]));
     rmSync(at(COPY));
     deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
-    await rejects(review(), /no longer there/);
+    await rejects(review(), /no longer with these/);
     rmSync(at("proofread"), { recursive: true });
-    match((await review()).warnings.join(), /no longer there/);
+    match((await review()).warnings.join(), /no longer with these/);
     deepEqual(await summary(), ["corrected", COPY]);
-    rmSync(/delete (.*) if/.exec(await laptop.report(at(TRACKED)))?.[1] ?? "");
+    match(await laptop.report(at(TRACKED)), /--use .*tracked.cage1\.predictions\.slp$/);
+    await laptop.tables(at("tracked"), { use: [at(TRACKED)] });
     deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
   },
   async "exports in another folder belong to the study"({ laptop, at, summary }) {
@@ -148,14 +150,14 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.report(place);
     deepEqual(await summary(), ["corrected", COPY, "tables/cage1.csv"]);
     edit(at(COPY), [2]);
-    match(await laptop.report(at(TRACKED)), /repeat the command that wrote them to .*tables/);
+    match(await laptop.report(at(TRACKED)), /tables.cage1\.csv are older than the corrections/);
   },
   async "an earlier release's NWB files and corrected tables are outdated"({ laptop, at }) {
     const old = { exportRevision: 0 };
     equal(await laptop.report(await laptop.track(at("tracked/b"), "b", old)), "");
     match(
       await laptop.report(await laptop.track(at("other/c"), "c", { ...old, ending: "nwb" })),
-      /0\.3\.0.* --export nwb/,
+      /0\.3\.0.* --format nwb/,
     );
     await laptop.export(at(COPY), old);
     deepEqual(await laptop.export(at(COPY)), []);
@@ -190,7 +192,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   },
   async "two models in one study are named"({ laptop, at }) {
     const second = await laptop.track(at("tracked/b"), "b", { model: 1 });
-    match(await laptop.report(at(TRACKED), second), /2 different models: 1 video such as cage1/);
+    match(await laptop.report(at(TRACKED), second), /2 different models: 1 video such as .*cage1/);
   },
 };
 

@@ -1,36 +1,34 @@
-/** Decides which of a video's files counts, from their poses and ancestry. Dates play no part. */
+/** Decides which of a recording's files counts, from their poses and ancestry. Dates play no part. */
 
-/** One `.slp` file of a video. */
+/** One `.slp` file of a recording. */
 export interface Version {
   readonly path: string;
   /** Equal for files with the same poses and tracks. */
   readonly poses: string;
   /** The `poses` of the versions that it is known to descend from. */
   readonly ancestors: readonly string[];
-  /** Whether it descends from other predictions, as after the video was tracked again. */
-  readonly isOfOtherPredictions: boolean;
+  /**
+   * Equal for the versions of one tracking, and of trackings with identical results. Absent if its
+   * tracking was replaced by another. Such a version competes only if it has corrections.
+   */
+  readonly tracking: string | undefined;
 }
 
 /** The version that counts, or all that compete. */
-export interface VersionChoice {
+export interface VersionChoice<One extends Version> {
   readonly state: "untouched" | "corrected" | "conflict" | "unrecorded";
-  readonly chosen: readonly Version[];
+  readonly chosen: readonly One[];
 }
 
 /**
  * @param versions Of those with equal poses, the first is chosen.
  * @param uncorrected The `poses` that are known to be a tracker's. Empty if there is no record.
  */
-export function chooseVersion(
-  versions: readonly Version[],
+export function chooseVersion<One extends Version>(
+  versions: readonly One[],
   uncorrected: ReadonlySet<string>,
-): VersionChoice {
-  const distinct = versions.filter((one) =>
-    versions.find(({ poses }) => poses === one.poses) === one
-  );
-  const edited = distinct.filter(({ poses }) => !uncorrected.has(poses));
-  const own = distinct.filter((one) => !one.isOfOtherPredictions);
-  if (edited.length === 0) return { state: "untouched", chosen: [...own, ...distinct].slice(0, 1) };
+): VersionChoice<One> {
+  const edited = versions.filter(({ poses }) => !uncorrected.has(poses));
   const descends = (later: Version, earlier: Version) =>
     versions.some(({ poses, ancestors }) =>
       poses === later.poses && ancestors.includes(earlier.poses)
@@ -38,9 +36,16 @@ export function chooseVersion(
   const latest = edited.filter((one) =>
     !edited.some((other) => descends(other, one) && !descends(one, other))
   );
-  // New predictions are no ancestor of the corrections to the old ones.
-  const rivals = latest.every((one) => one.isOfOtherPredictions) ? own.slice(0, 1) : [];
-  const chosen = [...rivals, ...latest];
-  if (chosen.length > 1) return { state: "conflict", chosen };
+  // Corrections replace only the tracking that they were made to.
+  const rivals = [...Map.groupBy(versions, ({ tracking }) => tracking)].flatMap(([key, own]) =>
+    key === undefined || latest.some(({ tracking }) => tracking === key) ? [] : own.slice(0, 1)
+  );
+  const chosen = [...rivals, ...latest].filter((one, at, all) =>
+    all.findIndex(({ poses }) => poses === one.poses) === at
+  );
+  const [winner, ...others] = chosen;
+  if (winner === undefined) return { state: "untouched", chosen: versions.slice(0, 1) };
+  if (others.length > 0) return { state: "conflict", chosen };
+  if (uncorrected.has(winner.poses)) return { state: "untouched", chosen };
   return { state: uncorrected.size > 0 ? "corrected" : "unrecorded", chosen };
 }

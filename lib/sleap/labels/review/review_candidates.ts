@@ -59,7 +59,7 @@ export async function readReviewSource(query: ReviewQuery): Promise<ReviewSource
     const [metadata, frames] = [skeletonMetadata(file), LabelTable.open(file, "frames")];
     if (metadata === undefined || frames === undefined) throw refusal;
     const parts = (skeletonsOf(file) ?? []).map((names) => [...names]);
-    const videos = portableVideos(file, path);
+    const videos = portableVideos(file, path, query.moved);
     const candidates = frames.rows === 0 ? [] : worstFrames(file, frames, parts, query);
     if (candidates.some(({ video }) => video >= videos.length)) throw refusal;
     return { candidates, metadata, parts, videos };

@@ -22,11 +22,15 @@ export interface FlaggedFrames {
   readonly isUnusable: boolean;
 }
 
+/** The files of the videos that are not where the labels say, by their positions in the list. */
+export type MovedVideos = ReadonlyMap<number, readonly string[]>;
+
 /** Asks for the worst frame in each of `sections` equal parts of `file`. */
 export interface ReviewQuery {
   readonly file: string;
   readonly sections: number;
   readonly flags: readonly FlaggedFrames[];
+  readonly moved?: MovedVideos;
 }
 
 /** The candidates of a predictions file, and all that is needed to write them to a project. */
@@ -46,6 +50,7 @@ export type ReviewSource = z.infer<typeof reviewSourceSchema>;
 export interface SuggestionQuery {
   readonly copy: string;
   readonly source: string;
+  readonly moved: MovedVideos;
   /** `video` is a position in the file's list. */
   readonly frames: readonly { readonly video: number; readonly frame: number }[];
 }

@@ -6,12 +6,9 @@
  * place once. A frame that is listed twice would trap them in a loop.
  */
 
-import { existsSync } from "node:fs";
-import { dirname, isAbsolute, resolve } from "node:path";
 import { Dataset, type File } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/name/decode.ts";
-import { nameOf } from "../../runner/foreign_path.ts";
 import { textsIn } from "../training_package/label_texts.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { replaceLists } from "../training_package/list_replacement.ts";
@@ -31,7 +28,7 @@ const suggestionSchema = z.object({ video: z.coerce.number(), frame_idx: z.numbe
  * @throws {LabelsRefused} If the file is not as SLEAP writes it, or lacks the video of a frame.
  */
 export async function addSuggestions(
-  { copy, source, frames }: SuggestionQuery,
+  { copy, source, frames, moved }: SuggestionQuery,
 ): Promise<(string | null)[]> {
   const lists = new Map<string, string[]>();
   const videos = await withLabelsFile(copy, "r", (file) => {
@@ -39,22 +36,12 @@ export async function addSuggestions(
     if (frames.some(({ video }) => video >= stored.length)) {
       throw new LabelsRefused("A video was removed from it after its possible swaps were found.");
     }
-    const found = stored.map((files) => files.map((path) => anchored(path, dirname(source))));
-    const moved = new Map(
-      found.entries().filter(([at, files]) => files.join() !== stored[at]?.join()),
-    );
     if (moved.size > 0) lists.set("videos_json", relinkedEntries(file, source, moved));
     if (frames.length > 0) lists.set(SUGGESTIONS, mergedSuggestions(file, frames));
-    return found.map(([first = null]) => first);
+    return stored.map((files, at) => (moved.get(at) ?? files)[0] ?? null);
   });
   await replaceLists(copy, lists);
   return videos;
-}
-
-/** Returns the absolute path of a video that is found only through the folder of its labels. */
-function anchored(path: string, folder: string): string {
-  if (isAbsolute(path) && existsSync(path)) return path;
-  return [path, nameOf(path)].map((one) => resolve(folder, one)).find(existsSync) ?? path;
 }
 
 function mergedSuggestions(file: File, frames: SuggestionQuery["frames"]): string[] {

@@ -51,6 +51,16 @@ export async function readVideos(path: string): Promise<ListedVideo[]> {
   return await withLabelsFile(path, "r", (file) => videosIn(file, path));
 }
 
+/**
+ * Returns the frame rate that the file at `path` records for its first video.
+ *
+ * @throws {LabelsRefused} As {@linkcode listVideos}.
+ */
+export async function readFrameRate(path: string): Promise<number | undefined> {
+  const [first] = await withLabelsFile(path, "r", (file) => videoEntries(file, path));
+  return z.number().positive().safeParse(first?.backend?.["fps"]).data;
+}
+
 /** Like {@linkcode readVideos}, for an open file. */
 export function videosIn(file: File, path: string): ListedVideo[] {
   return videoEntries(file, path).map(describeVideo);
@@ -84,11 +94,19 @@ function describeVideo(video: Listed): ListedVideo {
  * Returns the first file of each video, and its entry as JSON for the list of another labels file.
  * Embedded videos refer to `path`.
  */
-export function portableVideos(file: File, path: string): { path: string; entry: string }[] {
+export function portableVideos(
+  file: File,
+  path: string,
+  moved?: ReadonlyMap<number, readonly string[]>,
+): { path: string; entry: string }[] {
   return textsIn(listOf(file, path)).map((text, index) => {
     const video = decodeVideo(text, index, path);
-    const [first] = filesOf(video);
-    return { path: first ?? path, entry: asciiJson(first ? video : renamed(video, [path])) };
+    const [stored] = filesOf(video);
+    const files = moved?.get(index) ?? (stored ? undefined : [path]);
+    return {
+      path: files?.[0] ?? stored ?? path,
+      entry: asciiJson(files ? renamed(video, files) : video),
+    };
   });
 }
 

@@ -40,12 +40,18 @@ export interface LocalSearch {
   readonly archive?: { readonly folder: string; readonly files: readonly string[] } | undefined;
 }
 
-/** Resolves all videos of one job against this computer's files. */
+/**
+ * Resolves all videos of one job against this computer's files.
+ *
+ * @param shared A reader that the caller has started already.
+ */
 export async function findLocalVideos<Video extends LocalReference>(
   videos: readonly Video[],
   search: LocalSearch,
+  shared?: ForeignLabels,
 ): Promise<(Video & Resolution)[]> {
-  await using reader = new ForeignLabels();
+  await using own = new ForeignLabels();
+  const reader = shared ?? own;
   const finder = new FileFinder();
   return await resolveVideos(videos, {
     routes: (video) => localRoutes(video, search),

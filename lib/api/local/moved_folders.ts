@@ -1,0 +1,121 @@
+/**
+ * Follows the folders that the user has moved or renamed, so that a job's recorded paths lead to its
+ * study again.
+ *
+ * A move is accepted only if the old folder has gone, and the new one has a provenance record of the job.
+ * It then applies to all jobs below that folder, including those that have no results yet.
+ */
+
+import { existsSync } from "node:fs";
+import { dirname, join, relative, sep } from "node:path";
+import { z } from "zod";
+import { isJobId, type JobId } from "../../base/id.ts";
+import { trackingRecord } from "../../client/job/provenance.ts";
+import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
+import { writeWhole } from "../../os/disk/whole_file.ts";
+import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
+import { startFolder } from "../../os/start_folder.ts";
+import { parentJobId } from "../../protocol/job/task.ts";
+import { decodeJson } from "../../protocol/name/decode.ts";
+import { sharedTail } from "../../sleap/runner/foreign_path.ts";
+import { SeenResults } from "./seen_results.ts";
+
+/** Higher: a computer that has seen many moves reads its jobs more slowly. */
+const MOVES_MAX = 64;
+/** Results that are looked for below the current folder. The first videos of a job may have failed. */
+const PROBES_MAX = 4;
+
+const movesSchema = z.array(z.object({ from: z.string(), to: z.string() }));
+type Move = z.infer<typeof movesSchema>[number];
+
+/** Returns the present path of a recorded one. */
+export type Relocation = (path: string) => string;
+
+/** The place at which a task was to save its predictions. */
+export interface ExpectedResult {
+  readonly task: JobId;
+  readonly predictions: string;
+}
+
+export class MovedFolders {
+  readonly #path: string;
+  readonly #seen: SeenResults;
+
+  constructor(jobsFolder: string) {
+    this.#path = join(jobsFolder, CACHE_FOLDER, "moves.json");
+    this.#seen = new SeenResults(jobsFolder);
+  }
+
+  /** Returns `undefined` if no known move applies. */
+  known(): Relocation | undefined {
+    return relocationOf(this.#read());
+  }
+
+  /** Like {@linkcode known}, after looking for the folders of these results, if they have gone. */
+  async find(job: JobId, results: readonly ExpectedResult[]): Promise<Relocation | undefined> {
+    const moves = this.#read();
+    let relocate = relocationOf(moves);
+    const isGone = (folder: string) => !existsSync(relocate?.(folder) ?? folder);
+    const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
+      .filter(([folder]) => isGone(folder));
+    if (gone.length === 0) return relocate;
+    const seen = this.#seen.read(job);
+    let probes = 0;
+    for (const [folder, own] of gone) {
+      for (const { task, predictions } of own) {
+        if (!isGone(folder)) break;
+        const sighted = seen[task]?.predictions;
+        const near = probes++ < PROBES_MAX ? belowStartFolder(predictions) : [];
+        const found = await firstResultOf(job, [...sighted ? [sighted] : [], ...near]);
+        if (found === undefined) continue;
+        moves.unshift(moveBetween(folder, dirname(found)));
+        relocate = relocationOf(moves);
+        await this.#save(moves.slice(0, MOVES_MAX));
+      }
+    }
+    return relocate;
+  }
+
+  #read(): Move[] {
+    if (!existsSync(this.#path)) return [];
+    const moves = decodeJson(Deno.readTextFileSync(this.#path), movesSchema);
+    return moves.ok ? moves.value : [];
+  }
+
+  /** Jobs are also read on a full disk. The next command then finds the move again. */
+  async #save(moves: readonly Move[]): Promise<void> {
+    await Deno.mkdir(dirname(this.#path), { recursive: true, mode: 0o700 })
+      .then(() => writeWhole(this.#path, JSON.stringify(moves))).catch(() => {});
+  }
+}
+
+/** The newest move comes first. One that was undone no longer applies. */
+function relocationOf(moves: readonly Move[]): Relocation | undefined {
+  const valid = moves.filter(({ from, to }) => !existsSync(from) && existsSync(to));
+  if (valid.length === 0) return undefined;
+  return (path) => {
+    const move = valid.find(({ from }) => path.startsWith(from) && isWithin(from, path));
+    return move === undefined ? path : join(move.to, relative(move.from, path));
+  };
+}
+
+/** The folder that was moved is the highest one that has gone, and that holds the same subfolders. */
+function moveBetween(old: string, found: string): Move {
+  const [before, after] = [ancestorsOf(old), ancestorsOf(found)];
+  const shared = sharedTail(old.split(sep), found.split(sep));
+  const level = before.slice(0, shared + 1).findLastIndex((folder) => !existsSync(folder));
+  return { from: before[level] ?? old, to: after[level] ?? found };
+}
+
+function belowStartFolder(path: string): string[] {
+  const parts = path.split(sep).slice(1);
+  return parts.map((_, at) => join(startFolder(), ...parts.slice(at)));
+}
+
+async function firstResultOf(job: JobId, paths: readonly string[]): Promise<string | undefined> {
+  for (const path of paths.filter((one) => existsSync(dirname(one)))) {
+    const run = (await trackingRecord(path))?.job_id;
+    if (run !== undefined && isJobId(run) && parentJobId(run) === job) return path;
+  }
+  return undefined;
+}

@@ -1,0 +1,78 @@
+/**
+ * Decides which trackings are of the same recording.
+ *
+ * 1. Videos with different content are different recordings, even at the same path.
+ * 2. Videos with the same content are one recording, so that a moved or renamed video stays the same.
+ * 3. Copies of one video are the exception: if both still exist, or were tracked by one job or into one
+ *    folder, the user treats them as two.
+ */
+
+import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
+
+/** What identifies the video of one tracking. */
+export interface TrackedVideo {
+  /** The path that it had when it was tracked. */
+  readonly recorded: string;
+  /** Where it is now, if it was found. */
+  readonly place: string | undefined;
+  /** Absent if only poses were tracked, and their video was not found. */
+  readonly fingerprint: string | undefined;
+}
+
+/** One result of `track`. */
+export interface Groupable {
+  readonly video: TrackedVideo;
+  /** The folder of the result. */
+  readonly folder: string;
+  /** The IDs of its job and task, if they were recorded. */
+  readonly job: string | undefined;
+  readonly task: string | undefined;
+}
+
+/** Returns the trackings of each recording. */
+export function groupByRecording<One extends Groupable>(trackings: readonly One[]): One[][] {
+  const byPath = Map.groupBy(trackings, ({ video }) => video.recorded);
+  const contentOf = ({ video: { fingerprint, recorded } }: One) => {
+    if (fingerprint !== undefined) return fingerprint;
+    const [only, ...others] = new Set(
+      byPath.get(recorded)?.flatMap(({ video }) => video.fingerprint ?? []),
+    );
+    return only !== undefined && others.length === 0 ? only : `path ${recorded}`;
+  };
+  return [...Map.groupBy(trackings, contentOf).values()].flatMap(separateCopies);
+}
+
+function separateCopies<One extends Groupable>(trackings: readonly One[]): One[][] {
+  const byPlace = Map.groupBy(trackings, ({ video }) => video.place);
+  const recordings: One[][] = [];
+  const join = (one: One, candidates: readonly One[][]): void => {
+    const [best] = candidates.filter((group) => group.every((other) => mayBeSame(one, other)))
+      .map((group) => ({
+        group,
+        likeness: Math.max(...group.map((other) => likeness(one, other))),
+      }))
+      .sort((first, second) => second.likeness - first.likeness);
+    if (best === undefined) recordings.push([one]);
+    else best.group.push(one);
+  };
+  for (const [place, found] of byPlace) {
+    const first = recordings.length;
+    for (const one of place === undefined ? [] : found) join(one, recordings.slice(first));
+  }
+  for (const one of byPlace.get(undefined) ?? []) join(one, recordings);
+  return recordings;
+}
+
+function mayBeSame(one: Groupable, other: Groupable): boolean {
+  if (one.job !== undefined && one.job === other.job) return one.task === other.task;
+  const isSamePath = (one.video.place ?? one.video.recorded) ===
+    (other.video.place ?? other.video.recorded);
+  return isSamePath || one.folder !== other.folder;
+}
+
+/** A second download of the same task is the best match, and then the most similar path. */
+function likeness(one: Groupable, other: Groupable): number {
+  if (one.task !== undefined && one.task === other.task) return Number.MAX_SAFE_INTEGER;
+  const [first, second] = [one, other].map(({ video }) => foreignPathOf(video.recorded).parts);
+  return sharedTail(first ?? [], second ?? []);
+}

@@ -1,0 +1,207 @@
+/**
+ * Implements `export`: gives each recording of a study one current table.
+ *
+ * A pass does all that this computer can do alone, and leaves the study consistent. If tables are still
+ * due, a job exports them to a hidden folder, and a second pass moves them into place. An interrupted
+ * export therefore only has to be repeated.
+ */
+
+import { dirname, join, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
+import { count } from "../../base/text/amount.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { pathKind } from "../../os/folder_content.ts";
+import { isWithin } from "../../os/platform/paths.ts";
+import { shownPath } from "../../os/shown_path.ts";
+import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
+import { failedExports } from "../../sleap/runner/warning_outcome.ts";
+import type { LocalStore } from "../local/local_store.ts";
+import type { ExportOptions, StudyExport } from "../public/contract.ts";
+import { TABLES_WORK } from "../study/study_records.ts";
+import { StudyState } from "../study/study_state.ts";
+import { selectVersions } from "../study/version_selection.ts";
+import { waitForLock } from "../submit/batch_lock.ts";
+import type { BatchVideoView } from "../view/job_event.ts";
+import { type PassOutcome, runPass } from "./export_pass.ts";
+import { workFolderOf, workPlaceOf } from "./table_folder.ts";
+import type { IndexRow } from "./table_index.ts";
+import type { SurveyedStudy } from "./untracked_videos.ts";
+
+/** A job that exports files as they are. Each has its own subfolder of `output`. */
+export interface TableJob {
+  readonly files: readonly string[];
+  readonly subfolders: readonly string[];
+  readonly output: string;
+  readonly formats: readonly ExportFormat[];
+  readonly animals: number | undefined;
+}
+
+/** What became of one file of that job. `predictions` is its path. */
+export type TableOutcome = Pick<BatchVideoView, "predictions" | "error" | "warnings" | "outcomes">;
+
+/** What an export needs from its front end. The functions are called only if there is work to do. */
+export interface ExportContext {
+  readonly jobsFolder: string;
+  readonly store: LocalStore;
+  readonly signal: AbortSignal;
+  tell(note: string): void;
+  /** Returns the quality rules that the settings turn off. */
+  ignoredFlags(): Promise<readonly QualityFlagKind[]>;
+  /** Runs a job, and returns the outcome of each file. */
+  run(job: TableJob): Promise<readonly TableOutcome[]>;
+}
+
+/** The outcome of an export, also of one that has left recordings without a table. */
+export interface ExportReport extends Omit<StudyExport, "recordings"> {
+  readonly recordings: readonly IndexRow[];
+  /** Whether the combined table is new. */
+  readonly hasCombined: boolean;
+  /** Why tables are missing, and what to do. */
+  readonly problems: readonly string[];
+  /** Set if the job could not be run to its end. */
+  readonly jobError?: unknown;
+}
+
+/** @throws {UsageError} If an option is invalid, or the folder belongs to no study. */
+export async function exportStudy(
+  options: ExportOptions,
+  context: ExportContext,
+): Promise<ExportReport> {
+  requireValid(options);
+  const folder = resolve(options.study ?? ".");
+  if (await pathKind(folder) !== "folder") {
+    throw new UsageError(`${options.study} is not a folder. Name a folder of the study.`, {
+      kind: "bad_input",
+    });
+  }
+  const { store, tell } = context;
+  await using states = new AsyncDisposableStack();
+  const survey = async (start: string, hints = {}): Promise<SurveyedStudy> => {
+    const state = states.use(new StudyState(store.predictions, hints));
+    return { ...await state.recordings(start), state };
+  };
+  let study = await findStudy(folder, survey);
+  const { home } = study;
+  let hasWaited = false;
+  using _lock = await waitForLock(["export", home], context, () => {
+    hasWaited = true;
+    tell("Waiting until another command has exported this study");
+  });
+  const again = async (hints = {}) => ({ ...await survey(home, hints), home });
+  if (hasWaited) study = await again();
+  const warnings: string[] = [];
+  if (options.use?.length) {
+    const videos = study.recordings.map(({ state }) => state);
+    const dropped = await selectVersions(
+      options.use.map((path) => resolve(path)),
+      videos,
+      study.state,
+    );
+    warnings.push(...setAsideWarnings(dropped));
+    study = await again();
+  }
+  const first = await runPass(study, options, { ...context, failures: undefined });
+  if (first.due.size === 0) return reportOf([first], warnings);
+  const due = [...first.due.keys()];
+  const failures = new Map<string, string>();
+  const failed = await context.run({
+    files: due.map(({ file }) => file.path),
+    subfolders: due.map(workFolderOf),
+    output: join(home, TABLES_WORK),
+    formats: [...new Set([...first.due.values()].flat())],
+    animals: first.animals,
+  }).then((videos) => {
+    for (const { predictions, error, warnings = [], outcomes } of videos) {
+      const failure = error === undefined
+        ? failedExports(warnings, outcomes)[0]
+        : errorMessage(error);
+      if (failure !== undefined) failures.set(predictions, failure);
+    }
+  }, (error: unknown) => {
+    context.signal.throwIfAborted();
+    // The tables that did arrive are still moved into place.
+    return { jobError: error };
+  });
+  const exportPlaces = due.map((recording) => workPlaceOf(recording, home));
+  const second = await runPass(await again({ exportPlaces }), options, { ...context, failures });
+  return { ...reportOf([first, second], warnings), ...failed ?? {} };
+}
+
+/**
+ * Returns the tables of a study that has them all.
+ *
+ * @param isExplained Whether the user has seen the problems already.
+ * @throws {UsageError | Failure} If it does not.
+ */
+export function requireTables(report: ExportReport, isExplained = false): StudyExport {
+  const { recordings, problems, jobError, hasCombined: _, ...rest } = report;
+  if (jobError !== undefined) throw jobError;
+  if (problems.length === 0) {
+    const complete = recordings.flatMap(({ problem: _, file, ...row }) =>
+      file ? { ...row, file } : []
+    );
+    return { ...rest, recordings: complete };
+  }
+  const kinds = recordings.flatMap(({ problem }) => problem ?? []);
+  const summary = kinds.length === 0
+    ? "The tables are not all current."
+    : `${kinds.length} of ${count(recordings.length, "recording")} ${
+      kinds.length === 1 ? "has" : "have"
+    } no current table.`;
+  const message = [summary, ...isExplained ? [] : problems.map((line) => line.trim())].join(" ");
+  const hasFailed = kinds.includes("failed") || kinds.includes("export_failed");
+  throw hasFailed
+    ? new Failure("job_failed", message)
+    : new UsageError(message, { kind: "bad_input" });
+}
+
+/** A folder of videos belongs to the study that has their results beside it. */
+async function findStudy(
+  folder: string,
+  survey: (folder: string) => Promise<SurveyedStudy>,
+): Promise<SurveyedStudy> {
+  const own = await survey(folder);
+  if (own.recordings.length > 0 || !own.state.folders.maySearch(dirname(folder))) return own;
+  if (own.state.folders.tablesRecord(own.home) !== undefined) return own;
+  const above = await survey(dirname(folder));
+  return above.recordings.some(({ video }) => video.place && isWithin(folder, video.place))
+    ? above
+    : own;
+}
+
+/** Programs may pass anything. */
+function requireValid({ formats = [], maxTracks = 1 }: ExportOptions): void {
+  const unknown = formats.find((format) => !EXPORT_FORMATS.includes(format));
+  if (unknown !== undefined) {
+    throw new UsageError(
+      `${unknown} is not a format. The choices are ${EXPORT_FORMATS.join(", ")}.`,
+    );
+  }
+  if (!Number.isInteger(maxTracks) || maxTracks < 1) {
+    throw new UsageError("maxTracks must be a whole number of 1 or more.");
+  }
+}
+
+function setAsideWarnings(files: readonly string[]): string[] {
+  return files.slice(0, 1).map((first) =>
+    `The corrections in ${shownPath(first)}${
+      files.length > 1 ? ` and ${count(files.length - 1, "more file")}` : ""
+    } no longer count.`
+  );
+}
+
+function reportOf(
+  passes: readonly [PassOutcome, ...PassOutcome[]],
+  warnings: string[],
+): ExportReport {
+  const { report } = passes.at(-1) ?? passes[0];
+  const written = new Set(passes.flatMap(({ report }) => report.written));
+  return {
+    ...report,
+    written: [...written],
+    removed: passes.flatMap(({ report }) => report.removed).filter((path) => !written.has(path)),
+    warnings: [...new Set([...warnings, ...passes.flatMap(({ report }) => report.warnings)])],
+  };
+}

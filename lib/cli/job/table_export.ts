@@ -1,0 +1,72 @@
+/** Runs `export`, and prints its outcome. The room is loaded only if a worker has to make tables. */
+
+import { basename } from "node:path";
+import { LocalStore } from "../../api/local/local_store.ts";
+import { jobsFolderIn } from "../../api/local_jobs.ts";
+import {
+  type ExportReport,
+  exportStudy,
+  requireTables,
+  type TableJob,
+  type TableOutcome,
+} from "../../api/tables/study_export.ts";
+import { count } from "../../base/text/amount.ts";
+import { shownPath } from "../../os/shown_path.ts";
+import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { installationFolder, loadConfig } from "../../settings/config.ts";
+import type { ExportFlags } from "../export.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+
+/** @throws {UsageError | Failure} If a recording has no current table. */
+export async function exportTables(flags: ExportFlags, io: Io): Promise<number> {
+  const jobsFolder = jobsFolderIn(installationFolder(io.env));
+  const report = await exportStudy(flags, {
+    jobsFolder,
+    store: new LocalStore(jobsFolder),
+    signal: io.interruption(),
+    tell: (note) => io.err(cleanText(note)),
+    ignoredFlags: async () => (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [],
+    run: (job) => runJob(job, flags, io),
+  });
+  const { problems, jobError, hasCombined: _, ...fields } = report;
+  for (const warning of report.warnings) io.err(`Warning: ${cleanText(warning)}`);
+  if (flags.json) io.out(jsonText(fields));
+  else if (jobError === undefined) {
+    const changes = changeText(report);
+    if (problems.length === 0) io.out(cleanText(summaryText(report, changes)));
+    else if (changes !== "") io.out(changes);
+    for (const line of problems) io.err(line.replace(/\S.*/s, (text) => cleanText(text)));
+  }
+  requireTables(report, !flags.json);
+  return EXIT.ok;
+}
+
+function changeText({ written, removed, hasCombined, combined }: ExportReport): string {
+  const made = [
+    ...written.length > 0 ? [count(written.length, "table")] : [],
+    ...hasCombined && combined ? [basename(combined)] : [],
+  ];
+  return [
+    ...made.length > 0 ? [`Wrote ${made.join(" and ")}.`] : [],
+    ...removed.length > 0 ? [`Removed ${count(removed.length, "old table")}.`] : [],
+  ].join(" ");
+}
+
+function summaryText({ folder, recordings }: ExportReport, changes: string): string {
+  const corrected = recordings.filter(({ corrected }) => corrected).length;
+  const flagged = recordings.filter(({ flags }) => flags?.length).length;
+  const notes = [
+    ...corrected > 0 ? [`${corrected} of them corrected`] : [],
+    ...flagged > 0 ? [`${flagged} flagged in the index`] : [],
+  ];
+  const contents = [count(recordings.length, "recording"), ...notes].join(", ");
+  return changes === ""
+    ? `${shownPath(folder)} is up to date: ${contents}.`
+    : `${changes} ${shownPath(folder)} has ${contents}.`;
+}
+
+async function runJob(job: TableJob, flags: ExportFlags, io: Io): Promise<readonly TableOutcome[]> {
+  const { followTableJob } = await import("./table_job.ts");
+  return await followTableJob(job, flags, io);
+}

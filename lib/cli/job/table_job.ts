@@ -1,0 +1,28 @@
+/** Runs the job of `export` in the room, and shows its progress. */
+
+import type { TableJob, TableOutcome } from "../../api/tables/study_export.ts";
+import { count } from "../../base/text/amount.ts";
+import { keepPermissionsFor } from "../../os/permissions.ts";
+import type { ExportFlags } from "../export.ts";
+import type { Io } from "../terminal/io.ts";
+import { JobScreens } from "./job_screens.ts";
+import { withRoom } from "./job_session.ts";
+import { planContext } from "./job_submission.ts";
+
+/** @throws {Failure} If the room is unreachable, or no worker would run the job. */
+export async function followTableJob(
+  job: TableJob,
+  flags: ExportFlags,
+  io: Io,
+): Promise<readonly TableOutcome[]> {
+  const settings = await planContext({ ...flags, dryRun: false }, io);
+  keepPermissionsFor([job.output, ...job.files]);
+  if (!flags.json) io.err(`Exporting ${count(job.files.length, "recording")}`);
+  // Standard output has only the outcome, which the job's own events are no part of.
+  const screens = new JobScreens(flags.json ? [] : [io], flags, undefined);
+  try {
+    return await withRoom(flags, io, (room) => room.runTableJob(job, screens), settings);
+  } finally {
+    screens.close();
+  }
+}
