@@ -99,7 +99,7 @@ Deno.test("e2e: the demo prints a valid report, and leaves only its results fold
     assert.doesNotMatch(before, /Epoch 40|Trained in/);
     assert.match(after, /Epoch 40:.*Epoch 100:.*Trained in/s);
     const [folder, ...more] = await leftOver(showing);
-    assert.ok(folder !== undefined && stderr.includes(join(showing.place, folder)), stderr);
+    assert.ok(folder !== undefined && stderr.includes(`, in ${folder}\n`), stderr);
     assert.deepEqual(more, []);
     for (const { path, bytes, sha256 } of report.job.files) {
       assert.deepEqual(await digestFile(join(showing.place, folder, path)), { bytes, sha256 });

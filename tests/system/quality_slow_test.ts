@@ -1,7 +1,7 @@
 /** Tests the quality table of a batch, before and after its download, and of a watch. */
 
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { lacks } from "../requirements.ts";
 import { blankFrames } from "./harness/blank_frames.ts";
@@ -57,7 +57,10 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
       results.text.stderr,
       /^Check clip2\.mp4: the picture is blank in 10 frames \(frames 10-19\)/m,
     );
-    assert.ok(results.text.stderr.includes(`table in ${table}`), results.text.stderr);
+    assert.ok(
+      results.text.stderr.includes(`table in ${relative(stage.folder, table)}`),
+      results.text.stderr,
+    );
     const lines = (await Deno.readTextFile(table)).trimEnd().split("\r\n");
     assert.deepEqual(lines.map((line) => line.split(",")[0]), [
       "video",
@@ -81,7 +84,8 @@ Deno.test("e2e: a batch has a quality table on its worker, and after a later dow
     const watch = (...more: string[]) =>
       stage.lab.start(["track", ".", "--model", model, "--watch", "--settle", "1", ...more]);
     const watcher = watch();
-    const verdict = () => watcher.text.stderr.includes(`table in ${table}`) || undefined;
+    const verdict = () =>
+      watcher.text.stderr.includes(`table in ${relative(stage.folder, table)}`) || undefined;
     await eventually("the watch's verdict", verdict, HANG_MS);
     await watcher.end();
     assert.match(watcher.text.stderr, /^Check .*late\.mp4: the picture is blank/m);

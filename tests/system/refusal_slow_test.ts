@@ -117,7 +117,13 @@ Deno.test("e2e: a busy worker and one without the runner are named, with the rea
     const labels = join(stage.folder, "labels.slp");
     await writeOutsideLabels(labels, ["C:\\ann\\clip.mp4"]);
     await Deno.writeTextFile(join(stage.folder, "clip.mp4"), "frames");
-    const first = stage.lab.start(["train", labels, "--json", ...await slowTraining(stage, 1_000)]);
+    const first = stage.lab.start([
+      "train",
+      labels,
+      "--json",
+      "--verbose",
+      ...await slowTraining(stage, 1_000),
+    ]);
     await first.line(({ event }) => event === "started", "that the training started", HANG_MS);
     const busy = stage.train(file, [...await slowTraining(stage, 1), "--no-wait"]);
     await assertRefused(stage, busy, 6, /: gpu is busy/);

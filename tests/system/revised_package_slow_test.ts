@@ -28,6 +28,7 @@ Deno.test("e2e: resubmitting a package with five more frames uploads only the ne
         "demo",
         "--epochs",
         "1",
+        "--verbose",
         ...output,
       ]);
       said.push((await endsWith(train, 0, HANG_MS)).stdout);

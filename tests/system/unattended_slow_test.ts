@@ -105,7 +105,7 @@ Deno.test("e2e: a detached batch outlasts its background process and the server,
     await stage.workers(["gpu-a", "gpu-b"].map((name) => ({ name, trainer: scene.trainer })));
     const videos = join(stage.folder, "videos");
     const track = ["track", videos, "--model", scene.model, "--detach", "--notify", hook.url];
-    const { stdout, stderr } = await endsWith(stage.lab.start(track), 0);
+    const { stdout, stderr } = await endsWith(stage.lab.start([...track, "--verbose"]), 0);
     match(stdout, /^job-[a-z0-9]+\n$/);
     match(stderr, /You can switch this computer off\.\nStored on gpu-a, gpu-b\. There is a second/);
     const folder = join(stage.folder, "home", "background");

@@ -11,6 +11,7 @@ import { localRow, publishedRows } from "../../../lib/api/public/model_rows.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
+import type { NoteKind } from "../../../lib/base/note.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
 import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/client/core/job_state.ts";
 import type { JobRecord } from "../../../lib/client/job/job_records.ts";
@@ -23,6 +24,7 @@ import {
 import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { resultsDigest } from "../../../lib/keeper/task_order.ts";
+import { shownPath } from "../../../lib/os/shown_path.ts";
 import { publicationId } from "../../../lib/protocol/job/publication.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { runTimestamp } from "../../../lib/requests/result_place.ts";
@@ -38,6 +40,7 @@ const pair = (name: string) => PAIR.map((type) => `${name}.${type}.n=22`);
 /** A project with a labels file, whose models have stand-in weights. */
 class Project {
   readonly notes: string[] = [];
+  readonly kinds: (NoteKind | undefined)[] = [];
   readonly local: LocalModels;
   readonly folder: string;
   readonly store: LocalStore;
@@ -56,7 +59,10 @@ class Project {
     Deno.writeTextFileSync(join(folder, "flies.slp"), "");
   }
 
-  readonly tell = (note: string): void => void this.notes.push(note);
+  readonly tell = (note: string, kind?: NoteKind): void => {
+    this.notes.push(note);
+    this.kinds.push(kind);
+  };
 
   readonly publishedModels = (): Promise<PublishedModel[]> =>
     this.published instanceof Failure
@@ -252,6 +258,7 @@ test("latest, a name and a job each choose one training, and say so", async (pro
   project.train(SECOND, "b.bottomup.n=30");
   equal(await project.choose("latest"), "b.bottomup.n=30");
   equal(project.notes.at(-1), `latest is the bottomup model b, from ${SECOND}`);
+  deepEqual(project.kinds, ["detail", undefined]);
   for (const text of ["a", FIRST, "job-aa"]) match(await project.choose(text), /^a\.centroid/);
   await rejects(project.choose("flies"), /stands for 2 models. Name one of them: b, a/);
   equal(await project.choose("job-cccccccccccc"), "job-cccccccccccc");
@@ -259,7 +266,7 @@ test("latest, a name and a job each choose one training, and say so", async (pro
 
 test("latest skips a demo model in a real project, and says so", async (project) => {
   const skipped = (folder: string) =>
-    `latest skips the demo model in ${folder}. To use it, give that folder.`;
+    `latest skips the demo model in ${shownPath(folder)}. To use it, give that folder.`;
   const shown = project.trainDemo("sleap-rtc-demo-20260101000000");
   await rejects(project.choose("latest"), /no trained model/);
   await rejects(project.toPublish("latest"), /no trained model/);
@@ -312,10 +319,45 @@ test("the runs of a sweep are separate models, and none is the latest", async (p
   await rejects(project.toPublish(join(project.folder, "models")), /cannot be used together/);
 });
 
-test("an existing path wins, and an unknown name is a bad input even without a room", async (project) => {
+test("a folder without a model does not hide a run of its name", async (project) => {
+  project.train(FIRST, "second.bottomup.n=22");
+  await using cleanup = new AsyncDisposableStack();
+  for (const name of ["second", "third"]) {
+    await Deno.mkdir(name);
+    cleanup.defer(() => Deno.remove(name, { recursive: true }));
+    await Deno.writeTextFile(join(name, "cage1.predictions.slp"), "");
+  }
+  equal(await project.choose("second"), "second.bottomup.n=22");
+  deepEqual(project.kinds, [undefined], "The choice is printed without --verbose");
+  equal(await project.toPublish("second"), "second.bottomup.n=22");
+  equal(await project.choose("./second"), "second");
+  await rejects(project.choose("third"), {
+    kind: "bad_input",
+    message: /^third contains no trained model, and no model has that name/,
+  });
+});
+
+test("the body parts that a model never found stand beside its error", async (project) => {
+  project.train(FIRST, "a.bottomup.n=22");
+  const [model] = await project.local.list(project.folder);
+  ok(model);
+  const steps = model.steps.map((step) => ({ ...step, unmatchedParts: ["tail", "wing"] }));
+  const row = localRow({ ...model, steps });
+  deepEqual(row.warnings, []);
+  const table = modelTableLines([row], { columns: 200, isColored: false }).join("\n");
+  match(table, /^\* Warning for a: Its error leaves out .*never found.*: tail, wing\.$/m);
+});
+
+test("a model's folder wins, and an unknown name is a bad input even without a room", async (project) => {
   project.published = [publication("mice", "one")];
   await Deno.mkdir("mice");
-  equal(await project.choose("mice").finally(() => Deno.remove("mice")), "mice");
+  for (const name of ["best.ckpt", "training_config.yaml"]) {
+    await Deno.writeTextFile(join("mice", name), "");
+  }
+  equal(
+    await project.choose("mice").finally(() => Deno.remove("mice", { recursive: true })),
+    "mice",
+  );
   await rejects(project.choose("flies"), { kind: "bad_input" });
   project.published = new Failure("server_unreachable", "No server");
   await rejects(project.choose("flies"), {

@@ -12,6 +12,7 @@ import { jobLines } from "../../../lib/cli/view/job_table.ts";
 import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
 import { JobRecords } from "../../../lib/client/job/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { shownPath } from "../../../lib/os/shown_path.ts";
 import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
 import {
   encodeInvite,
@@ -95,12 +96,14 @@ Deno.test("follow and results: intact downloaded results are reported without a 
     for (const named of [["fly"], []]) {
       deepEqual(await run("follow", ...named), {
         exitCode: 0,
-        out: `Done: ${JOB} on gpu-a, 2 epochs, loss 0.5000 → 0.2500, results in ${results}`,
+        out: `Done: ${JOB} on gpu-a, 2 epochs, loss 0.5000 → 0.2500, results in ${
+          shownPath(results)
+        }`,
       });
     }
     deepEqual(await run("results", JOB), {
       exitCode: 0,
-      out: `Already downloaded 1 file of ${JOB} from gpu-a, results in ${results}`,
+      out: `Already downloaded 1 file of ${JOB} from gpu-a, results in ${shownPath(results)}`,
     });
     for (const command of ["follow", "results"]) {
       const { event, job } = JSON.parse((await run(command, JOB, "--json")).out);

@@ -150,7 +150,7 @@ Deno.test("the report of a pair has a line for each model, and no figures of onl
     const io = fakeIo();
     await printResults(result, (one, found) => jobReport(one, false, found), {
       json: false,
-      verbose: false,
+      verbose: true,
     }, io);
     deepEqual(io.outLines, [`Stopped early: job-12345678 on gpu, results in ${folder}`]);
     deepEqual(io.errLines.slice(0, 2), [

@@ -59,7 +59,11 @@ Deno.test("a queued job prints its ID and its position", () => {
 
 Deno.test("a link is printed when it is new, changes path, or reconnects", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
+  const screen = new JobScreen(io, {
+    json: false,
+    showsSteps: true,
+    clock: { now: () => instant(0) },
+  });
   const [first] = STORY;
   if (first?.type !== "worker_chosen") {
     throw new Error("Expected a story that begins with its worker");
@@ -115,7 +119,11 @@ Deno.test("an empty transfer is reported once", () => {
   for (const [type, label, plain, text] of cases) {
     const empty: SubmissionEvent = { type, bytes: 0, bytesMax: 0 };
     const io = fakeIo();
-    const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
+    const screen = new JobScreen(io, {
+      json: false,
+      showsSteps: true,
+      clock: { now: () => instant(0) },
+    });
     for (const event of [empty, empty]) screen.watch(event);
     deepEqual(io.outLines, [`${plain}: ${text}`]);
     const view = advance(EMPTY_JOB_PROGRESS, empty, instant(0));
@@ -127,7 +135,11 @@ Deno.test("an empty transfer is reported once", () => {
 
 Deno.test("a deduplicated upload reports the reused bytes once", () => {
   const io = fakeIo();
-  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
+  const screen = new JobScreen(io, {
+    json: false,
+    showsSteps: true,
+    clock: { now: () => instant(0) },
+  });
   const events = [0, 600_000, 1_200_000].map((bytes): SubmissionEvent => {
     return { type: "uploaded", bytes, bytesMax: 1_200_000, bytesHad: 28_800_000 };
   });
@@ -229,7 +241,7 @@ Deno.test("predictions show the progress that the tracker reports", () => {
   const io = fakeIo();
   const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of tracking) screen.watch(event);
-  deepEqual(io.outLines, ["Started", "Predicted on 600 of 1000 frames (60 %)"]);
+  deepEqual(io.outLines, ["Started: job-12345678", "Predicted on 600 of 1000 frames (60 %)"]);
 });
 
 Deno.test("a silent worker is named, and a lost one is reported once, however often it is dialled", () => {

@@ -115,7 +115,7 @@ Deno.test("with several models, each is announced and has its own losses", () =>
   const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   for (const event of events) screen.watch(event);
   deepEqual(io.outLines, [
-    "Training started, at most 2 epochs",
+    "Training started, at most 2 epochs: job-12345678",
     "Training model 1/2: centroid",
     "Epoch 1/2: train_loss 0.02000  val_loss 0.02000",
     "Epoch 2/2: train_loss 0.01000  val_loss 0.01000",
@@ -224,5 +224,5 @@ Deno.test("a single epoch is printed in the singular", () => {
   const io = fakeIo();
   const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   screen.watch({ type: "started", jobId: JOB, epochsMax: 1 });
-  deepEqual(io.outLines, ["Training started, at most 1 epoch"]);
+  deepEqual(io.outLines, ["Training started, at most 1 epoch: job-12345678"]);
 });

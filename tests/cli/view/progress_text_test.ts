@@ -61,7 +61,12 @@ Deno.test("live, evaluation is shown after the last epoch", () => {
 Deno.test("plain output reports a silent tracker periodically until it ends", () => {
   const [io, timers] = [fakeIo(), handTimers()];
   let now = 0;
-  const screen = new JobScreen(io, { json: false, clock: { now: () => instant(now) }, timers });
+  const screen = new JobScreen(io, {
+    json: false,
+    showsSteps: true,
+    clock: { now: () => instant(now) },
+    timers,
+  });
   for (const event of [started(), predicted(12)]) screen.watch(event);
   for (now of [10 * MINUTE, 20 * MINUTE]) timers.ring();
   screen.watch({ type: "output", stream: "stdout", text: "Writing csv" });
@@ -72,7 +77,7 @@ Deno.test("plain output reports a silent tracker periodically until it ends", ()
   screen.watch({ type: "trained", durationMs: 21 * MINUTE });
   equal(timers.isSet(), false);
   deepEqual(io.outLines, [
-    "Started",
+    "Started: job-12345678",
     "Predicted on 12 of 12 frames (100 %)",
     "Now finishing the tracks and writing the file; this can be slow for long videos",
     "Still finishing the tracks and writing the file, for 10m",
@@ -88,6 +93,7 @@ Deno.test("a custom command is not described as training or predicting", () => {
   const io = fakeIo();
   const screen = new JobScreen(io, {
     json: false,
+    showsSteps: true,
     clock: { now: () => instant(0) },
     timers: handTimers(),
   });

@@ -30,9 +30,10 @@ Deno.test(
       await stage.worker("gpu", [...workload.trainer, "--cache-max", "0"]);
       const laptop = (...args: string[]) => onLaptop(stage, ...args);
       const output = join(stage.folder, "predictions");
-      const forecast =
-        /Total size: 180 MB .*\n.*gpu can take \d+\.\d MB, about 3 videos\. Keep this computer on/;
-      match((await endsWith(workload.track(laptop, "--dry-run"), 0, HANG_MS)).stderr, forecast);
+      const forecast = /gpu can take \d+\.\d MB, about 3 videos\. Keep this computer on/;
+      const { stderr } = await endsWith(workload.track(laptop, "--dry-run"), 0, HANG_MS);
+      match(stderr, /^Total size: 180 MB /m);
+      match(stderr, forecast);
 
       const track = workload.track(laptop, "--output", output, "--detach");
       match((await endsWith(track, 0, HANG_MS)).stderr, forecast);
