@@ -44,7 +44,7 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     await notes(watcher, /Waiting for \S+videos: it does not exist/);
     await Deno.rename(at(), `${at()}-link`);
     await Deno.rename(`${at()}-away`, at());
-    await notes(watcher, /Watching \S+videos/);
+    await notes(watcher, /Watching videos\./);
     await Deno.rename(at(), `${at()}-away`);
     await notes(watcher, /Waiting for \S+videos: Cannot read/);
     await Deno.rename(`${at()}-away`, at());
