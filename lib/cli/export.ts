@@ -3,7 +3,6 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
-import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
@@ -45,9 +44,6 @@ const parser = merge(
   roomOptions,
   logOptions,
 );
-
-/** The parsed options of `export`. */
-export type ExportFlags = InferValue<typeof parser>;
 
 export const exportStudyCommand = defineCommand({
   examples: [

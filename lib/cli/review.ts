@@ -9,7 +9,7 @@ import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/public/contract.ts";
 import { REVIEW_FRAMES } from "../api/review/review_size.ts";
-import { exportCommand } from "../api/study/export_command.ts";
+import { exportCommand } from "../api/view/export_command.ts";
 import { count } from "../base/text/amount.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";

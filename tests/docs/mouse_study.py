@@ -164,11 +164,11 @@ def write_crossing() -> None:
         sio.Labels(frames).save(f"poses/{name}.slp")
 
 
-def transpose(path: str) -> None:
+def transpose(path: str, at: int | None) -> None:
     labels = sio.load_slp(path)
-    for suggestion in labels.suggestions:
+    for first in [suggestion.frame_idx for suggestion in labels.suggestions] if at is None else [at]:
         for frame in labels.labeled_frames:
-            if frame.frame_idx >= suggestion.frame_idx:
+            if frame.frame_idx >= first:
                 one, other = frame.instances
                 one.track, other.track = other.track, one.track
     labels.save(path)
@@ -179,12 +179,13 @@ if __name__ == "__main__":
     parser.add_argument("--correct", metavar="FILE")
     parser.add_argument("--crossing", action="store_true")
     parser.add_argument("--transpose", metavar="FILE")
+    parser.add_argument("--at", metavar="FRAME", type=int, help="instead of at the suggestions")
     args = parser.parse_args()
     if args.correct:
         correct(args.correct)
     elif args.crossing:
         write_crossing()
     elif args.transpose:
-        transpose(args.transpose)
+        transpose(args.transpose, args.at)
     else:
         write_study()

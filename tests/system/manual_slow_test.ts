@@ -33,7 +33,7 @@ const SAMPLE = "animal.pkg.slp";
 const ANN = "--for ann --role user --output ann.invite";
 /** These pages continue each other's project, in this order. */
 const STUDY_PAGES = ["docs/first_model.md", "docs/tracking.md", "docs/training.md"];
-const PROOFREADING_PAGE = "docs/proofreading.md";
+const [PROOFREADING_PAGE, TABLES_PAGE] = ["docs/proofreading.md", "docs/tables.md"];
 
 // The tutorial's models are so small that a second thread only competes with the other tests.
 Deno.env.set("OMP_NUM_THREADS", "1");
@@ -187,7 +187,9 @@ async function checkExample(
 
 for (const [path, page] of PAGES) {
   const examples = consoleExamples(page);
-  if (examples.length === 0 || [...STUDY_PAGES, PROOFREADING_PAGE].includes(path)) continue;
+  if (examples.length === 0 || [...STUDY_PAGES, PROOFREADING_PAGE, TABLES_PAGE].includes(path)) {
+    continue;
+  }
   Deno.test(`e2e: ${path} shows what its commands print`, { ignore: lacks("jq") }, async (test) => {
     const scene = SCENES[path] ?? assert.fail(`Add a scene for ${path} to this file.`);
     await using lab = new Terminals();
@@ -224,7 +226,7 @@ Deno.test("e2e: the tutorial and its guides show what the real sleap-nn gives", 
   });
 });
 
-Deno.test("e2e: the guide to proofreading finds a swap, and exports its correction", {
+Deno.test("e2e: the guides to proofreading and tables find a swap, and export its correction", {
   ignore: lacks("sleap-nn", "sleap-io"),
 }, async (test) => {
   await using lab = new Terminals();
@@ -232,30 +234,41 @@ Deno.test("e2e: the guide to proofreading finds a swap, and exports its correcti
   const drawing = await startRealLab(lab, laptop);
   await endsWith(laptop.type(`${drawing} --crossing`), 0);
   const copy = "proofread/crossing.predictions";
-  const type = async (command: string) => {
-    if (command.includes("--export")) {
+  const run = (example: ConsoleExample) =>
+    test.step(
+      example.command,
+      () =>
+        checkExample(example, {
+          type: (line) => laptop.type(line),
+          folders: [laptop.cwd],
+          limitMs: LONG_HANG_MS,
+        }),
+    );
+  for (const example of consoleExamples(pageAt(PROOFREADING_PAGE))) {
+    if (example.command === "sleap-rtc export") {
       await endsWith(laptop.type(`${drawing} --transpose ${copy}.slp`), 0);
     }
-    return laptop.type(command);
-  };
-  for (const example of consoleExamples(pageAt(PROOFREADING_PAGE))) {
-    await test.step(
-      example.command,
-      () => checkExample(example, { type, folders: [laptop.cwd], limitMs: LONG_HANG_MS }),
-    );
+    await run(example);
   }
-  const [head = [], ...rows] = (await Deno.readTextFile(join(laptop.cwd, `${copy}.csv`))).split(
-    "\n",
-  ).map((line) => line.split(","));
+  const table = await Deno.readTextFile(join(laptop.cwd, "tables/videos/crossing.csv"));
+  const [head = [], ...rows] = table.split("\n").map((line) => line.split(","));
   const path = rows.filter(([track]) => track === "track_0").map((row) =>
     Number(row[head.indexOf("body.y")])
   );
   assert.equal(path.length, 180);
   assert.deepEqual(path, path.toSorted((one, other) => other - one), "That mouse never turns back");
-  const recipe = pageAt(PROOFREADING_PAGE).blocks.find(({ language }) => language === "python");
-  await Deno.writeTextFile(join(laptop.cwd, "tables.py"), recipe?.text ?? "");
-  const tables = await endsWith(laptop.type(`"${programPath("SLEAP_PYTHON")}" tables.py`), 0);
-  assert.match(tables.stdout, /^crossing\.predictions\.csv 360 poses$/m);
+  await Deno.remove(join(laptop.cwd, "tables"), { recursive: true });
+  for (const example of consoleExamples(pageAt(TABLES_PAGE))) {
+    if (example.output.includes("Choose one")) {
+      await endsWith(laptop.type(`cp ${copy}.slp "${copy} copy.slp"`), 0);
+      await endsWith(laptop.type(`${drawing} --transpose "${copy} copy.slp" --at 150`), 0);
+    }
+    await run(example);
+  }
+  const recipe = pageAt(TABLES_PAGE).blocks.find(({ language }) => language === "python");
+  await Deno.writeTextFile(join(laptop.cwd, "combined.py"), recipe?.text ?? "");
+  const times = await endsWith(laptop.type(`"${programPath("SLEAP_PYTHON")}" combined.py`), 0);
+  assert.match(times.stdout, /^videos\/crossing +track_0 +5\.966667$/m);
   const again = await endsWith(laptop.type("sleap-rtc review --swaps --output proofread"), 0);
   assert.match(again.stdout, /Kept 2 existing files/, "The export does not hide the study");
 });

@@ -18,7 +18,7 @@ import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import { exportCommand } from "../study/export_command.ts";
+import { exportCommand } from "../view/export_command.ts";
 import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
 import type { SavedRun } from "./local_tasks.ts";
 

@@ -12,7 +12,7 @@ import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggeste
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "../public/contract.ts";
-import { exportCommand, useFlag } from "../study/export_command.ts";
+import { exportCommand, useFlag } from "../view/export_command.ts";
 import { StudyState, type VideoFile, type VideoState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { versionProblem } from "../study/study_warnings.ts";

@@ -7,7 +7,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { VideoExport } from "../../sleap/quality/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
-import { exportCommand, useFlag } from "./export_command.ts";
+import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { VideoState } from "./study_state.ts";
 import type { PlacedExport } from "./video_exports.ts";
 

@@ -13,7 +13,7 @@ import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
 import type { StudyState } from "../study/study_state.ts";
-import { exportCommand } from "../study/export_command.ts";
+import { exportCommand } from "../view/export_command.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.

@@ -8,7 +8,7 @@ import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import type { PoseDifference } from "../../sleap/labels/pose_signature.ts";
 import type { FileContents } from "../study/file_contents.ts";
-import { exportCommand, useFlag } from "../study/export_command.ts";
+import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { ListedRecording, TableProblem } from "./study_listing.ts";
 
 /** Reasons and conflicts that are listed. The index has all recordings. */

@@ -2,19 +2,31 @@
 
 import { Failure } from "../../base/failure.ts";
 import { parseDescription } from "../../requests/job_description.ts";
-import { type PlanContext, planFileExport, prepareInput } from "../../requests/job_plan.ts";
+import {
+  type BatchPlan,
+  type PlanContext,
+  planFileExport,
+  prepareInput,
+} from "../../requests/job_plan.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Observer } from "../connection/job_context.ts";
-import type { Room } from "../room.ts";
+import type { PreparedPlan } from "../submit/prepared_plan.ts";
+import type { FollowResult } from "../view/follow_result.ts";
 import { FATAL_FOR_BATCH } from "../submit/submitter.ts";
 import type { TableJob, TableOutcome } from "./study_export.ts";
 
 const RUN_NAME = "tables";
 
+/** The part of a room that runs a job. */
+interface JobRunner {
+  prepare(plan: BatchPlan): Promise<PreparedPlan>;
+  newJob(plan: PreparedPlan): { follow(observer: Observer): Promise<FollowResult> };
+}
+
 /** @throws {Failure} If the room is unreachable, or no worker would run the job. */
 export async function runTableJob(
   { files, subfolders, output, formats, animals }: TableJob,
-  room: Pick<Room, "prepare" | "newJob">,
+  room: JobRunner,
   { context, ...observer }: Observer & { readonly context: PlanContext },
 ): Promise<readonly TableOutcome[]> {
   const description = parseDescription({

@@ -14,9 +14,9 @@ import { count } from "../../base/text/amount.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";
-import type { ExportFlags } from "../export.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
+import type { ExportFlags } from "./table_job.ts";
 
 /** @throws {UsageError | Failure} If a recording has no current table. */
 export async function exportTables(flags: ExportFlags, io: Io): Promise<number> {

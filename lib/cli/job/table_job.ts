@@ -1,13 +1,16 @@
 /** Runs the job of `export` in the room, and shows its progress. */
 
+import type { ExportOptions } from "../../api/public/contract.ts";
 import type { TableJob, TableOutcome } from "../../api/tables/study_export.ts";
 import { count } from "../../base/text/amount.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
-import type { ExportFlags } from "../export.ts";
 import type { Io } from "../terminal/io.ts";
 import { JobScreens } from "./job_screens.ts";
-import { withRoom } from "./job_session.ts";
+import { type JobSessionFlags, withRoom } from "./job_session.ts";
 import { planContext } from "./job_submission.ts";
+
+/** The options of `export`. */
+export type ExportFlags = ExportOptions & JobSessionFlags & { readonly json: boolean };
 
 /** @throws {Failure} If the room is unreachable, or no worker would run the job. */
 export async function followTableJob(
