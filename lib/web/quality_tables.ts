@@ -8,7 +8,6 @@ import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { type Proofreading, staleExports } from "../sleap/quality/proofreading.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
-import { foreignPathOf } from "../sleap/runner/foreign_path.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
 import type { PageProofreading, PageQuality } from "./page/job_model.ts";
 import { withSwapShare } from "./page/quality_text.ts";
@@ -107,7 +106,7 @@ function pageProofreadingOf(video: Proofreading): PageProofreading {
   };
   return {
     state,
-    recording: cleanText(foreignPathOf(video.recording ?? "").parts.slice(-2).join("/")),
+    recording: cleanText(video.recording ?? ""),
     exports: isStale ? "stale" : current.length > 0 ? "current" : "",
     facts: Object.entries(facts).filter(([, paths]) => paths.length > 0)
       .map(([name, paths]) => [name, cleanText(paths.join(", "))]),

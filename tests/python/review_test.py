@@ -1,4 +1,4 @@
-"""The review of a job, from a program that echoes its arguments."""
+"""The review of a job and the export of a study, from a program that echoes its arguments."""
 
 import sys
 import unittest
@@ -25,6 +25,23 @@ else:
         print(json.dumps({"event": "predicted", "video": name, "file": f"/p/{name}.predictions.slp"}))
     print(json.dumps({"event": "done", "earlier_job_id": "job-1", "exports": ["/p/a.csv"]}))
 """
+
+EXPORTED_STUDY = """
+import json, sys
+row = {"name": "d/a", "video": "/s/d/a.mp4", "tables": {"csv": "/s/tables/d/a.csv"}, "file": "/s/a.slp"}
+row.update(corrected=True, model="m", job=None, fps=30, flags=[], warnings=[], problem=None)
+paths = {"folder": "/s/tables", "index": "/s/i.csv", "combined": None, "written": [], "removed": []}
+print(json.dumps({**paths, "recordings": [row], "warnings": sys.argv[3:]}))
+"""
+
+
+class ExportTest(unittest.TestCase):
+    def test_an_export_names_its_tables_and_is_a_path(self) -> None:
+        room = Room(program=[sys.executable, "-c", EXPORTED_STUDY])
+        tables = room.export(formats=["csv", "h5"], use=Path("second"), combined=True)
+        self.assertEqual(" ".join(tables.warnings), "--format csv --format h5 --combined --use second --json")
+        self.assertEqual(Path(tables), Path("/s/tables"))
+        self.assertEqual(tables.recordings[0].tables, {"csv": Path("/s/tables/d/a.csv")})
 
 
 class ReviewTest(unittest.TestCase):

@@ -4,9 +4,10 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import type { Proofreading } from "../../lib/sleap/quality/proofreading.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
-import { offeredFiles } from "../../lib/web/offered_files.ts";
+import { archivedFiles, offeredFiles } from "../../lib/web/offered_files.ts";
 import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";
 import { pageQualityOf } from "../../lib/web/quality_tables.ts";
+import { write } from "../api/study/study_scene.ts";
 import { framesFrom, measured } from "../sleap/quality/sample_measures.ts";
 import { withFolder } from "../support/condition.ts";
 
@@ -36,6 +37,44 @@ Deno.test("a corrected video offers its corrections, and marks the files that la
     await Deno.symlink(join(folder, "proofread"), join(folder, "link"), { type: "junction" });
     deepEqual(await offered("link"), own);
   }));
+
+Deno.test("a ZIP has the right files under the obvious names, and each table once", () =>
+  withFolder(async (folder) => {
+    const [slp, csv, h5] = ["a.predictions.slp", "a.predictions.csv", "a.predictions.analysis.h5"];
+    const at = (...names: string[]) => write(join(folder, ...names), "");
+    const [results, file] = [[slp, csv].map((name) => at("tracked", name)), at("proofread", slp)];
+    const offered = await offeredFiles({
+      folder: join(folder, "tracked"),
+      files: [{ path: slp }, { path: csv }],
+    }, {
+      ...{ state: "corrected", file, versions: [] },
+      exports: [
+        { file: results[1] ?? "", state: "stale" },
+        ...[csv, h5].map((name) => ({ file: at("proofread", name), state: "current" as const })),
+        { file: at("tables/day1/a.csv"), state: "current", table: "tables/day1/a.csv" },
+      ],
+    });
+    deepEqual(archivedFiles(offered).map(({ name, local }) => [name, local]), [
+      [slp, file],
+      [h5, at("proofread", h5)],
+      ["tables/day1/a.csv", at("tables/day1/a.csv")],
+    ]);
+  }));
+
+Deno.test("a worker's files are marked if the corrected study has moved away", async () => {
+  const offered = await offeredFiles(
+    {
+      folder: "job",
+      files: [{ path: "predictions.slp" }, { path: "predictions.csv" }],
+      readText: () => Promise.resolve(""),
+    },
+    { state: "corrected", file: null, versions: ["/gone/a.slp"], exports: [] },
+  );
+  deepEqual([offered.map(({ warning }) => warning !== ""), archivedFiles(offered)], [
+    [true, true],
+    [],
+  ]);
+});
 
 Deno.test("a study's table is searched by words, and sorted by any column", () => {
   const proofreading: Proofreading = {

@@ -121,7 +121,9 @@ export async function followJob(
     if (failed) throw new Failure("job_failed", `The job failed: ${failureReason(failed)}`);
     return { type: "downloaded", folder: (await context.store.tasks.results(id, target))?.folder };
   }
-  if (output === undefined) await checkVanishedFolders(id, chosen, context);
+  if (output === undefined) {
+    await checkVanishedFolders(id, chosen, context.store, context.options.log);
+  }
   await using following = new Following(jobOfRunId(id), context, target, options);
   await following.delivery.load(options);
   return await following.end();

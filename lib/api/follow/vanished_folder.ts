@@ -4,10 +4,11 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import type { JobContext } from "../connection/job_context.ts";
+import type { LocalStore } from "../local/local_store.ts";
 
 /**
  * Warns if a folder that a job's results belong in has gone, and was not found elsewhere.
@@ -18,7 +19,8 @@ import type { JobContext } from "../connection/job_context.ts";
 export async function checkVanishedFolders(
   id: JobId,
   only: readonly JobId[] | undefined,
-  { store, options: { log } }: JobContext,
+  store: LocalStore,
+  log: Log,
 ): Promise<void> {
   const job = parentJobId(id);
   const submission = await store.submission(job);

@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import { isLabels } from "../../sleap/labels/training_package/signature.ts";
 import { findLocalVideos } from "../../sleap/labels/videos/local_videos.ts";
 
 /**
@@ -13,6 +14,8 @@ export async function findMovedVideos(
   file: string,
   labels: ForeignLabels,
 ): Promise<Map<number, readonly string[]>> {
+  // The reader of the poses says what is wrong with such a file.
+  if (!await isLabels(file)) return new Map();
   const [listed = []] = await labels.listVideos([file]);
   const references = listed.map((video) => ({
     ...video,

@@ -16,6 +16,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { Proofreading, VideoExport } from "../../sleap/quality/proofreading.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { foreignPathOf } from "../../sleap/runner/foreign_path.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { SeenResults } from "../local/seen_results.ts";
@@ -385,7 +386,8 @@ function uncorrectedDigests({ predictions, tracking, copies }: Family): string[]
 /** Returns the part of a video's state that programs get. */
 export function proofreadingOf(video: VideoState): Proofreading {
   const { state, file, versions, exports, tables, tracking, copies } = video;
-  const recording = copies.length > 0 ? tracking?.request.inputs.files[0]?.path : undefined;
+  const input = copies.length > 0 ? tracking?.request.inputs.files[0]?.path : undefined;
+  const recording = input && foreignPathOf(input).parts.slice(-2).join("/");
   return {
     ...{ state, file, versions },
     exports: [...exports.map(({ file, state }) => ({ file, state })), ...tables],

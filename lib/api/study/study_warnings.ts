@@ -29,19 +29,26 @@ export function studyWarning(reported: ReportedVideo): string | undefined {
   if (video.file === null || due.length === 0) return undefined;
   const names = (some: readonly VideoExport[]) =>
     [...new Set(some.map((one) => nameBeside(file, one.file)))].join(", ");
-  const sentences = [...Map.groupBy(due, ({ state }) => state)].map(([state, some]) => {
-    const [is, was] = some.length === 1 ? ["is", "was"] : ["are", "were"];
-    const texts: Readonly<Record<string, string>> = {
-      stale: video.state === "corrected"
-        ? `${is} older than the corrections in ${nameBeside(file, video.file ?? "")}`
-        : `${is} out of date`,
-      missing: `${is} missing`,
-      changed: `${was} edited or replaced after the export`,
-      outdated:
-        `${was} written by sleap-rtc 0.3.0 or earlier, and may be wrong. Upgrade any older worker`,
-    };
-    return `${names(some)} ${texts[state]}.`;
-  });
+  const isKept = (one: VideoExport) =>
+    video.exports.some(({ file, state, place }) =>
+      state === "current" && place.usualPathOf(file) === one.file
+    );
+  const sentences = [...Map.groupBy(due, (one) => isKept(one) ? "kept" : one.state)].map(
+    ([state, some]) => {
+      const [is, was] = some.length === 1 ? ["is", "was"] : ["are", "were"];
+      const texts: Readonly<Record<string, string>> = {
+        stale: video.state === "corrected"
+          ? `${is} older than the corrections in ${nameBeside(file, video.file ?? "")}`
+          : `${is} out of date`,
+        kept: `${was} not replaced, because it was edited or comes from elsewhere`,
+        missing: `${is} missing`,
+        changed: `${was} edited or replaced after the export`,
+        outdated:
+          `${was} written by sleap-rtc 0.3.0 or earlier, and may be wrong. Upgrade any older worker`,
+      };
+      return `${names(some)} ${texts[state]}.`;
+    },
+  );
   // A study that was exported before remembers its formats.
   const formats = video.tables.length > 0
     ? []
@@ -103,13 +110,11 @@ function dueExports({ video, file, record }: ReportedVideo): VideoExport[] {
     const isRequested = one.place?.predictions === file &&
       record?.results.some(({ path }) => exportFormatOf(path) === format);
     if (one.state === "missing" && !isRequested) return false;
-    // A script reads the study's own tables, so no other export replaces one of them.
-    return one.place === undefined ||
-      !all.some((other) =>
-        other.state === "current" && exportFormatOf(other.file) === format &&
-        // A file with several videos has several exports in one format.
-        (other.place?.stem !== one.place?.stem || one.place?.usualPathOf(other.file) === one.file)
-      );
+    // A script reads the study's tables, and the usual name beside the file that counts. Nothing replaces those.
+    const isRead = one.place === undefined ||
+      one.place.predictions === video.file && !video.tables.length;
+    return isRead ||
+      !all.some((other) => other.state === "current" && exportFormatOf(other.file) === format);
   });
 }
 

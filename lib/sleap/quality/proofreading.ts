@@ -13,7 +13,7 @@ export interface Proofreading {
   readonly versions: readonly string[];
   /** The exports of all the video's files. */
   readonly exports: readonly VideoExport[];
-  /** The input that it was tracked from, if it has proofreading copies. */
+  /** The folder and name of the input that it was tracked from, if it has proofreading copies. */
   readonly recording?: string;
 }
 

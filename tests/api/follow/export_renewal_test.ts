@@ -70,7 +70,7 @@ test("an edited table stays, with one current table beside it", async (at) => {
     await download(place);
     deepEqual(await tables(), ["own", version]);
   }
-  match(await warningsOf(place), /^a\.csv was not replaced.* is a\.job-\w+\.csv\.$/);
+  match(await warningsOf(place), /^a\.csv was not replaced.* sleap-rtc export/);
   Deno.removeSync(at("a.csv"));
   equal(await isCurrent(place), false);
   await download(place);
@@ -87,7 +87,7 @@ test("a batch warns of each stale or missing export until it is renewed", async 
   Deno.utimeSync(write(tracked.predictions, "two"), later, later);
   match(
     await warningsOf(tracked),
-    /are older than .*a\.predictions\.slp.? --export csv --export h5 --max-tracks 2$/,
+    /are older than .*a\.predictions\.slp.* --format csv --format h5$/,
   );
   await download(place);
   for (const one of [tracked, place]) {

@@ -5,12 +5,13 @@ import { readdirSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { reviewSwaps } from "../../../lib/api/review/swap_review.ts";
+import { readVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
 import type { PossibleSwap, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
-import { edit, posesIn, savePoses } from "../study/study_scene.ts";
+import { edit, posesIn, savePoses, write } from "../study/study_scene.ts";
 
 function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality {
   const rest = { figures: undefined, unmeasured: undefined, severity: 0, flags: [], videoIndex: 0 };
@@ -68,6 +69,19 @@ Deno.test("a review of swaps refuses what it cannot do, and names what it leaves
     const { copies, warnings } = await review(output, ...rows);
     equal(copies?.length, 1);
     match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);
+  }));
+
+Deno.test("a copy refers to the video of a project that has moved", () =>
+  withFolder(async (folder) => {
+    const video = write(join(folder, "new/day1/a.mp4"), "video");
+    const predictions = savePoses(join(folder, "new/tracked/a.predictions.slp"), {
+      ...{ video: "a", edits: [], path: join(folder, "old/day1/a.mp4") },
+    });
+    const { copies = [], warnings } = await review(
+      join(folder, "new/proofread"),
+      row(predictions, []),
+    );
+    deepEqual([warnings, (await readVideos(copies[0]?.file ?? ""))[0]?.files], [[], [video]]);
   }));
 
 /** Writes the layouts of today's sleap-io, of older ones with and without suggestions, and of HDF5 2. */

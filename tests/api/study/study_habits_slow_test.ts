@@ -27,6 +27,7 @@ class Owner {
   readonly #rejected = new Set<string>();
   /** The videos that an export has seen, and that therefore must not vanish silently. */
   readonly #exported = new Set<string>();
+  readonly #resaved = new Set<string>();
   readonly #hasArchived = new Set<string>();
   #laptop: Laptop;
   #root: string;
@@ -77,7 +78,9 @@ class Owner {
       this.#edit(pick, (path) => path.replace(/\.slp$/, `${" copy".repeat(1 + pick % 2)}.slp`)),
     saveAsAnything: (pick: number) =>
       this.#edit(pick, (path) => join(dirname(path), `final${this.#serial}.slp`)),
-    saveUnchanged: (pick: number) => this.#pick(".slp", pick).forEach((path) => edit(path, [])),
+    saveUnchanged: (pick: number) => {
+      for (const path of this.#pick(".slp", pick)) this.#resaved.add(posesIn(edit(path, [])).video);
+    },
     export: async (pick: number) => {
       const folder = this.#folder(pick);
       const files = this.#files(".slp").filter((path) => path.startsWith(folder));
@@ -189,7 +192,8 @@ class Owner {
         rival === undefined || this.#hasArchived.has(video),
         `${name} was also tracked by another model`,
       );
-      equal(row.corrected, table.edits.length > 0);
+      // The poses of predictions without a copy were never recorded, so any save counts as a correction.
+      ok(row.corrected === table.edits.length > 0 || row.corrected && this.#resaved.has(video));
     }
     deepEqual([...tables.keys()], [], "these tables belong to no recording");
     const again = await this.#laptop.tables(this.#root);

@@ -21,6 +21,7 @@ import {
   supersededFiles,
 } from "../../../lib/api/submit/current_exports.ts";
 import { type ExportReport, exportStudy } from "../../../lib/api/tables/study_export.ts";
+import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { csvCell } from "../../../lib/base/text/csv.ts";
 import { saveProvenance } from "../../../lib/client/job/provenance.ts";
@@ -45,6 +46,8 @@ export interface Poses {
   readonly edits: readonly number[];
   /** Each model finds the animal in another place. */
   readonly model?: number;
+  /** The path that the file gives its video. */
+  readonly path?: string | undefined;
 }
 
 export function write(path: string, content: string | Uint8Array): string {
@@ -87,7 +90,7 @@ export function savePoses(path: string, poses: Poses): string {
     point_id_end: at + 1,
   }));
   table("pred_points", (at) => ({ x: at + model / 8, y: parseInt(video, 36) % 9973, visible: 1 }));
-  texts("videos_json", [{ backend: { filename: `${video}.mp4` } }]);
+  texts("videos_json", [{ backend: { filename: poses.path ?? `${video}.mp4` } }]);
   texts("tracks_json", [[0, "female"], [0, "male"]]);
   texts("scene", [poses, crypto.randomUUID()]);
   file.close();
@@ -125,6 +128,7 @@ export interface JobFacts {
   readonly videoPath?: string;
   /** Whether the job exports nothing. */
   readonly isBare?: boolean;
+  readonly taskId?: JobId;
 }
 
 /** One person's computer. */
@@ -142,9 +146,8 @@ export class Laptop {
     place: VideoPlace,
     input: string,
     results: Readonly<Record<string, string | Uint8Array>>,
-    { exportRevision = EXPORT_REVISION, model = 0 }: JobFacts = {},
+    { exportRevision = EXPORT_REVISION, model = 0, taskId: jobId = newJobId() }: JobFacts = {},
   ): Promise<void> {
-    const jobId = newJobId();
     const folder = place instanceof ExportPlace
       ? new ExportFolder(place, jobId, { known: this.store.predictions })
       : new VideoFolder(place, jobId);
@@ -181,7 +184,12 @@ export class Laptop {
 
   /** Tracks a video with `--export csv`, and returns its predictions. */
   async track(stem: string, video: string, facts: JobFacts = {}): Promise<string> {
-    const [place, poses] = [new VideoPlace(stem), { video, edits: [], model: facts.model ?? 0 }];
+    const [place, poses] = [new VideoPlace(stem), {
+      video,
+      edits: [],
+      model: facts.model ?? 0,
+      path: facts.videoPath,
+    }];
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
     await this.download(place, write(facts.videoPath ?? join(this.#home, `${video}.mp4`), video), {
       "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
