@@ -98,11 +98,22 @@ export class LocalStore {
   }
 
   /**
-   * Returns a job, or `undefined` if it was not submitted from here.
+   * Returns a job, or `undefined` if it was not submitted from here. If its study has moved, its paths
+   * are the present ones.
    *
    * @throws {Error} If its file is damaged, or from a later release.
    */
   async submission(jobId: JobId): Promise<Submission | undefined> {
+    const job = await this.#asSubmitted(jobId);
+    if (job === undefined) return undefined;
+    const expected = job.tasks.flatMap(({ id: task, stem, is_export }) =>
+      stem === undefined || is_export ? [] : { task, predictions: new VideoPlace(stem).predictions }
+    );
+    const relocate = await this.#moves.find(jobId, job.submitted_at_ms, expected);
+    return relocate ? relocated(job, relocate) : job;
+  }
+
+  async #asSubmitted(jobId: JobId): Promise<Submission | undefined> {
     const path = this.#pathOf(jobId);
     if (!existsSync(path)) return undefined;
     // Drop any incomplete last line.
@@ -118,11 +129,7 @@ export class LocalStore {
     for (const text of rest) {
       tasks.push(withSharedParts(read(text, nextTaskSchema()), tasks.at(-1)));
     }
-    const expected = tasks.flatMap(({ id: task, stem, is_export }) =>
-      stem === undefined || is_export ? [] : { task, predictions: new VideoPlace(stem).predictions }
-    );
-    const relocate = await this.#moves.find(jobId, expected);
-    return relocate ? relocated({ ...header, tasks }, relocate) : { ...header, tasks };
+    return { ...header, tasks };
   }
 
   /**
@@ -159,7 +166,7 @@ export class LocalStore {
   /** Returns a summary of each job. Only the files that have changed are read. */
   async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
     const summarize = async (id: JobId) => {
-      const job = await this.submission(id);
+      const job = await this.#asSubmitted(id);
       return job && {
         runName: job.run_name,
         submittedAtMs: job.submitted_at_ms,
@@ -180,15 +187,18 @@ export class LocalStore {
       cache: this.#summaries,
       summarize,
     }, onUnreadable);
-    const relocate = this.#moves.known();
-    return relocate === undefined ? summaries : new Map(
-      summaries.entries().map(([id, summary]) => [id, {
+    const relocationAt = this.#moves.known();
+    for (const [id, summary] of summaries) {
+      const relocate = relocationAt(summary.submittedAtMs);
+      if (relocate === undefined) continue;
+      summaries.set(id, {
         ...summary,
         folders: summary.folders.map(relocate),
         singleFolder: summary.singleFolder && relocate(summary.singleFolder),
         exportedFolder: summary.exportedFolder && relocate(summary.exportedFolder),
-      }]),
-    );
+      });
+    }
+    return summaries;
   }
 
   /** Returns the stamp of each submission, run record and file of flags. */

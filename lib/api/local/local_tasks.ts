@@ -231,7 +231,7 @@ export class LocalTasks {
         predictions: join(saved.folder, placeOfResult(predictions.path, saved.layout ?? [])),
       }]
       : [];
-    const relocate = await this.#moves.find(parentJobId(runId), expected);
+    const relocate = await this.#moves.find(parentJobId(runId), run.started_at_ms, expected);
     if (relocate === undefined) return run;
     const moved = saved && { ...saved, folder: relocate(saved.folder) };
     return { ...run, output_folder: relocate(output), saved: moved };

@@ -3,7 +3,7 @@
  * study again.
  *
  * A move is accepted only if the old folder has gone, and the new one has a provenance record of the job.
- * It then applies to all jobs below that folder, including those that have no results yet.
+ * It then applies to all earlier jobs below that folder, including those that have no results yet.
  */
 
 import { existsSync } from "node:fs";
@@ -12,6 +12,7 @@ import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { trackingRecord } from "../../client/job/provenance.ts";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
+import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { startFolder } from "../../os/start_folder.ts";
@@ -25,7 +26,9 @@ const MOVES_MAX = 64;
 /** Results that are looked for below the current folder. The first videos of a job may have failed. */
 const PROBES_MAX = 4;
 
-const movesSchema = z.array(z.object({ from: z.string(), to: z.string() }));
+const movesSchema = z.array(
+  z.object({ from: z.string(), to: z.string(), found_at_ms: z.number() }),
+);
 type Move = z.infer<typeof movesSchema>[number];
 
 /** Returns the present path of a recorded one. */
@@ -46,15 +49,20 @@ export class MovedFolders {
     this.#seen = new SeenResults(jobsFolder);
   }
 
-  /** Returns `undefined` if no known move applies. */
-  known(): Relocation | undefined {
-    return relocationOf(this.#read());
+  /** Returns a function that gives the relocation for a job of some date, if any known move applies. */
+  known(): (submittedAtMs: number) => Relocation | undefined {
+    const valid = this.#read().filter(isValid);
+    return (submittedAtMs) => relocationOf(valid, submittedAtMs);
   }
 
-  /** Like {@linkcode known}, after looking for the folders of these results, if they have gone. */
-  async find(job: JobId, results: readonly ExpectedResult[]): Promise<Relocation | undefined> {
-    const moves = this.#read();
-    let relocate = relocationOf(moves);
+  /** Returns the relocation for a job, after looking for the folders of its results, if they have gone. */
+  async find(
+    job: JobId,
+    submittedAtMs: number,
+    results: readonly ExpectedResult[],
+  ): Promise<Relocation | undefined> {
+    const moves = this.#read().filter(isValid);
+    let relocate = relocationOf(moves, submittedAtMs);
     const isGone = (folder: string) => !existsSync(relocate?.(folder) ?? folder);
     const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
       .filter(([folder]) => isGone(folder));
@@ -68,8 +76,9 @@ export class MovedFolders {
         const near = probes++ < PROBES_MAX ? belowStartFolder(predictions) : [];
         const found = await firstResultOf(job, [...sighted ? [sighted] : [], ...near]);
         if (found === undefined) continue;
-        moves.unshift(moveBetween(folder, dirname(found)));
-        relocate = relocationOf(moves);
+        const found_at_ms = Math.max(systemClock.wallMs(), submittedAtMs);
+        moves.unshift({ ...moveBetween(folder, dirname(found)), found_at_ms });
+        relocate = relocationOf(moves, submittedAtMs);
         await this.#save(moves.slice(0, MOVES_MAX));
       }
     }
@@ -89,9 +98,14 @@ export class MovedFolders {
   }
 }
 
-/** The newest move comes first. One that was undone no longer applies. */
-function relocationOf(moves: readonly Move[]): Relocation | undefined {
-  const valid = moves.filter(({ from, to }) => !existsSync(from) && existsSync(to));
+/** A move that was undone no longer applies. */
+function isValid({ from, to }: Move): boolean {
+  return !existsSync(from) && existsSync(to);
+}
+
+/** The newest move comes first. A later job may have been given the old folder's name on purpose. */
+function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation | undefined {
+  const valid = moves.filter(({ found_at_ms }) => submittedAtMs <= found_at_ms);
   if (valid.length === 0) return undefined;
   return (path) => {
     const move = valid.find(({ from }) => path.startsWith(from) && isWithin(from, path));
@@ -100,7 +114,7 @@ function relocationOf(moves: readonly Move[]): Relocation | undefined {
 }
 
 /** The folder that was moved is the highest one that has gone, and that holds the same subfolders. */
-function moveBetween(old: string, found: string): Move {
+function moveBetween(old: string, found: string): Pick<Move, "from" | "to"> {
   const [before, after] = [ancestorsOf(old), ancestorsOf(found)];
   const shared = sharedTail(old.split(sep), found.split(sep));
   const level = before.slice(0, shared + 1).findLastIndex((folder) => !existsSync(folder));

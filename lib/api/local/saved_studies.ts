@@ -49,13 +49,14 @@ export class SavedStudies {
 
   /** Yields the studies one at a time. A damaged file is skipped, and the next `--resume` replaces it. */
   async *all(): AsyncGenerator<SavedStudy> {
-    const relocate = this.#moves.known();
+    const relocationAt = this.#moves.known();
     for (const name of await namesIn(this.#folder)) {
       if (!name.endsWith(".json")) continue;
       try {
         const text = await Deno.readTextFile(join(this.#folder, name));
         const study = decodeJson(text, savedStudySchema);
         if (!study.ok) continue;
+        const relocate = relocationAt(study.value.saved_at_ms);
         const videos = relocate && study.value.videos.map(({ name, stem, exported }) => (
           {
             name: relocate(name),

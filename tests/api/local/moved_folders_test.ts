@@ -16,7 +16,12 @@ import { edit, Laptop, write } from "../study/study_scene.ts";
 const at = (name: string) => join(Deno.cwd(), name);
 
 /** Submits a batch of one video in `study`, and downloads it unless it is to stay unfinished. */
-async function submit(laptop: Laptop, video: string, isFinished = true): Promise<JobId> {
+async function submit(
+  laptop: Laptop,
+  video: string,
+  isFinished = true,
+  submitted_at_ms = 1,
+): Promise<JobId> {
   const [job_id, path] = [newJobId(), write(at(`study/${video}.mp4`), video)];
   const [id, stem] = [taskIdIn(job_id, 1), at(`study/tracked/${video}`)];
   Deno.mkdirSync(dirname(stem), { recursive: true });
@@ -26,7 +31,7 @@ async function submit(laptop: Laptop, video: string, isFinished = true): Promise
       job_id,
       room_id: ROOM,
       run_name: "run",
-      submitted_at_ms: 1,
+      submitted_at_ms,
       is_batch: true,
       description: { files: [path] },
     },
@@ -85,6 +90,17 @@ test("an export there still misses the videos of a job without results", async (
   deepEqual(
     [await stemOf(laptop, job), await stemOf(laptop, unfinished)],
     [at("paper/tracked/day1/a"), at("paper/tracked/day2/b")],
+  );
+});
+
+test("a later job may use the old name", async (laptop, job) => {
+  renameSync(at("study"), at("paper"));
+  await laptop.tables(at("paper"));
+  const later = await submit(laptop, "day2/b", false, Date.now() + 1_000);
+  rmSync(at("study"), { recursive: true });
+  deepEqual(
+    [await stemOf(laptop, job), await stemOf(laptop, later)],
+    [at("paper/tracked/day1/a"), at("study/tracked/day2/b")],
   );
 });
 
