@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { count } from "../../base/text/amount.ts";
 import { someNames } from "../../base/text/name_list.ts";
-import { commonFolder } from "../../os/platform/paths.ts";
+import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import type { PoseDifference } from "../../sleap/labels/pose_signature.ts";
@@ -83,29 +83,33 @@ async function conflictLines(
   return [
     `${count(recordings.length, "recording")} were tracked more than once${note}: ` +
     `${namesOf(recordings)}. The first differs${where}. Choose the results that count:`,
-    ...choices(recordings).map((path) => `  ${command} ${useFlag(path)}`),
+    ...choices(recordings).map((paths) => `  ${command} ${paths.map(useFlag).join(" ")}`),
   ];
 }
 
 /** Returns the folders of each tracking, or the files of the first recording if they share a folder. */
-function choices(recordings: readonly ListedRecording[]): readonly string[] {
-  const origins = recordings.flatMap((recording) =>
-    (recording.state?.versions ?? []).map((version, at) => ({
-      folder: dirname(originsOf(recording)[at] ?? version),
-      others: originsOf(recording).toSpliced(at, 1).map((path) => dirname(path ?? version)),
-    }))
-  );
-  // The widest folder that holds no rival stands for a tracking with subfolders.
-  const widest = origins.map(({ folder, others }) => {
-    const shared = others.map((other) => commonFolder([folder, other]));
-    let top = folder;
-    while (!shared.includes(top) && !shared.includes(dirname(top)) && dirname(top) !== top) {
-      top = dirname(top);
-    }
-    return shared.includes(top) ? undefined : top;
+function choices(recordings: readonly ListedRecording[]): string[][] {
+  const rivalries = recordings.map((recording) => {
+    const folders = originsOf(recording).map((origin) => dirname(origin ?? ""));
+    return folders.map((folder, at) => widestFolder(folder, folders.toSpliced(at, 1)));
   });
-  if (widest.includes(undefined)) return recordings[0]?.state?.versions ?? [];
-  return [...new Set(widest)].filter((folder) => folder !== undefined).sort().slice(0, LISTED_MAX);
+  if (rivalries.flat().includes(undefined)) {
+    return (recordings[0]?.state?.versions ?? []).map((one) => [one]);
+  }
+  // The folders of several days that never compete are one choice.
+  const groups: string[][] = [];
+  for (const folder of new Set(rivalries.flat().filter((one) => one !== undefined).sort())) {
+    const rivals = new Set(rivalries.filter((one) => one.includes(folder)).flat());
+    const group = groups.find((others) => !others.some((other) => rivals.has(other)));
+    if (group === undefined) groups.push([folder]);
+    else group.push(folder);
+  }
+  return groups.slice(0, LISTED_MAX);
+}
+
+/** Returns the highest folder at or above `folder` that holds none of `others`. */
+function widestFolder(folder: string, others: readonly string[]): string | undefined {
+  return ancestorsOf(folder).findLast((one) => !others.some((other) => isWithin(one, other)));
 }
 
 function framesText(difference: PoseDifference | undefined): string {

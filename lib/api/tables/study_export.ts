@@ -2,7 +2,7 @@
  * Implements `export`: gives each recording of a study one current table.
  *
  * A pass does all that this computer can do alone, and leaves the study consistent. If tables are still
- * due, a job exports them to a hidden folder, and a second pass moves them into place. An interrupted
+ * due, a job exports them to a hidden folder, and another pass moves them into place. An interrupted
  * export therefore only has to be repeated.
  */
 
@@ -17,6 +17,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
+import type { ExportPlace } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import type { ExportOptions, StudyExport } from "../public/contract.ts";
 import { TABLES_WORK } from "../study/study_records.ts";
@@ -28,6 +29,9 @@ import { type PassOutcome, runPass } from "./export_pass.ts";
 import { workFolderOf, workPlaceOf } from "./table_folder.ts";
 import type { IndexRow } from "./table_index.ts";
 import type { SurveyedStudy } from "./untracked_videos.ts";
+
+/** Higher: an export keeps up with a busy watch for longer, before it reports the new videos. */
+const JOBS_MAX = 3;
 
 /** A job that exports files as they are. Each has its own subfolder of `output`. */
 export interface TableJob {
@@ -102,31 +106,42 @@ export async function exportStudy(
     warnings.push(...setAsideWarnings(dropped));
     study = await again();
   }
-  const first = await runPass(study, options, { ...context, failures: undefined });
-  if (first.due.size === 0) return reportOf([first], warnings);
-  const due = [...first.due.keys()];
-  const failures = new Map<string, string>();
-  const failed = await context.run({
-    files: due.map(({ file }) => file.path),
-    subfolders: due.map(workFolderOf),
-    output: join(home, TABLES_WORK),
-    formats: [...new Set([...first.due.values()].flat())],
-    animals: first.animals,
-  }).then((videos) => {
-    for (const { predictions, error, warnings = [], outcomes } of videos) {
-      const failure = error === undefined
-        ? failedExports(warnings, outcomes)[0]
-        : errorMessage(error);
-      if (failure !== undefined) failures.set(predictions, failure);
-    }
-  }, (error: unknown) => {
+  let pass = await runPass(study, options, { ...context, failures: undefined });
+  const passes: [PassOutcome, ...PassOutcome[]] = [pass];
+  const [failures, tried] = [new Map<string, string>(), new Map<string, ExportPlace>()];
+  // A watch may deliver more results during a job, and a proofreader may save.
+  while (passes.length <= JOBS_MAX) {
+    const due = new Map(pass.due.entries().filter(([one]) => !tried.has(workFolderOf(one))));
+    if (due.size === 0) break;
+    for (const one of due.keys()) tried.set(workFolderOf(one), workPlaceOf(one, home));
+    const failed = await context.run(tableJob(due, pass.animals, home)).then(
+      (outcomes) => addFailures(failures, outcomes),
+      (jobError: unknown) => ({ jobError }),
+    );
     context.signal.throwIfAborted();
-    // The tables that did arrive are still moved into place.
-    return { jobError: error };
-  });
-  const exportPlaces = due.map((recording) => workPlaceOf(recording, home));
-  const second = await runPass(await again({ exportPlaces }), options, { ...context, failures });
-  return { ...reportOf([first, second], warnings), ...failed ?? {} };
+    // The tables that did arrive are moved into place even if the job has failed.
+    study = await again({ exportPlaces: [...tried.values()] });
+    passes.push(pass = await runPass(study, options, { ...context, failures }));
+    if (failed) return { ...reportOf(passes, warnings), ...failed };
+  }
+  return reportOf(passes, warnings);
+}
+
+function tableJob(due: PassOutcome["due"], animals: number | undefined, home: string): TableJob {
+  return {
+    files: [...due.keys()].map(({ file }) => file.path),
+    subfolders: [...due.keys()].map(workFolderOf),
+    output: join(home, TABLES_WORK),
+    formats: [...new Set([...due.values()].flat())],
+    animals,
+  };
+}
+
+function addFailures(failures: Map<string, string>, outcomes: readonly TableOutcome[]): undefined {
+  for (const { predictions, error, warnings = [], outcomes: codes } of outcomes) {
+    const failure = error === undefined ? failedExports(warnings, codes)[0] : errorMessage(error);
+    if (failure !== undefined) failures.set(predictions, failure);
+  }
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import type { ExportOptions } from "../../api/public/contract.ts";
 import type { TableJob, TableOutcome } from "../../api/tables/study_export.ts";
-import { count } from "../../base/text/amount.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
 import type { Io } from "../terminal/io.ts";
 import { JobScreens } from "./job_screens.ts";
@@ -20,7 +19,6 @@ export async function followTableJob(
 ): Promise<readonly TableOutcome[]> {
   const settings = await planContext({ ...flags, dryRun: false }, io);
   keepPermissionsFor([job.output, ...job.files]);
-  if (!flags.json) io.err(`Exporting ${count(job.files.length, "recording")}`);
   // Standard output has only the outcome, which the job's own events are no part of.
   const screens = new JobScreens(flags.json ? [] : [io], flags, undefined);
   try {

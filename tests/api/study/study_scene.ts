@@ -226,6 +226,7 @@ export class Laptop {
   async tables(
     study: string,
     options: ExportOptions = {},
+    afterJob: () => unknown = () => {},
   ): Promise<ExportReport & { sent: string[] }> {
     const sent: string[] = [];
     const report = await exportStudy({ ...options, study }, {
@@ -243,6 +244,7 @@ export class Laptop {
           );
           sent.push(file);
         }
+        await afterJob();
         return [];
       },
     });

@@ -94,6 +94,23 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     edit(at(COPY), []);
     deepEqual((await run()).sent, []);
   },
+  async "a file that is saved during the job is exported again"({ laptop, at, review, tables }) {
+    await review();
+    const edits = [[2], [3], [4], [5]];
+    const save = () => edits.splice(0, 1).map((frames) => edit(at(COPY), frames));
+    edit(at(COPY), [1]);
+    const { recordings } = await laptop.tables(at("."), {}, save);
+    deepEqual([recordings[0]?.problem, tables()], ["unfinished", { "day1/cage2.csv": "0" }]);
+    deepEqual((await laptop.tables(at("."), {}, save)).problems, []);
+    equal(tables()["day1/cage1.csv"], "0,1,2,3,4,5");
+  },
+  async "an interrupted job's tables are kept"({ laptop, at, review, tables }) {
+    await review();
+    edit(at(COPY), [1]);
+    const report = await laptop.tables(at("."), {}, () => Promise.reject(new Error("lost")));
+    throws(() => requireTables(report), /lost/);
+    equal(tables()["day1/cage1.csv"], "0,1");
+  },
   async "every folder leads to the whole study, with the videos tracked after the review"(
     { at, run, review, track, tables },
   ) {
