@@ -153,7 +153,8 @@ export function plainLines(
         : stepLines("Read", before.reading, after.reading, "");
     case "waiting":
       return [
-        ...(before.waiting === undefined
+        // A video in shards has already started when its later parts wait.
+        ...((before.waiting ?? before.shards) === undefined
           ? [`${event.jobId} is queued. Press Ctrl-C to leave the queue.`]
           : []),
         `Waiting for a free worker: ${waitingText(event.queueStatus)}`,
