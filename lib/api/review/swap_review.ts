@@ -154,10 +154,10 @@ async function rowsByPredictions(
   }
   for (const first of unsettled.slice(0, 1)) {
     warnings.push(
-      `Left out ${
+      `No new copy was made of ${
         count(unsettled.length, "file")
-      } whose video was also tracked elsewhere, such as ` +
-        `${shownPath(first)}. To choose the results that count, run: ` +
+      } whose video was also tracked elsewhere, ` +
+        `such as ${shownPath(first)}. To make these results count, run: ` +
         `${exportCommand(dirname(first))} ${useFlag(dirname(first))}`,
     );
   }

@@ -160,6 +160,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run({ use: [at("day1")] });
     deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
   },
+  async "the folders of several days are offered as one choice"({ run, track }) {
+    await track("day2/cage1");
+    for (const day of ["day1", "day2"]) {
+      await track(`${day}/cage1`, { output: `second/${day}`, model: 1 });
+    }
+    match((await run()).problems.join("\n"), /--use \S*day1 --use \S*day2\n.*--use \S*second$/);
+  },
   async "each job's results stand for themselves while nothing is corrected or chosen"(
     { laptop, at, run, track },
   ) {

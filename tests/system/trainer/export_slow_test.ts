@@ -58,7 +58,7 @@ Deno.test("sleap-nn: proofread files are exported as they are, and again after a
     ...{ models: [], exports: [], maps: [], options: { tracking: true } },
   });
   match(
-    String(await retrackingWarnings(job, "a.slp")),
+    (await retrackingWarnings(job, "a.slp")).map(({ text }) => text).join(),
     /replaces them.*track a\.slp --export csv.*labels in other frames/,
   );
 });
