@@ -1,13 +1,12 @@
 /** Reads this computer's job records, for commands that have no room or have not joined it. */
 
-import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { RecordedStatus } from "../client/core/job_state.ts";
 import type { SavedResults } from "../client/job/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import { recordedStatus } from "./local/core/local_state.ts";
 import type { SavedRun } from "./local/local_tasks.ts";
 import { LocalStore } from "./local/local_store.ts";
@@ -18,11 +17,6 @@ import type { ResultState } from "./study/single_result.ts";
 import { isWorkPlace } from "./study/study_records.ts";
 import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
-
-/** Returns the folder with the jobs of the installation in `home`. */
-export function jobsFolderIn(home: string): string {
-  return join(home, "jobs");
-}
 
 export class LocalJobs {
   readonly #store: LocalStore;

@@ -57,7 +57,7 @@ import {
   requestOfInput,
   tellKeeping,
 } from "./submit/prepared_plan.ts";
-import type { TableJob, TableOutcome } from "./tables/study_export.ts";
+import type { TableJob, TableOutcome } from "./tables/export_contract.ts";
 import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
 import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
 import { listJobRows, type RowQuery } from "./tasks/job_rows.ts";

@@ -7,7 +7,8 @@ import { type Provenance, readModelProvenance } from "../client/job/provenance.t
 import { runNumberOf } from "../protocol/job/run.ts";
 import type { ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
 import type { SplitRecord } from "../sleap/labels/core/validation_overlap.ts";
-import { readModelMetrics, type ResultFiles } from "../sleap/labels/model_metrics.ts";
+import { readModelMetrics } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 
 /**
  * Returns the metrics of each model and validation set. Results that are still on a worker have no record.

@@ -6,7 +6,7 @@ import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { JobSource } from "./job_source.ts";
 import { archivedFiles, isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";

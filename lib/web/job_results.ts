@@ -8,7 +8,7 @@ import { cleanText } from "../protocol/name/terminal_text.ts";
 import { readModelQuality } from "../requests/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
 import { readTrainings } from "../sleap/labels/result_contents.ts";
 import type { Proofreading } from "../sleap/quality/proofreading.ts";

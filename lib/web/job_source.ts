@@ -5,7 +5,7 @@ import type { StudyStep } from "../api/study/study_jobs.ts";
 import type { JobView } from "../api/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
 import { parentJobId } from "../protocol/job/task.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { Proofreading } from "../sleap/quality/proofreading.ts";
 import type { LogSource } from "./log_tails.ts";
 import type { SubmittedFiles } from "./played_video.ts";

@@ -3,7 +3,7 @@
 import { basename, dirname, join, relative } from "node:path";
 import { infoIfPresent } from "../os/folder_content.ts";
 import { commonFolder } from "../os/platform/paths.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { Proofreading, VideoExport } from "../sleap/quality/proofreading.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
 import { isExportedFile, isPredictionsFile } from "../sleap/runner/result_files.ts";

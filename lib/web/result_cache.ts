@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
-import type { ResultFiles } from "../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PoseWindow } from "../sleap/labels/preview_schema.ts";
 import { readResults, type ShownResults } from "./job_results.ts";
 import type { JobSource } from "./job_source.ts";

@@ -8,6 +8,8 @@ corrects the suggested frames of FILE in SLEAP.
 a person who transposes the animals at each suggestion.
 """
 
+from __future__ import annotations
+
 import argparse
 from collections.abc import Callable
 from pathlib import Path

@@ -9,7 +9,7 @@ import {
   readProvenance,
 } from "../../client/job/provenance.ts";
 import { EXPORT_ENDING } from "../../requests/result_stems.ts";
-import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { isExportedFile, isQualityFile, isRenderedVideo } from "../../sleap/runner/result_files.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { VideoPlace, type VideoResults } from "./video_place.ts";

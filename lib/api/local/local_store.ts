@@ -38,6 +38,7 @@ const summarySchema = z.object({
   runName: z.string(),
   submittedAtMs: z.number(),
   isTraining: z.boolean(),
+  tasks: z.int(),
   /** The folders of a batch's predictions. */
   folders: z.array(z.string()),
   /** The output folder of a prediction that is no batch. */
@@ -170,6 +171,7 @@ export class LocalStore {
       return job && {
         runName: job.run_name,
         submittedAtMs: job.submitted_at_ms,
+        tasks: job.tasks.length,
         isTraining: job.tasks[0]?.request_facts?.options["kind"] === "train",
         isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
         exportedFolder: job.tasks[0]?.is_export ? dirname(resolve(job.tasks[0].package)) : null,

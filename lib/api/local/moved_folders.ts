@@ -14,6 +14,7 @@ import { trackingRecord } from "../../client/job/provenance.ts";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
 import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
+import { isFullDisk } from "../../os/disk_space.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -93,8 +94,12 @@ export class MovedFolders {
 
   /** Jobs are also read on a full disk. The next command then finds the move again. */
   async #save(moves: readonly Move[]): Promise<void> {
-    await Deno.mkdir(dirname(this.#path), { recursive: true, mode: 0o700 })
-      .then(() => writeWhole(this.#path, JSON.stringify(moves))).catch(() => {});
+    try {
+      await Deno.mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
+      await writeWhole(this.#path, JSON.stringify(moves));
+    } catch (error) {
+      if (!isFullDisk(error)) throw error;
+    }
   }
 }
 

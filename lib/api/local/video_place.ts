@@ -9,7 +9,7 @@ import { readTextInline } from "../../os/disk/text_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
-import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 

@@ -9,7 +9,7 @@ import {
   type PoseSignature,
   sharePoses,
 } from "../../sleap/labels/pose_signature.ts";
-import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
+import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
@@ -21,7 +21,7 @@ const UNREADABLE: readonly unknown[] = ["ENOENT", "EACCES"];
 /** A snapshot of files. Each answer is `undefined` for a file that is absent or unreadable. */
 export class FileContents implements AsyncDisposable {
   readonly #known: KnownPredictions;
-  readonly #reader = borrowResultReader();
+  #reader: Promise<ResultReader> | undefined;
 
   constructor(known: KnownPredictions) {
     this.#known = known;
@@ -32,7 +32,7 @@ export class FileContents implements AsyncDisposable {
   );
 
   readonly signature = memoized((path: string): Promise<PoseSignature | undefined> =>
-    this.#fact(path, "signature", () => this.#reader.labels.poseSignature(path))
+    this.#fact(path, "signature", async () => (await this.#labels()).poseSignature(path))
   );
 
   readonly fingerprint = memoized((path: string): Promise<string | undefined> =>
@@ -42,7 +42,7 @@ export class FileContents implements AsyncDisposable {
   /** Returns the first file of each video that an `.slp` file refers to. */
   readonly videoFiles = memoized((path: string): Promise<string[] | undefined> =>
     this.#fact(path, "videos", async () => {
-      const [listed = []] = await this.#reader.labels.listVideos([path]);
+      const [listed = []] = await (await this.#labels()).listVideos([path]);
       return listed.map(({ files: [first = ""] }) => first);
     })
   );
@@ -55,7 +55,7 @@ export class FileContents implements AsyncDisposable {
 
   /** Returns the frame rate that an `.slp` file records for its first video. SLEAP 1.4 records none. */
   async frameRate(path: string): Promise<number | undefined> {
-    return await unlessUnreadable(() => this.#reader.labels.frameRate(path));
+    return await unlessUnreadable(async () => (await this.#labels()).frameRate(path));
   }
 
   /** Returns the frames in which two files show different poses or tracks. */
@@ -64,7 +64,7 @@ export class FileContents implements AsyncDisposable {
     if (info === undefined || sha256 === undefined) return undefined;
     const { differences } = this.#known.get(path, stampOf(info));
     const found = differences?.[sha256] ??
-      await unlessUnreadable(() => this.#reader.labels.poseDifference(path, other));
+      await unlessUnreadable(async () => (await this.#labels()).poseDifference(path, other));
     if (found !== undefined && differences?.[sha256] === undefined) {
       this.#known.add(path, stampOf(info), { differences: { ...differences, [sha256]: found } });
     }
@@ -77,7 +77,11 @@ export class FileContents implements AsyncDisposable {
   }
 
   async hasLabels(path: string): Promise<boolean> {
-    const count = await this.#fact(path, "count", () => this.#reader.labels.countPredictions(path));
+    const count = await this.#fact(
+      path,
+      "count",
+      async () => (await this.#labels()).countPredictions(path),
+    );
     return count?.hasLabels === true;
   }
 
@@ -94,7 +98,15 @@ export class FileContents implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#known.save();
-    await this.#reader[Symbol.asyncDispose]();
+    await (await this.#reader)?.[Symbol.asyncDispose]();
+  }
+
+  /** An unchanged study needs no reader, and loading one takes as long as checking a hundred videos. */
+  async #labels(): Promise<ResultReader["labels"]> {
+    this.#reader ??= import("../../sleap/labels/result_reader.ts").then((module) =>
+      module.borrowResultReader()
+    );
+    return (await this.#reader).labels;
   }
 
   async #fact<Name extends keyof KnownPrediction>(

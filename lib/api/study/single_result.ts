@@ -1,7 +1,7 @@
 /** Reports the state of the predictions of a job that is no batch. */
 
 import { join } from "node:path";
-import type { ResultFiles } from "../../sleap/labels/model_metrics.ts";
+import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import type { Proofreading } from "../../sleap/quality/proofreading.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";

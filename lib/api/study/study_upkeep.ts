@@ -1,7 +1,6 @@
 /** Records what a command has found in a study, so that it still holds after files are moved away. */
 
 import { basename, dirname } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { replaceText } from "../../client/job/staging_file.ts";
@@ -154,7 +153,7 @@ async function recordCorrections({ folders }: StudyState, video: VideoState): Pr
         ...state !== "conflict" && { sha256: corrected.sha256 },
       }
       : undefined;
-    if (isDeepStrictEqual(wanted, folders.correction(path))) continue;
+    if (JSON.stringify(wanted) === JSON.stringify(folders.correction(path))) continue;
     if (wanted === undefined) await removeIfPresent(path + CORRECTION_ENDING);
     else await replaceText(path + CORRECTION_ENDING, `${JSON.stringify(wanted, null, 2)}\n`);
   }

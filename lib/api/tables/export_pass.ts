@@ -23,8 +23,8 @@ import {
 import { StudyState } from "../study/study_state.ts";
 import { recordSightings, updateRecords } from "../study/study_upkeep.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
+import type { ExportContext, ExportReport } from "./export_contract.ts";
 import { foreignText, namesOf, problemLines } from "./problem_text.ts";
-import type { ExportContext, ExportReport } from "./study_export.ts";
 import { COMBINED_NAME, INDEX_NAME, StudyFiles } from "./study_files.ts";
 import { type ListedRecording, listRecordings, type TableProblem } from "./study_listing.ts";
 import {
@@ -45,7 +45,7 @@ export interface PassOutcome {
   readonly animals: number | undefined;
 }
 
-interface PassContext extends Omit<ExportContext, "run"> {
+interface PassContext extends Required<Omit<ExportContext, "run">> {
   /** Why the job has not exported a file, by its path. Absent before the job. */
   readonly failures: ReadonlyMap<string, string> | undefined;
 }

@@ -14,59 +14,22 @@ import { UsageError } from "../../base/usage_error.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
-import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
+import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import type { ExportPlace } from "../local/export_place.ts";
-import type { LocalStore } from "../local/local_store.ts";
+import { LocalStore } from "../local/local_store.ts";
 import type { ExportOptions, StudyExport } from "../public/contract.ts";
 import { TABLES_WORK } from "../study/study_records.ts";
 import { StudyState } from "../study/study_state.ts";
 import { selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
-import type { BatchVideoView } from "../view/job_event.ts";
+import type { ExportContext, ExportReport, TableJob, TableOutcome } from "./export_contract.ts";
 import { type PassOutcome, runPass } from "./export_pass.ts";
 import { workFolderOf, workPlaceOf } from "./table_folder.ts";
-import type { IndexRow } from "./table_index.ts";
 import type { SurveyedStudy } from "./untracked_videos.ts";
 
 /** Higher: an export keeps up with a busy watch for longer, before it reports the new videos. */
 const JOBS_MAX = 3;
-
-/** A job that exports files as they are. Each has its own subfolder of `output`. */
-export interface TableJob {
-  readonly files: readonly string[];
-  readonly subfolders: readonly string[];
-  readonly output: string;
-  readonly formats: readonly ExportFormat[];
-  readonly animals: number | undefined;
-}
-
-/** What became of one file of that job. `predictions` is its path. */
-export type TableOutcome = Pick<BatchVideoView, "predictions" | "error" | "warnings" | "outcomes">;
-
-/** What an export needs from its front end. The functions are called only if there is work to do. */
-export interface ExportContext {
-  readonly jobsFolder: string;
-  readonly store: LocalStore;
-  readonly signal: AbortSignal;
-  tell(note: string): void;
-  /** Returns the quality rules that the settings turn off. */
-  ignoredFlags(): Promise<readonly QualityFlagKind[]>;
-  /** Runs a job, and returns the outcome of each file. */
-  run(job: TableJob): Promise<readonly TableOutcome[]>;
-}
-
-/** The outcome of an export, also of one that has left recordings without a table. */
-export interface ExportReport extends Omit<StudyExport, "recordings"> {
-  readonly recordings: readonly IndexRow[];
-  /** Whether the combined table is new. */
-  readonly hasCombined: boolean;
-  /** Why tables are missing, and what to do. */
-  readonly problems: readonly string[];
-  /** Set if the job could not be run to its end. */
-  readonly jobError?: unknown;
-}
 
 /** @throws {UsageError} If an option is invalid, or the folder belongs to no study. */
 export async function exportStudy(
@@ -80,7 +43,7 @@ export async function exportStudy(
       kind: "bad_input",
     });
   }
-  const { store, tell } = context;
+  const { store = new LocalStore(context.jobsFolder), tell } = context;
   await using states = new AsyncDisposableStack();
   const survey = async (start: string, hints = {}): Promise<SurveyedStudy> => {
     const state = states.use(new StudyState(store.predictions, hints));
@@ -106,7 +69,7 @@ export async function exportStudy(
     warnings.push(...setAsideWarnings(dropped));
     study = await again();
   }
-  let pass = await runPass(study, options, { ...context, failures: undefined });
+  let pass = await runPass(study, options, { ...context, store, failures: undefined });
   const passes: [PassOutcome, ...PassOutcome[]] = [pass];
   const [failures, tried] = [new Map<string, string>(), new Map<string, ExportPlace>()];
   // A watch may deliver more results during a job, and a proofreader may save.
@@ -121,7 +84,7 @@ export async function exportStudy(
     context.signal.throwIfAborted();
     // The tables that did arrive are moved into place even if the job has failed.
     study = await again({ exportPlaces: [...tried.values()] });
-    passes.push(pass = await runPass(study, options, { ...context, failures }));
+    passes.push(pass = await runPass(study, options, { ...context, store, failures }));
     if (failed) return { ...reportOf(passes, warnings), ...failed };
   }
   return reportOf(passes, warnings);

@@ -13,7 +13,7 @@ import type { Observer } from "../connection/job_context.ts";
 import type { PreparedPlan } from "../submit/prepared_plan.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import { FATAL_FOR_BATCH } from "../submit/submitter.ts";
-import type { TableJob, TableOutcome } from "./study_export.ts";
+import type { TableJob, TableOutcome } from "./export_contract.ts";
 
 const RUN_NAME = "tables";
 

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -51,18 +52,24 @@ async function amongSubmissions(
 ): Promise<UntrackedVideo[]> {
   const families = recordings.flatMap(({ state }) => state.families);
   const done = new Set(families.flatMap(({ tracking }) => taskOf(tracking) ?? []));
-  // Reading the jobs that have results here finds out whether the study has moved.
-  const own = new Set([...done].map(parentJobId));
-  const jobs = await store.submissions(warn, (id) => own.has(id));
-  const others = new Set(
-    (await store.summaries(warn)).entries().flatMap(([id, summary]) => {
-      const { folders, singleFolder, exportedFolder } = summary;
-      const isHere = [...folders, ...singleFolder ? [singleFolder] : []]
-        .some((folder) => isWithin(home, folder));
-      return isHere && exportedFolder === null && !own.has(id) ? [id] : [];
-    }),
-  );
-  jobs.push(...await store.submissions(warn, (id) => others.has(id)));
+  const doneOf = Map.groupBy(done, parentJobId);
+  const jobs: Submission[] = [];
+  const read = new Set<JobId>();
+  // Reading a job whose results are here, but belong elsewhere, finds out that the study has moved.
+  for (const isFirst of [true, false]) {
+    const wanted = new Set<JobId>();
+    for (const [id, summary] of await store.summaries(warn)) {
+      const { tasks, folders, singleFolder, exportedFolder } = summary;
+      const isHere = [...folders, ...singleFolder ? [singleFolder] : []].some((one) =>
+        isWithin(home, one)
+      );
+      const isWanted = isHere ? (doneOf.get(id)?.length ?? 0) < tasks : isFirst && doneOf.has(id);
+      if (isWanted && exportedFolder === null && !read.has(id)) wanted.add(id);
+    }
+    if (wanted.size === 0) break;
+    wanted.forEach((id) => read.add(id));
+    jobs.push(...await store.submissions(warn, (id) => wanted.has(id)));
+  }
   const tracked = new Set([
     ...recordings.flatMap(({ video, state }) => [
       video.place ?? video.fingerprint,

@@ -9,11 +9,8 @@ import { decodeJson } from "../../protocol/name/decode.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import { figuresOf, metricsSchema } from "../../sleap/labels/core/saved_metrics.ts";
-import {
-  METRICS_TEXT,
-  readResultText,
-  type ResultFiles,
-} from "../../sleap/labels/model_metrics.ts";
+import { METRICS_TEXT } from "../../sleap/labels/model_metrics.ts";
+import { readResultText, type ResultFiles } from "../../sleap/labels/result_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { isAccuracyFile } from "../../sleap/runner/result_files.ts";
 

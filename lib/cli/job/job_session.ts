@@ -32,7 +32,7 @@ export async function withJobs<T>(
     "../../settings/config.ts"
   );
   const { loadIdentity } = await import("../../settings/credentials.ts");
-  const { jobsFolderIn } = await import("../../api/local_jobs.ts");
+  const { jobsFolderIn } = await import("../../api/jobs_folder.ts");
   const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) };
   const config = await loadConfig(layer, io.env, io.err);
   const room = roomAccessOf(config);

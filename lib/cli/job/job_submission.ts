@@ -4,6 +4,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import { jobsFolderIn } from "../../api/jobs_folder.ts";
 import type { LocalModels } from "../../api/models/local_models.ts";
 import type { Room } from "../../api/room.ts";
 import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
@@ -188,7 +189,7 @@ export async function planContext(
 /** Returns this computer's models, which need no room. */
 export async function openLocalModels(io: Io): Promise<LocalModels> {
   const { installationFolder } = await import("../../settings/config.ts");
-  const { jobsFolderIn, LocalJobs } = await import("../../api/local_jobs.ts");
+  const { LocalJobs } = await import("../../api/local_jobs.ts");
   return new LocalJobs(jobsFolderIn(installationFolder(io.env))).models((note) =>
     io.err(cleanText(note))
   );

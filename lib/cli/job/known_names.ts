@@ -1,6 +1,7 @@
 /** Looks up job and worker names for shell completion. */
 
-import { jobsFolderIn, LocalJobs } from "../../api/local_jobs.ts";
+import { jobsFolderIn } from "../../api/jobs_folder.ts";
+import { LocalJobs } from "../../api/local_jobs.ts";
 import type { NamedJob } from "../../api/tasks/job_lookup.ts";
 import { stateLabel } from "../../api/view/task_view.ts";
 import { SILENT_LOG } from "../../base/log.ts";

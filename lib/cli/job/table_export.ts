@@ -1,32 +1,27 @@
 /** Runs `export`, and prints its outcome. The room is loaded only if a worker has to make tables. */
 
 import { basename } from "node:path";
-import { LocalStore } from "../../api/local/local_store.ts";
-import { jobsFolderIn } from "../../api/local_jobs.ts";
-import {
-  type ExportReport,
-  exportStudy,
-  requireTables,
-  type TableJob,
-  type TableOutcome,
-} from "../../api/tables/study_export.ts";
+import { jobsFolderIn } from "../../api/jobs_folder.ts";
+import type { ExportReport, TableJob, TableOutcome } from "../../api/tables/export_contract.ts";
+import { exportStudy, requireTables } from "../../api/tables/study_export.ts";
 import { count } from "../../base/text/amount.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
-import { installationFolder, loadConfig } from "../../settings/config.ts";
+import { installationFolder } from "../../settings/setting.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { ExportFlags } from "./table_job.ts";
 
 /** @throws {UsageError | Failure} If a recording has no current table. */
 export async function exportTables(flags: ExportFlags, io: Io): Promise<number> {
-  const jobsFolder = jobsFolderIn(installationFolder(io.env));
   const report = await exportStudy(flags, {
-    jobsFolder,
-    store: new LocalStore(jobsFolder),
+    jobsFolder: jobsFolderIn(installationFolder(io.env)),
     signal: io.interruption(),
     tell: (note) => io.err(cleanText(note)),
-    ignoredFlags: async () => (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [],
+    async ignoredFlags() {
+      const { loadConfig } = await import("../../settings/config.ts");
+      return (await loadConfig({}, io.env)).get("ignore_flags")?.value ?? [];
+    },
     run: (job) => runJob(job, flags, io),
   });
   const { problems, jobError, hasCombined: _, ...fields } = report;

@@ -3,7 +3,8 @@
  * configuration or output.
  */
 
-import { jobsFolderIn, LocalJobs } from "../../api/local_jobs.ts";
+import { jobsFolderIn } from "../../api/jobs_folder.ts";
+import { LocalJobs } from "../../api/local_jobs.ts";
 import { diagnose } from "../../client/doctor/diagnosis.ts";
 import { readLedger } from "../../client/record/room_ledger.ts";
 import { fetchTimelines } from "../../client/record/timeline_fetch.ts";

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import { readTextInline, TextFileError, type TextKind } from "../../os/disk/text_file.ts";
+import { TextFileError, type TextKind } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../config/saved_training.ts";
@@ -21,6 +21,7 @@ import {
   type SavedMetrics,
 } from "./core/saved_metrics.ts";
 import { overlapOf, type SplitRecord } from "./core/validation_overlap.ts";
+import { readResultText, type ResultFiles } from "./result_text.ts";
 
 /** The file in which sleap-nn saves a model's complete configuration. */
 export const TRAINING_CONFIG = "training_config.yaml";
@@ -30,27 +31,6 @@ export const CONFIG_TEXT = { what: "model configuration", bytesMax: 1024 ** 2 };
 export const METRICS_TEXT = { what: "metrics file", bytesMax: 64 * 1024 ** 2 };
 /** The first sleap-nn that saves metrics as JSON. It saves none if it finds no animal. */
 const METRICS_SINCE = "0.3.2";
-
-/** Downloaded results. Paths are relative to the folder, with forward slashes. */
-export interface ResultFiles {
-  readonly folder: string;
-  readonly files: readonly { readonly path: string }[];
-  /** Overrides reading, for results that are not in `folder`. */
-  readonly readText?: (path: string, kind: TextKind) => Promise<string>;
-}
-
-/**
- * Reads one of the results.
- *
- * @throws {TextFileError} If it is missing, unreadable, too large or not text.
- */
-export function readResultText(
-  results: ResultFiles,
-  path: string,
-  kind: TextKind,
-): Promise<string> {
-  return results.readText?.(path, kind) ?? readTextInline(join(results.folder, path), kind);
-}
 
 /** Returns the folders of the sleap-nn models among results, each empty or ending in a slash. */
 export function modelFoldersIn({ files }: ResultFiles): string[] {

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { isPredictionsFile } from "../runner/result_files.ts";
 import { TrainingLogParser } from "../runner/training_log.ts";
-import { CONFIG_TEXT, readResultText, type ResultFiles, TRAINING_CONFIG } from "./model_metrics.ts";
+import { CONFIG_TEXT, TRAINING_CONFIG } from "./model_metrics.ts";
+import { readResultText, type ResultFiles } from "./result_text.ts";
 
 const TRAINING_LOG = "training_log.csv";
 const LOG_TEXT = { what: "training log", bytesMax: 32 * 1024 ** 2 };

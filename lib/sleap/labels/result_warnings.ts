@@ -3,7 +3,7 @@
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { isWarningsFile } from "../runner/result_files.ts";
-import { readResultText, type ResultFiles } from "./model_metrics.ts";
+import { readResultText, type ResultFiles } from "./result_text.ts";
 
 const WARNINGS_TEXT = { what: "list of warnings", bytesMax: 1024 ** 2 };
 const WARNINGS_MAX = 20;

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import { readResultText, type ResultFiles } from "../labels/model_metrics.ts";
+import { readResultText, type ResultFiles } from "../labels/result_text.ts";
 import { isQualityFile } from "../runner/result_files.ts";
 
 const RECORD_TEXT = { what: "quality record", bytesMax: 16 * 1024 ** 2 };

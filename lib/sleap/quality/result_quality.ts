@@ -1,7 +1,7 @@
 /** Turns a task's results, or their absence, into the input of the quality rules. */
 
 import type { TaskState } from "../../protocol/job/task.ts";
-import type { ResultFiles } from "../labels/model_metrics.ts";
+import type { ResultFiles } from "../labels/result_text.ts";
 import { predictionsIn } from "../labels/result_contents.ts";
 import { readQualityRecord } from "./quality_record.ts";
 import type { QualityInput } from "./quality_rules.ts";

@@ -4,7 +4,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import fc from "fast-check";
-import { proofreadingOf } from "../../../lib/api/study/study_state.ts";
+import { proofreadingOf, StudyState } from "../../../lib/api/study/study_state.ts";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -55,6 +55,8 @@ class Owner {
       const facts = { model: pick % 4 === 0 ? 0 : ++this.#serial, isBare: (pick & 4) > 0 };
       const folder = join(this.#root, `again${++this.#serial}`);
       for (const video of pick & 8 ? videos : videos.splice(pick % videos.length, 1)) {
+        // An owner who has removed all files of a video, and tracks it again, starts afresh.
+        if (this.#openVersions(video).length === 0) this.#archived.delete(video);
         await this.#track(folder, video, facts);
       }
     },
@@ -125,12 +127,13 @@ class Owner {
 
   /** Checks the answer for each file against the edits that the files and tables really have. */
   async check(): Promise<void> {
+    await using study = new StudyState(this.#laptop.store.predictions);
     for (const [video, paths] of Map.groupBy(this.#files(".slp"), (path) => posesIn(path).video)) {
       const versions = paths.map(posesIn);
       const wanted = this.#wantedEdits(video);
       for (const path of paths) {
-        const { state, file, exports, tables } = await this.#laptop.state(path);
-        const { files } = await this.#laptop.recording(path);
+        const { state, file, exports, tables } = await study.video(path);
+        const { files } = await study.recording(path);
         deepEqual(files.map((one) => one.path).sort(), paths, `the versions of ${path}`);
         ok(
           file === null || hasAll(posesIn(file).edits, wanted),
@@ -257,7 +260,7 @@ class Owner {
       // Every video may be archived, or have a conflict.
       if (
         !(error instanceof UsageError &&
-          /has no results|Left out|Cannot read the folder/.test(error.message))
+          /has no results|Left out|No new copy|Cannot read the folder/.test(error.message))
       ) throw error;
     }
     for (const { path, poses } of before) deepEqual(posesIn(path), poses);

@@ -20,7 +20,8 @@ import {
   partialStudyWarnings,
   supersededFiles,
 } from "../../../lib/api/submit/current_exports.ts";
-import { type ExportReport, exportStudy } from "../../../lib/api/tables/study_export.ts";
+import type { ExportReport } from "../../../lib/api/tables/export_contract.ts";
+import { exportStudy } from "../../../lib/api/tables/study_export.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { csvCell } from "../../../lib/base/text/csv.ts";
@@ -279,11 +280,6 @@ export class Laptop {
       known: this.store.predictions,
     });
     return [...logged, ...end.videos.flatMap(({ warnings = [] }) => warnings)].join("\n");
-  }
-
-  async recording(file: string): Promise<VideoState> {
-    await using study = new StudyState(this.store.predictions);
-    return await study.recording(file);
   }
 
   async state(file: string): Promise<VideoState> {
