@@ -41,3 +41,8 @@ export function shortcutFaultIn(line: string): ShortcutFault | undefined {
   const shortcut = SHORTCUTS.find((known) => known === name);
   return shortcut && { shortcut, reason };
 }
+
+/** Recognizes the lines in which a job replaces a shortcut's dead process, and then continues. */
+export function survivedCrashIn(line: string): string | undefined {
+  return /The tracker was killed|The job's shared Python process has ended/.exec(line)?.[0];
+}

@@ -49,19 +49,27 @@ export type Comparison =
   /** A shortcut has failed its own check. */
   | { readonly type: "reported" } & ShortcutFault;
 
+/** The result of the search for faulty shortcuts. */
+export interface ShortcutVerdict {
+  readonly faults: readonly ShortcutFault[];
+  /** The reasons of the crashes and hangs that did not recur. */
+  readonly incidents: readonly string[];
+}
+
 /**
  * Finds the shortcuts to turn off. Yields each set to compare, and takes the result.
  *
  * 1. All are compared together, so a sound machine needs one comparison.
  * 2. After a failure they are added one by one, and the first that fails again is turned off.
  * 3. The remaining ones have passed together.
- * 4. A crash or hang that does not recur turns nothing off, because a job would show it. A difference
+ * 4. A crash or hang that does not recur is only reported, because a job would show it. A difference
  *    that does not recur turns all off, because a job would not.
  */
 export function* findFaultyShortcuts(
   shortcuts: readonly Shortcut[],
-): Generator<readonly Shortcut[], ShortcutFault[], Comparison> {
+): Generator<readonly Shortcut[], ShortcutVerdict, Comparison> {
   const faults: ShortcutFault[] = [];
+  const incidents: string[] = [];
   let on = shortcuts;
   // So many at the start of `on` have passed together.
   let passed = 0;
@@ -72,12 +80,15 @@ export function* findFaultyShortcuts(
       ? { shortcut: whole.shortcut, reason: whole.reason }
       : undefined;
     if (fault !== undefined) passed = 0;
+    let hasCrashedAgain = false;
     for (const shortcut of on.slice(passed)) {
       if (fault !== undefined) break;
       const part = yield on.slice(0, passed + 1);
       if (part.type === "equal") passed++;
       else fault = { shortcut, reason: part.reason };
+      hasCrashedAgain = part.type === "failed";
     }
+    if (whole.type === "failed" && !hasCrashedAgain) incidents.push(whole.reason);
     if (fault !== undefined) {
       faults.push(fault);
       on = on.toSpliced(on.indexOf(fault.shortcut), 1);
@@ -86,5 +97,5 @@ export function* findFaultyShortcuts(
       faults.push(...on.map((shortcut) => ({ shortcut, reason })));
     }
   }
-  return faults;
+  return { faults, incidents };
 }

@@ -291,9 +291,13 @@ export class TrainerWatch {
       .catch((error: unknown): TrialResult => ({ state: "fails", reason: errorMessage(error) }));
     if (ended.aborted) return undefined;
     const event = { event: "trainer_tried", took_ms: Math.round(msBetween(since, clock.now())) };
-    for (
-      const { shortcut, reason } of result.state === "works" ? result.shortcutFaults ?? [] : []
-    ) {
+    const { shortcutFaults = [], shortcutIncidents = [] } = result.state === "works" ? result : {};
+    for (const reason of shortcutIncidents) {
+      const text = `A prediction with shortcuts failed once in the self-test of ${name}${on}: ` +
+        `${reason}; if jobs fail in the same way, set worker.shortcuts = false`;
+      log.write("warning", text, { event: "shortcut_incident" });
+    }
+    for (const { shortcut, reason } of shortcutFaults) {
       this.#shortcutFaults.push({ shortcut, reason, position: slot.position, version });
       const text = `The shortcut ${shortcut} is turned off for ${name}${on}: ${reason}; jobs run ` +
         "without it until the worker restarts";

@@ -147,8 +147,10 @@ export class TrialPredictions implements AsyncDisposable {
       await this.#warm.release(JOB, comparison.type === "equal");
       step = search.next(comparison);
     }
+    const { faults, incidents } = step.value;
     return {
-      ...step.value.length > 0 && { shortcutFaults: step.value },
+      ...faults.length > 0 && { shortcutFaults: faults },
+      ...incidents.length > 0 && { shortcutIncidents: incidents },
       ...this.#notice && { notice: this.#notice },
     };
   }
@@ -169,7 +171,7 @@ export class TrialPredictions implements AsyncDisposable {
       }
       const [reported] = run.shortcutFaults ?? [];
       if (reported !== undefined) return { type: "reported", ...reported };
-      const saved = run.complaint ?? await this.#read();
+      const saved = run.complaint ?? run.survivedCrash ?? await this.#read();
       if (typeof saved === "string") return { type: "failed", reason: saved };
       const difference = differenceFrom(spec === tracked ? plain : withoutTracks(plain), saved);
       if (difference !== undefined) {

@@ -19,7 +19,12 @@ import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { patchNoticeIn } from "../../sleap/runner/patch_notice.ts";
 import type { Runner, RunnerJob } from "../../sleap/runner/runner.ts";
 import type { Executables, RunnerPaths } from "../../sleap/runner/runner_command.ts";
-import { type Shortcut, type ShortcutFault, shortcutFaultIn } from "../../sleap/runner/shortcut.ts";
+import {
+  type Shortcut,
+  type ShortcutFault,
+  shortcutFaultIn,
+  survivedCrashIn,
+} from "../../sleap/runner/shortcut.ts";
 import { PlannedProcess } from "./planned_process.ts";
 import type { PythonPackage } from "./python_package.ts";
 import type { Sandbox } from "./sandbox.ts";
@@ -47,6 +52,10 @@ export interface Passed {
   /** The line of a patch that has turned itself off. */
   readonly notice?: string;
   readonly shortcutFaults?: readonly ShortcutFault[];
+  /** The reasons of crashes and hangs with the shortcuts that did not recur. */
+  readonly shortcutIncidents?: readonly string[];
+  /** The line in which a step says that it has replaced a shortcut's dead process. */
+  readonly survivedCrash?: string;
 }
 
 export interface TrialOptions {
@@ -123,7 +132,7 @@ export async function tryPlan(
   }
   const run = await runOnce(confined ?? plan, options);
   if (run.isLate) return { ...fails("the self-test timed out"), isLate: true };
-  const { complaint, device, exitCode, notice, shortcutFaults = [] } = run;
+  const { complaint, device, exitCode, notice, survivedCrash, shortcutFaults = [] } = run;
   if (exitCode === undefined) return fails(complaint);
   const isWell = exitCode === 0 || await isTolerated();
   if (!isWell) {
@@ -140,6 +149,7 @@ export async function tryPlan(
       device,
       ...(isWell ? {} : { complaint }),
       ...(notice && { notice }),
+      ...(survivedCrash && { survivedCrash }),
       ...(shortcutFaults.length > 0 && { shortcutFaults }),
     };
   }
@@ -156,6 +166,7 @@ interface Run {
   readonly device: string | undefined;
   /** The first line of a patch that has turned itself off. */
   readonly notice?: string | undefined;
+  readonly survivedCrash?: string | undefined;
   readonly shortcutFaults?: readonly ShortcutFault[];
 }
 
@@ -168,6 +179,7 @@ export async function runOnce(
   const faults = new Map<Shortcut, ShortcutFault>();
   let device: string | undefined;
   let notice: string | undefined;
+  let survivedCrash: string | undefined;
   let hasStarted = false;
   let process: PlannedProcess;
   try {
@@ -181,6 +193,7 @@ export async function runOnce(
       device ??= NAMES_DEVICE.exec(text)?.[1] ?? deviceIn(text);
       hasStarted ||= START_UP.test(text);
       notice ??= patchNoticeIn(text);
+      survivedCrash ??= survivedCrashIn(text);
       const fault = shortcutFaultIn(text);
       if (fault !== undefined) faults.set(fault.shortcut, fault);
       if (stream === process.stderr) complaint.push(text);
@@ -206,6 +219,7 @@ export async function runOnce(
       complaint: complaint.text,
       device,
       notice,
+      survivedCrash,
       shortcutFaults: [...faults.values()],
     };
   } finally {

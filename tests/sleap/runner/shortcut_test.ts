@@ -4,7 +4,11 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
-import { SHORTCUTS, SHORTCUTS_OFF_VARIABLE } from "../../../lib/sleap/runner/shortcut.ts";
+import {
+  SHORTCUTS,
+  SHORTCUTS_OFF_VARIABLE,
+  survivedCrashIn,
+} from "../../../lib/sleap/runner/shortcut.ts";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
 import { SPOOLING_VERSIONS } from "../../../lib/sleap/runner/sleap_nn_version.ts";
 import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
@@ -16,6 +20,11 @@ Deno.test("shortcuts: the worker has the names and versions of the Python list",
   deepEqual(new Set(listed.keys()), new Set(SHORTCUTS));
   deepEqual(listed.get("parallel_tracking"), SPOOLING_VERSIONS);
   ok(WORKER_MODULES.shortcuts.includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
+});
+
+Deno.test("shortcuts: the worker recognizes the crashes that the programs survive", () => {
+  const printing = Object.entries(WORKER_MODULES).filter(([, source]) => survivedCrashIn(source));
+  deepEqual(printing.map(([name]) => name), ["tracking_forks", "warm_client"]);
 });
 
 Deno.test("shortcuts: all stages and the standby learn which are off, and their cores", () => {

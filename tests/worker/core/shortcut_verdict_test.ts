@@ -34,11 +34,12 @@ type Machine = (on: readonly Shortcut[], run: number) => Comparison | false;
 const FAILED = { type: "failed", reason: "a crash" } as const;
 const DIFFERS = { type: "differs", reason: "a point" } as const;
 
-function search(machine: Machine): { off: Shortcut[]; runs: number } {
+function search(machine: Machine): { off: Shortcut[]; runs: number; incidents: readonly string[] } {
   const steps = findFaultyShortcuts(PREDICTION_SHORTCUTS);
   let [step, runs] = [steps.next(), 0];
   while (!step.done) step = steps.next(machine(step.value, ++runs) || { type: "equal" });
-  return { off: step.value.map(({ shortcut }) => shortcut), runs };
+  const { faults, incidents } = step.value;
+  return { off: faults.map(({ shortcut }) => shortcut), runs, incidents };
 }
 
 Deno.test("shortcuts: exactly the faulty ones are turned off, in any combination", () => {
@@ -48,7 +49,13 @@ Deno.test("shortcuts: exactly the faulty ones are turned off, in any combination
   }
 });
 
-const MACHINES: [what: string, Machine, off: readonly Shortcut[], runs: number][] = [
+const MACHINES: [
+  what: string,
+  Machine,
+  off: readonly Shortcut[],
+  runs: number,
+  incidents?: string[],
+][] = [
   ["a sound machine needs one run", () => false, [], 1],
   [
     "one that reports itself needs no search",
@@ -63,9 +70,16 @@ const MACHINES: [what: string, Machine, off: readonly Shortcut[], runs: number][
     ["fast_feeding"],
     5,
   ],
-  ["a single crash turns none off", (_, run) => run === 1 && FAILED, [], 7],
+  ["a single crash is only reported", (_, run) => run === 1 && FAILED, [], 7, ["a crash"]],
+  [
+    "a single crash is reported beside another fault",
+    (on, run) => run === 1 ? FAILED : on.includes("warm_fork") && DIFFERS,
+    ["warm_fork"],
+    3,
+    ["a crash"],
+  ],
   ["a single difference turns all off", (_, run) => run === 1 && DIFFERS, PREDICTION_SHORTCUTS, 7],
 ];
-for (const [what, machine, off, runs] of MACHINES) {
-  Deno.test(`shortcuts: ${what}`, () => deepEqual(search(machine), { off, runs }));
+for (const [what, machine, off, runs, incidents = []] of MACHINES) {
+  Deno.test(`shortcuts: ${what}`, () => deepEqual(search(machine), { off, runs, incidents }));
 }

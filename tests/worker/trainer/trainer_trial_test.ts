@@ -166,8 +166,8 @@ Deno.test("the self-test distinguishes a sandbox fault from a driver fault", {
     );
   }));
 
-/** A sleap-nn that trains, and whose predictions fail only in a fork. */
-const BREAKS_IN_FORKS = `
+/** Returns a sleap-nn that trains, and whose predictions run `fault` only in a fork. */
+const breaksInForks = (fault: string) => `
 import os, pathlib, shutil, sys
 importer = os.getpid()
 def cli():
@@ -176,33 +176,49 @@ def cli():
         os.mkdir(output + "/trial")
         pathlib.Path(output, "trial/best.ckpt").touch()
         print("[shortcut_off] sparse_targets: it differs", file=sys.stderr)
-    elif os.getpid() != importer:
+        return
+    if os.getpid() != importer:
         os.stat(sys.argv[sys.argv.index("--model_paths") + 1] + "/best.ckpt")
-        raise RuntimeError("CUDA error: initialization error")
-    else:
-        shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), sys.argv[sys.argv.index("-o") + 1])
+        ${fault}
+    shutil.copy(pathlib.Path(__file__).with_name("a.pkg.slp"), sys.argv[sys.argv.index("-o") + 1])
 `;
 
-Deno.test("a prediction that fails only in a fork turns off the warm fork", {
-  ignore: lacks("python", "bwrap", "user namespaces"),
-}, () =>
-  withFolder(async (home) => {
-    const { python, packages } = await pythonWith(home, { "sleap_nn/cli.py": BREAKS_IN_FORKS });
-    const sample = { frames: 1, seed: 1, width: 64, height: 64 };
-    await writeSamplePackage(join(packages, "sleap_nn", "a.pkg.slp"), sample);
-    const options = await trialOf(home, "", false);
-    const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
-    const result = await tryTrainer({
-      ...options,
-      executables: { ...options.executables, programs },
-      sandbox: await sandboxWith([]),
-    });
-    deepEqual(result.state === "works" && result.shortcutFaults, [
-      { shortcut: "sparse_targets", reason: "it differs" },
-      { shortcut: "warm_fork", reason: "CUDA error: initialization error" },
-    ]);
-    equal(existsSync(options.folder), false);
-  }));
+const FORK_FAULTS: [what: string, code: string, reason: string][] = [
+  [
+    "fails",
+    'raise RuntimeError("CUDA error: initialization error")',
+    "CUDA error: initialization error",
+  ],
+  [
+    "survives a crash",
+    'print("The tracker was killed, probably for lack of memory. It runs again alone.")',
+    "The tracker was killed",
+  ],
+];
+for (const [what, code, reason] of FORK_FAULTS) {
+  Deno.test(`a prediction that ${what} only in a fork turns off the warm fork`, {
+    ignore: lacks("python", "bwrap", "user namespaces"),
+  }, () =>
+    withFolder(async (home) => {
+      const { python, packages } = await pythonWith(home, {
+        "sleap_nn/cli.py": breaksInForks(code),
+      });
+      const sample = { frames: 1, seed: 1, width: 64, height: 64 };
+      await writeSamplePackage(join(packages, "sleap_nn", "a.pkg.slp"), sample);
+      const options = await trialOf(home, "", false);
+      const programs = { "sleap-nn": { ...options.executables.programs["sleap-nn"], python } };
+      const result = await tryTrainer({
+        ...options,
+        executables: { ...options.executables, programs },
+        sandbox: await sandboxWith([]),
+      });
+      deepEqual(result.state === "works" && result.shortcutFaults, [
+        { shortcut: "sparse_targets", reason: "it differs" },
+        { shortcut: "warm_fork", reason },
+      ]);
+      equal(existsSync(options.folder), false);
+    }));
+}
 
 /** A PyTorch that finds its GPU, and has loaded parts of two versions of cuBLAS. */
 const MIXED_CUDA = `

@@ -77,6 +77,13 @@ Deno.test("a failed shortcut stays off for its GPU and version, which stay in se
   deepEqual(watch.properties["failed_shortcuts"], ["kept_model (sleap-nn 0.3.5, GPU 1): it hangs"]);
 });
 
+Deno.test("a shortcut's crash that did not recur is logged, and turns nothing off", async () => {
+  await using watch = watched([{ ...WORKS, shortcutIncidents: ["Segmentation fault"] }]);
+  await watch.testIdle();
+  deepEqual([watch.fault, watch.failedShortcuts([0], "0.3.5")], [undefined, []]);
+  match(watch.logged[1] ?? "", /^warning A prediction with shortcuts failed once .*: Segmentation/);
+});
+
 Deno.test("a failing trainer is tested until it passes", async () => {
   const results = [new Error("No space left on device") as TrialResult | Error];
   await using watch = watched(results, 1);
