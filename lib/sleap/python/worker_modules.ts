@@ -1,6 +1,7 @@
 /** The files of the Python package `sleap_rtc_worker`, as text that every build of this program contains. */
 
 import INIT from "./sleap_rtc_worker/__init__.py" with { type: "text" };
+import BATCH_DIVERSION from "./sleap_rtc_worker/batch_diversion.py" with { type: "text" };
 import BEST_CHECKPOINT from "./sleap_rtc_worker/best_checkpoint.py" with { type: "text" };
 import CHECKED_CALLS from "./sleap_rtc_worker/checked_calls.py" with { type: "text" };
 import COMPILE_PACKAGE from "./sleap_rtc_worker/compile_package.py" with { type: "text" };
@@ -81,6 +82,7 @@ import WARM_SERVER from "./sleap_rtc_worker/warm_server.py" with { type: "text" 
 /** The source of each module, by its name. */
 export const WORKER_MODULES = {
   __init__: INIT,
+  batch_diversion: BATCH_DIVERSION,
   best_checkpoint: BEST_CHECKPOINT,
   checked_calls: CHECKED_CALLS,
   compile_package: COMPILE_PACKAGE,

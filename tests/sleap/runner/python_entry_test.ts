@@ -1,6 +1,6 @@
 /** Tests that the Python entry programs and the worker agree on the environment variables. */
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
 import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
@@ -32,8 +32,8 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
         SELF_TEST_VARIABLE,
         SHORTCUTS_OFF_VARIABLE,
         STOP_REQUEST_VARIABLE,
-        TRIAL_MODEL_VARIABLE,
       ]),
     );
   }
+  ok(withImports("prediction_entry").includes(`"${TRIAL_MODEL_VARIABLE}"`));
 });

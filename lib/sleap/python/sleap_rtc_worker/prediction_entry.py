@@ -17,6 +17,7 @@ from .program_state import PROCESS
 from .quick_exit import run_and_exit
 from .required_gpus import require_gpus
 from .tracker_input import record_tracker_input
+from .trial_network import prepare_trial
 
 
 def read_frames_file(path: str) -> list[int]:
@@ -28,6 +29,7 @@ def read_frames_file(path: str) -> list[int]:
 def predict_here(args: list[str]) -> None:
     # Tracking existing predictions needs no GPU.
     if "--model_paths" in args:
+        prepare_trial()
         require_gpus()
     else:
         admit_stage(value_of(args, "--data_path") or "", LABELS_COST)

@@ -2,8 +2,6 @@
 
 import os
 
-from .trial_network import prepare_trial
-
 
 def multiply_matrices() -> None:
     """Uses cuBLAS and cuBLASLt, which many models need but the self-test's UNet does not."""
@@ -18,7 +16,6 @@ def multiply_matrices() -> None:
 
 def require_gpus() -> None:
     """Initializes CUDA, so call it only in the process that computes, never before its fork."""
-    prepare_trial()
     wanted = int(os.environ.get("SLEAP_RTC_GPUS", "0"))
     if wanted == 0:
         return

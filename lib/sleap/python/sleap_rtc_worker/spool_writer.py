@@ -5,6 +5,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from .batch_diversion import divert_batches
 from .exact_frames import ExactVideo
 from .memory_request import Size
 from .prediction_spool import (
@@ -77,34 +78,20 @@ class SpoolWriter:
         patch(predictor, apply_tracking=track)
         patch(run, save_predictions=save)
 
-    def divert_batches(self) -> None:
+    def divert_frames(self) -> None:
         """Passes on the frames of one video as they are predicted."""
-        from sleap_nn.inference.predictor import Predictor
 
-        plain_provider, plain_batches = Predictor._make_provider, Predictor._batch_iter
-        plain_summary = Predictor._log_inference_summary
-        videos: list[Any] = []
-
-        def make_provider(*args: Any, **options: Any) -> Any:
-            provider, found = plain_provider(*args, **options)
-            videos[:] = found or []
-            return provider, found
-
-        def batches(predictor: Any, *args: Any, **options: Any) -> Any:
-            predicted = plain_batches(predictor, *args, **options)
-            if predictor.tracker_config is None or len(videos) != 1:
-                return predicted
+        def take(predictor: Any, _provider: Any, videos: Any, batches: Iterator[Any]) -> Iterator[Any]:
+            if predictor.tracker_config is None or len(videos or []) != 1:
+                return batches
             self.begin(predictor.to_labels([], videos=videos), predictor.tracker_config)
-            return self._spool_batches(predicted, predictor, videos)
+            return self._spool_batches(batches, predictor, videos)
 
-        def summarize(predictor: Any, *, n_frames: int, n_objects: int, **options: Any) -> None:
+        def count_taken() -> tuple[int, int]:
             sizes = [record.size for record in self._spool.records() if record.kind == POSES]
-            n_frames += sum(size.frames for size in sizes)
-            n_objects += sum(size.animals for size in sizes)
-            plain_summary(predictor, n_frames=n_frames, n_objects=n_objects, **options)
+            return sum(size.frames for size in sizes), sum(size.animals for size in sizes)
 
-        patch(Predictor, _make_provider=make_provider, _batch_iter=batches)
-        patch(Predictor, _log_inference_summary=summarize)
+        divert_batches(take, count_taken)
 
     def _spool_batches(self, batches: Iterable[Any], predictor: Any, videos: Any) -> Iterator[Any]:
         """From the first batch that is out of order or has more than poses, sleap-nn gets all."""

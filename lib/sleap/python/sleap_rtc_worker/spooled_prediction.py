@@ -8,14 +8,16 @@ from .prediction_spool import Spool
 from .program_state import PROCESS
 from .required_gpus import require_gpus
 from .spool_writer import SpoolWriter
+from .trial_network import prepare_trial
 
 PROGRAM = f"import sys\nfrom {__name__} import main\nmain(*sys.argv[1:])\n"
 
 
 def predict_into(spool: Spool, args: Sequence[str]) -> None:
     writer = SpoolWriter(spool)
-    writer.divert_batches()
+    writer.divert_frames()
     writer.divert_calls()
+    prepare_trial()
     require_gpus()
     predict_exactly(args, writer.use_reader)
 

@@ -2,12 +2,13 @@
 
 import contextlib
 import itertools
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from sleap_nn.inference import run
 from sleap_nn.inference.predictor import Predictor, _safe_num_frames
 
+from .batch_diversion import divert_batches
 from .exact_frames import value_of
 from .frame_tables import FrameTables, count_frames, temporary_tables
 from .pose_layers import is_pose_layer
@@ -29,20 +30,13 @@ def stream_frames(args: Sequence[str], files: contextlib.ExitStack) -> None:
     """sleap-nn gets no batches, and saves labels without frames. The tables are added to those."""
     if "--tracking" in args or (value_of(args, "--embed") or "false").lower() != "false":
         return
-    plain_provider, plain_batches = Predictor._make_provider, Predictor._batch_iter
-    plain_summary, plain_save = Predictor._log_inference_summary, run.save_predictions
-    videos: Any = None
+    plain_save = run.save_predictions
     tables: FrameTables | None = None
 
-    def make_provider(*given: Any, **options: Any) -> Any:
-        nonlocal videos
-        provider, videos = plain_provider(*given, **options)
-        return provider, videos
-
-    def batches(predictor: Any, provider: Any, *given: Any, **options: Any) -> Any:
+    def take(predictor: Any, provider: Any, videos: Any, predicted: Iterator[Any]) -> Iterable[Any]:
         nonlocal tables
         # A damaged video is predicted twice.
-        tables, predicted = None, plain_batches(predictor, provider, *given, **options)
+        tables = None
         if _safe_num_frames(provider) < STREAMED_FRAMES_MIN or not fits_tables(predictor):
             return predicted
         print("Saving the frames in blocks, as they are predicted", flush=True)
@@ -61,10 +55,8 @@ def stream_frames(args: Sequence[str], files: contextlib.ExitStack) -> None:
             pass
         return []
 
-    def summarize(predictor: Any, **options: Any) -> None:
-        if tables is not None:
-            options.update(n_frames=len(tables), n_objects=tables.animal_count)
-        plain_summary(predictor, **options)
+    def count_taken() -> tuple[int, int]:
+        return (0, 0) if tables is None else (len(tables), tables.animal_count)
 
     def save(labels: Any, *given: Any, **options: Any) -> None:
         if tables is None:
@@ -73,5 +65,5 @@ def stream_frames(args: Sequence[str], files: contextlib.ExitStack) -> None:
         labels.tracks, labels.provenance = tables.tracks, count_frames(labels.provenance, len(tables))
         tables.save(lambda: plain_save(labels, *given, **options))
 
-    patch(Predictor, _make_provider=make_provider, _batch_iter=batches, _log_inference_summary=summarize)
+    divert_batches(take, count_taken)
     patch(run, save_predictions=save)

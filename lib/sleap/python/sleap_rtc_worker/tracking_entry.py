@@ -20,6 +20,7 @@ from .required_gpus import require_gpus
 from .spooled_prediction import predict_into
 from .stage_order import TrackingOrder
 from .tracking_forks import import_for_forks, track_beside
+from .trial_network import prepare_trial
 
 # These take a few seconds to track. Lower: short videos pay for two forks, and gain nothing.
 LONG_FRAMES_MIN = 1_000
@@ -66,6 +67,7 @@ def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
             return
     if value_of(args, "--device") == "cpu":
         give_up_gpu_at_tracking()
+    prepare_trial()
     require_gpus()
     predict_exactly(args, opened=video)
 

@@ -52,7 +52,7 @@ def mark_outputs() -> None:
 
 
 def prepare_trial() -> None:
-    """In a prediction of the self-test, also waits until the training has left the GPU."""
+    """Does nothing outside the self-test. Call it before CUDA starts, since it waits for the training's GPU."""
     folder = os.environ.get(MODEL_VARIABLE)
     if folder is None:
         return
