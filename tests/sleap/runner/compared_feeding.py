@@ -45,11 +45,13 @@ def pictures(count, height, width, channels):
 
 
 @functools.cache
-def video(channels, height=45, width=59, count=27):
-    path = f"{channels}-{height}-{width}-{count}.mkv"
+def video(channels, height=45, width=59, count=27, black=0):
+    path = f"{channels}-{height}-{width}-{count}-{black}.mkv"
+    frames = pictures(count, height, width, channels).repeat(3 // channels, -1)
+    frames[:black] = 0
     with av.open(path, "w") as file:
         stream = file.add_stream("ffv1", 30, width=width, height=height, pix_fmt="bgr0")
-        for one in pictures(count, height, width, channels).repeat(3 // channels, -1):
+        for one in frames:
             file.mux(stream.encode(av.VideoFrame.from_ndarray(one, "rgb24")))
         file.mux(stream.encode())
     return path
@@ -145,10 +147,14 @@ def compare(*case):
     }
 
 
-def planted(module, name, spoil, heads):
+def planted(module, name, spoil, heads, black=0):
     plain = getattr(module, name)
     with mock.patch.object(module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))):
-        return compare(heads, 3, 0.5, video(3))
+        return compare(heads, 3, 0.5, video(3, black=black))
+
+
+def mirror(frames, *_):
+    return [[plane[:, ::-1] for plane in planes] for planes in frames]
 
 
 def steps_that_differ():
@@ -221,6 +227,8 @@ faults = {
     "layout": planted(frame_preparation, "padded_like", lambda batch, *_: batch.mT.contiguous().mT, PAIR),
     "crops": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.roll(1, -1), PAIR),
     "crash": planted(fast_feeding, "match_candidates", lambda *_: 1 / 0, ["bottomup"]),
+    "mirrored after a black start": planted(frame_preparation, "resized_planes", mirror, PAIR, black=16),
+    "crops after a black start": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.copy_(crops.roll(1, -1)), PAIR, black=16),
 }
 others = {"steps": steps_that_differ(), "threads": threads_after_lack_of_memory()}
 print(json.dumps({"fed": fed, "streamed": streamed, "faults": faults, **others}))

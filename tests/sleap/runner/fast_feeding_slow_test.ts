@@ -48,7 +48,7 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
     });
 
     await test.step("a job finds a planted fault, and still gives sleap-nn's results", () => {
-      equal(Object.keys(answer.faults).length, 4);
+      equal(Object.keys(answer.faults).length, 6);
       for (const { differences, notices } of Object.values(answer.faults)) {
         deepEqual(differences, []);
         match(notices[0] ?? "", /^\[shortcut_off\] fast_feeding: /);

@@ -21,7 +21,7 @@ from sleap_nn.inference.streaming import group_scored_batch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
 from .fast_pictures import cut_crops
-from .frame_preparation import CHECKED_BATCHES, SHORTCUT, Preparation, read_batches
+from .frame_preparation import CHECKED_BATCHES, SHORTCUT, Preparation, kind_of, read_batches
 from .pose_layers import is_pose_layer
 from .program_state import patch
 from .threaded_map import threaded_map
@@ -87,7 +87,7 @@ def replace_steps() -> None:
         return read_batches(video.backend, provider._frame_indices, provider.batch_size)
 
     def crop_kind(frames: Any, boxes: Any, *_args: Any, **_options: Any) -> tuple[object, ...]:
-        return frames.dtype, frames.shape[1], len(boxes) == 1
+        return frames.dtype, kind_of(frames), len(boxes) == 1
 
     def has_peaks(_scorer: Any, _fields: Any, peaks: list[Any], _nodes: Any) -> bool:
         return any(map(len, peaks))

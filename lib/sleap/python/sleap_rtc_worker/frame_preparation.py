@@ -1,7 +1,7 @@
 """Reads and prepares batches with `fast_pictures.py`, once that has matched sleap-nn.
 
-sleap-nn prepares the first batches of each shape itself. The later ones get the same memory layout,
-from which a GPU chooses its algorithm, and the same scales.
+sleap-nn prepares the first batches of each shape itself, and again the first that are not blank. The
+later ones get the same memory layout, from which a GPU chooses its algorithm, and the same scales.
 """
 
 import copy
@@ -19,10 +19,24 @@ from .fast_pictures import padded_like, resized_planes, stack_into
 
 SHORTCUT = "fast_feeding"
 CHECKED_BATCHES = 2
+# `is_blank` looks at so many rows and columns. Lower: it misses small animals on an even floor.
+GRID_LINES = 64
+# A codec's noise stays within so many levels.
+NOISE_LEVELS = 10
 
 
 def shape_of(batch: Any) -> tuple[int, ...]:
     return tuple(batch.shape)
+
+
+def is_blank(plane: Any) -> bool:
+    """Any fault that misplaces pixels would pass a check on such a picture."""
+    rows, columns = (-(-side // GRID_LINES) for side in plane.shape)
+    return bool(np.ptp(plane[::rows, ::columns]) <= NOISE_LEVELS)
+
+
+def kind_of(frames: Any) -> tuple[object, ...]:
+    return shape_of(frames), frozenset(map(is_blank, frames[:, 0].cpu().numpy()))
 
 
 def has_size(frames: Any, size: Sequence["int | None"]) -> bool:
@@ -46,7 +60,10 @@ def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterat
         stack_into(batch := np.ndarray(**layouts[shapes_of(pictures)]), pictures)
         return batch
 
-    stack = checked(SHORTCUT, stack_plainly, stack_frames, shapes_of, CHECKED_BATCHES)
+    def kind_of_pictures(pictures: list[Any]) -> tuple[object, ...]:
+        return shapes_of(pictures), frozenset(is_blank(picture[..., 0]) for picture in pictures)
+
+    stack = checked(SHORTCUT, stack_plainly, stack_frames, kind_of_pictures, CHECKED_BATCHES)
     for start in range(0, len(frames), batch_size):
         numbers = frames[start : start + batch_size]
         images = stack([backend._read_frame(number) for number in numbers])
@@ -64,8 +81,8 @@ class Preparation:
         # The layout and the scales of sleap-nn's results, by the shape of the frames.
         self._inputs: dict[tuple[int, ...], tuple[Any, Any]] = {}
         self._sources: dict[tuple[int, ...], tuple[Any, Any]] = {}
-        self._input = checked(SHORTCUT, self._plain_input, self._network_input, shape_of, CHECKED_BATCHES)
-        self._source = checked(SHORTCUT, self._plain_source, self._crop_source, shape_of, CHECKED_BATCHES)
+        self._input = checked(SHORTCUT, self._plain_input, self._network_input, kind_of, CHECKED_BATCHES)
+        self._source = checked(SHORTCUT, self._plain_source, self._crop_source, kind_of, CHECKED_BATCHES)
 
     def layer_for(self, images: Any) -> Any:
         """Returns a copy of the layer that has already prepared these images."""
