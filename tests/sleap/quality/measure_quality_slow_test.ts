@@ -83,7 +83,8 @@ Deno.test(
         const ranges = z.array(z.array(z.int()));
         const found = z.object({ blank: ranges, frozen: ranges, read: z.int() });
         const ways = z.record(z.enum(["plain", "whole", "shards", "one_shard"]), found);
-        const videos = z.object({ good: ways, spoiled: ways }).catchall(ways)
+        const videos = z.object({ good: ways, spoiled: ways, quiet: ways, quiet_frozen: ways })
+          .catchall(ways)
           .parse(JSON.parse(await sleapPython(SURVEYED_VIDEOS, folder)));
         for (const [name, { plain, ...surveyed }] of Object.entries(videos)) {
           for (const one of Object.values(surveyed)) {
@@ -92,6 +93,8 @@ Deno.test(
         }
         deepEqual([videos.good.whole.read, videos.good.shards.read], [0, 0]);
         deepEqual(videos.spoiled.whole, { blank: [[117, 128]], frozen: [[320, 344]], read: 12 });
+        deepEqual(videos.quiet.whole, { blank: [], frozen: [], read: 0 });
+        deepEqual(videos.quiet_frozen.whole.frozen, [[320, 344]]);
       });
 
       await test.step("dark, quiet and empty scenes are told from faults of the picture", async () => {

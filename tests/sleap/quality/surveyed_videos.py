@@ -1,6 +1,6 @@
 """Measures videos with and without their prediction's survey, and prints JSON. Argument: FOLDER
 
-FOLDER is from spoiled_videos.py. The videos that are added here have noise and rare key frames.
+FOLDER is from spoiled_videos.py. The videos that are added here have rare key frames, and most have noise.
 """
 
 import json
@@ -43,6 +43,25 @@ def film(name, blank=(), frozen=()):
     return [sio.LabeledFrame(video, at, found) for at, found in enumerate(poses)]
 
 
+def film_quietly(name, frozen=()):
+    """Has no noise, and an animal so small that its steps hardly change the mean. It rests twice."""
+    poses, x = [], 100
+    with av.open(name, "w") as file:
+        stream = file.add_stream("libx264", 30, {"preset": "ultrafast", "g": "250"}, width=WIDTH, height=HEIGHT)
+        for at in range(FRAMES):
+            x += at % 300 < 150
+            if at not in frozen:
+                image = np.full((HEIGHT, WIDTH, 3), 40, np.uint8)
+                image[:, :50] = 120
+                cv2.circle(image, (x, 180), 4, (180, 180, 180), -1)
+                points = np.array([[x, 176], [x, 184]])
+            poses.append([sio.PredictedInstance.from_numpy(points, SKELETON, np.ones(2))])
+            file.mux(stream.encode(av.VideoFrame.from_ndarray(image, "rgb24")))
+        file.mux(stream.encode())
+    video = sio.load_video(name)
+    return [sio.LabeledFrame(video, at, found) for at, found in enumerate(poses)]
+
+
 def survey(path, count, part):
     video = open_exactly(path)
     video.limit(LAST_FRAME)
@@ -76,6 +95,7 @@ def compare(frames):
 os.chdir(sys.argv[1])
 Path("names.json").write_text("[]")
 videos = [film("good.mp4"), film("spoiled.mp4", blank=range(117, 129), frozen=range(321, 345))]
+videos += [film_quietly("quiet.mp4"), film_quietly("quiet_frozen.mp4", frozen=range(321, 345))]
 for labels in map(sio.load_slp, ("picture/predictions.slp", "scenes/predictions.slp")):
     videos += [labels.find(video) for video in labels.videos]
 print(json.dumps({Path(frames[0].video.filename).stem: compare(frames) for frames in videos}))

@@ -31,7 +31,7 @@ from .picture_sample import (
     gray_of,
     take_sample,
 )
-from .picture_survey import load_surveys
+from .picture_survey import Survey, load_surveys
 from .possible_swaps import PLACES_MAX, find_possible_swaps
 from .shown_poses import LABELLED, shown_rows
 from .stage_order import QualityOrder
@@ -60,8 +60,8 @@ CLUSTER_FRAMES = 30
 SUSPECTS = 6
 # Each whole window adds as many, up to this number. Higher: a long video takes longer to measure.
 MORE_SUSPECTS_MAX = 60
-# A stretch with this share of ordinary frames is no suspect. Cameras repeat a frame now and then.
-ORDINARY_SHARE = 0.9
+# A stretch with this share of sound frames is no suspect. Cameras repeat a frame now and then.
+SOUND_SHARE = 0.9
 STILL_PX = 0.25
 # A key frame encodes a frozen picture anew, which changes its thumbnail by up to so many levels.
 KEY_FRAME_LEVELS = 8
@@ -250,8 +250,11 @@ def find_pauses(animals: Animals, positions: Any, counts: Any) -> tuple[Runs, An
     return still, is_leap
 
 
-def suspect_positions(still: Runs, is_leap: Any, counts: Any, ordinary: Any) -> set[int]:
-    """Returns where to sample the stretches in which a blank or frozen picture would show in the predictions."""
+def suspect_positions(still: Runs, is_leap: Any, counts: Any, sound: Any) -> set[int]:
+    """Returns where to sample the stretches in which a blank or frozen picture would show in the predictions.
+
+    A stretch needs no samples if its frames are known to be `sound`.
+    """
     # An animal's many naps must not take the place of a short freeze.
     sudden = [run for run in still if is_leap[run[1]]]
     unusual = runs_of(counts != usual_count(counts), 3)
@@ -265,20 +268,37 @@ def suspect_positions(still: Runs, is_leap: Any, counts: Any, ordinary: Any) -> 
 
     def is_cleared(first: int, last: int, other: int) -> bool:
         # The frame before it may end a freeze, which is judged by what follows.
-        are_ordinary = ordinary[[max(0, first - 2), first, last, other]].all()
-        return bool(are_ordinary and ordinary[first : last + 1].mean() >= ORDINARY_SHARE)
+        are_sound = sound[[max(0, first - 2), first, last, other]].all()
+        return bool(are_sound and sound[first : last + 1].mean() >= SOUND_SHARE)
 
     return {at for probe in probes if not is_cleared(*probe) for at in probe}
 
 
+def may_prove_freeze(positions: set[int], is_leap: Any, counts: Any, survey: Survey) -> bool:
+    """Returns whether samples at these positions could give `find_frozen` the evidence that it needs."""
+    is_abrupt = is_leap | np.append((counts[:-1] > 0) & (counts[1:] == 0), False)
+    # A key frame changes one frame of a frozen picture, but not two in a row.
+    can_end = any(is_abrupt[at] and not survey.ordinary[max(0, at - 2) : at].all() for at in positions)
+    return can_end or any(sample.is_noisy for sample in survey.samples.values())
+
+
+def positions_to_decode(still: Runs, is_leap: Any, counts: Any, survey: Survey) -> set[int]:
+    """Returns the suspects, and the evenly spaced frames that have no surveyed one nearby."""
+    reach, surveyed = len(counts) / SAMPLES, set(survey.samples)
+    lacking = {at for at in even_positions(len(counts)) if all(abs(at - known) > reach for known in surveyed)}
+    suspects = suspect_positions(still, is_leap, counts, survey.ordinary)
+    # In a strongly compressed video, every rest is a suspect, although most can never count as frozen.
+    if not lacking and not may_prove_freeze(suspects | surveyed, is_leap, counts, survey):
+        suspects = suspect_positions(still, is_leap, counts, survey.shown)
+    return (suspects | lacking) - surveyed
+
+
 def take_samples(
-    read: Callable[[int], Any], frames: Any, suspects: set[int], surveyed: dict[int, Sample]
+    read: Callable[[int], Any], frames: Any, positions: set[int], surveyed: dict[int, Sample]
 ) -> dict[int, Sample]:
-    """Decodes the suspects, and the evenly spaced frames that have no surveyed one nearby."""
     gray = functools.lru_cache(1)(lambda at: gray_of(read(int(frames[at]))) if at < len(frames) else None)
-    reach, samples = len(frames) / SAMPLES, dict(surveyed)
-    lacking = {at for at in even_positions(len(frames)) if all(abs(at - known) > reach for known in surveyed)}
-    for at in sorted((suspects | lacking) - set(surveyed)):
+    samples = dict(surveyed)
+    for at in sorted(positions):
         if (image := gray(at)) is not None:
             samples[at] = take_sample(image, gray(at + 1))
     return dict(sorted(samples.items()))
@@ -491,10 +511,10 @@ def measure_video(
         read = video.__getitem__ if exact is None else exact.read
         counts = np.bincount(positions, minlength=len(frames))
         still, is_leap = find_pauses(animals, positions, counts)
-        surveyed, ordinary = load_surveys("" if exact is None else exact.path, order.predictions, frames)
-        samples = take_samples(read, frames, suspect_positions(still, is_leap, counts, ordinary), surveyed)
+        survey = load_surveys("" if exact is None else exact.path, order.predictions, frames)
+        samples = take_samples(read, frames, positions_to_decode(still, is_leap, counts, survey), survey.samples)
         if samples:
-            blank = find_blank(samples, counts) & ~ordinary
+            blank = find_blank(samples, counts) & ~survey.shown
             frozen = find_frozen(samples, blank, is_leap, counts)
             shown = best_lit(samples, blank, counts)
             height, width = samples[max(samples)].size

@@ -1,7 +1,8 @@
 """Looks at the frames while they are predicted, so that the quality check need not decode them again.
 
 A jump to a frame decodes up to hundreds of others. A survey therefore has the check's evenly spaced
-samples, and the ranges of _ordinary_ frames, which are clearly neither blank nor frozen.
+samples, the ranges of frames that are clearly not blank (_shown_), and the ranges of those that are
+clearly not frozen either (_ordinary_).
 """
 
 import bisect
@@ -9,7 +10,7 @@ import contextlib
 import json
 import os
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -30,6 +31,17 @@ SURVEY_NAME = ".picture-survey"
 GLANCE_PX = 256
 # Covers at least as much of the picture as a pixel of a sample's thumbnail.
 GLANCE_BLUR_PX = 9
+# A moving animal changes some pixel by more gray levels, however small it is. Lower: an encoder that
+# still refines a frozen picture passes for movement.
+MOVING_LEVELS = 32
+
+
+class Survey(NamedTuple):
+    """Describes the predicted frames by their position. Both masks are false for a frame in doubt."""
+
+    samples: dict[int, Sample]
+    shown: Any
+    ordinary: Any
 
 
 def glance_at(image: Any) -> Any:
@@ -41,15 +53,18 @@ def glance_at(image: Any) -> Any:
     return gray_of(few[..., ::-1] if is_reversed else few)
 
 
-def is_ordinary(glance: Any, following: Any) -> bool:
+def judge_glance(glance: Any, following: Any) -> dict[str, bool]:
     """Has wide margins, because a frame in doubt only costs the time to sample it."""
     import cv2
 
     change = cv2.norm(glance, following, cv2.NORM_L1) / glance.size
-    # A recorder writes the time on a blank picture too, and noise must not pass for features.
-    margin = len(glance) // 6
-    darkest, brightest, *_ = cv2.minMaxLoc(cv2.blur(glance[margin : len(glance) - margin], (GLANCE_BLUR_PX,) * 2))
-    return bool(change > 2 * FROZEN_CHANGE and brightest - darkest > 2 * (FLAT_LEVELS + change))
+    # A recorder writes the time on a blank or frozen picture too.
+    middle = slice(len(glance) // 6, len(glance) - len(glance) // 6)
+    darkest, brightest, *_ = cv2.minMaxLoc(cv2.blur(glance[middle], (GLANCE_BLUR_PX,) * 2))
+    # Noise must not pass for features.
+    is_shown = brightest - darkest > 2 * (FLAT_LEVELS + change)
+    is_changing = change > 2 * FROZEN_CHANGE or cv2.norm(glance[middle], following[middle], cv2.NORM_INF) > MOVING_LEVELS
+    return {"shown": is_shown, "ordinary": is_shown and is_changing}
 
 
 class Surveyor:
@@ -58,7 +73,7 @@ class Surveyor:
         self._frames, self._sampled = frames, set(even_positions(len(frames)))
         # The position, image and glance of the frame before.
         self._last: tuple[int, Any, Any] = (-2, None, None)
-        self.survey: dict[str, Any] = {"samples": {}, "ordinary": []}
+        self.survey: dict[str, Any] = {"samples": {}, "shown": [], "ordinary": []}
 
     def see(self, frame: int, image: Any) -> None:
         at = bisect.bisect_left(self._frames, frame)
@@ -72,8 +87,10 @@ class Surveyor:
             return
         if before in self._sampled:
             self._sample(before, gray_of(earlier), gray_of(image))
-        if is_ordinary(earlier_glance, glance):
-            ranges, start = self.survey["ordinary"], self._frames[before]
+        for kind, applies in judge_glance(earlier_glance, glance).items():
+            if not applies:
+                continue
+            ranges, start = self.survey[kind], self._frames[before]
             if not ranges or ranges[-1][1] != start:
                 ranges.append([start, start])
             # The last frame has no next one to differ from.
@@ -95,16 +112,19 @@ def save_surveys(surveys: list[Any], video: str, predictions: str) -> None:
             os.remove(path)
 
 
-def load_surveys(video: str, predictions: str, frames: Any) -> tuple[dict[int, Sample], Any]:
-    """Returns the samples by their position among `frames`, and which of those are ordinary."""
-    surveys, samples, ordinary = [], {}, np.zeros(len(frames), bool)
+def load_surveys(video: str, predictions: str, frames: Any) -> Survey:
+    """Joins those of all shards. The result is empty if there is none."""
+    surveys, joined = [], Survey({}, *np.zeros((2, len(frames)), bool))
     if os.path.exists(path := os.path.join(os.path.dirname(predictions), SURVEY_NAME)):
         with open(path, encoding="utf-8") as file:
             surveys = json.load(file).get(os.path.realpath(video), [])
     for survey in surveys:
         for start, stop in np.searchsorted(frames, survey["ordinary"]):
-            ordinary[start:stop] = True
+            joined.ordinary[start:stop] = True
+        # A shard of an earlier release lists only the ordinary frames.
+        for start, stop in np.searchsorted(frames, survey.get("shown", survey["ordinary"])):
+            joined.shown[start:stop] = True
         for frame, sample in survey["samples"].items():
             for at in np.flatnonzero(frames == int(frame)).tolist():
-                samples[at] = decode_sample(sample)
-    return samples, ordinary
+                joined.samples[at] = decode_sample(sample)
+    return joined
