@@ -7,11 +7,10 @@ import { resultStages } from "../../lib/sleap/runner/result_stages.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
+import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_POSES from "./write_poses.py" with { type: "text" };
 
 const FRAMES_PER_HOUR = 108_000;
-/** `ru_maxrss` would include the memory of the process that started Python. */
-const REPORT_PEAK = `\nprint(open("/proc/self/status").read().split("VmHWM:")[1].split()[0])`;
 const BASELINE = `
 import sys, sleap_io as sio
 labels = sio.load_slp(sys.argv[1])
@@ -44,8 +43,7 @@ export const bench: Bench = {
     await Deno.writeTextFile(at("names.json"), "[]");
     const measure = async (work: string, program: string, ...args: readonly string[]) => {
       const since = performance.now();
-      const printed = await pythonOutput(python, "-c", program + REPORT_PEAK, ...args);
-      const peakMb = Number(printed.trim().split("\n").at(-1)) * 1_024 / 1e6;
+      const peakMb = await peakMbOf(python, program, args);
       return { work, frames, ms: rounded(performance.now() - since), peak_mb: rounded(peakMb) };
     };
     const paths = { inputOf: at, output, texts: "", names: at("names.json") };

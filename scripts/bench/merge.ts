@@ -7,10 +7,10 @@ import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
+import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_SHARDS from "./write_shards.py" with { type: "text" };
 
 const SHARDS = 8;
-const REPORT_PEAK = "\nimport resource; print(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss)";
 
 /** Each frame has two animals of 13 points. Linux only. */
 export const bench: Bench = {
@@ -34,16 +34,12 @@ export const bench: Bench = {
         self: { executable: "", leading: [] },
       },
     );
-    const peakMb = async (program: string, ...args: string[]) => {
-      const printed = await pythonOutput(python, "-c", program + REPORT_PEAK, ...args);
-      return Number(printed.trim().split("\n").at(-1)) * 1_024 / 1e6;
-    };
     const [, program = "", ...args] = stage?.command.args ?? [];
     const since = performance.now();
-    const mergeMb = await peakMb(program, ...args);
+    const mergeMb = await peakMbOf(python, program, args);
     const mergeMs = performance.now() - since;
     const load = "import sys, sleap_io; sleap_io.load_slp(sys.argv[1], open_videos=False)";
-    const loadMb = await peakMb(load, join(output, "shards", "1", "predictions.slp"));
+    const loadMb = await peakMbOf(python, load, [join(output, "shards", "1", "predictions.slp")]);
     yield {
       frames: each * SHARDS,
       merge_ms: rounded(mergeMs),

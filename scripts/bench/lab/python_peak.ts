@@ -1,0 +1,16 @@
+/** Measures the peak memory of a Python program. Linux only. */
+
+import { pythonOutput } from "../../../tests/system/harness/paced_sleap_nn.ts";
+
+/** `ru_maxrss` would include the memory of the process that started Python. */
+const REPORT_PEAK = `\nprint(open("/proc/self/status").read().split("VmHWM:")[1].split()[0])`;
+
+/** Runs the source `program`, and returns its peak in MB. */
+export async function peakMbOf(
+  python: string,
+  program: string,
+  args: readonly string[],
+): Promise<number> {
+  const printed = await pythonOutput(python, "-c", program + REPORT_PEAK, ...args);
+  return Number(printed.trim().split("\n").at(-1)) * 1_024 / 1e6;
+}
