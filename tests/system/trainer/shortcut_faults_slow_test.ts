@@ -11,13 +11,15 @@ import { endsWith } from "../harness/stage.ts";
 const [DIFFERS, CRASHES, HANGS] = [/results differ/, /planted/, /did not finish within/];
 const CRASH = "raise RuntimeError('planted')";
 
-/** The function before which a fault runs, by the module of the same name as its shortcut. */
+/** The module and the function before which a fault runs. */
 const PLACES = {
-  warm_fork: "run_program",
-  kept_model: "KeptModel._load",
-  fast_feeding: "Pipeline._prepare",
-  streamed_saving: "FrameTables.add",
-} satisfies Partial<Record<Shortcut, string>>;
+  // Any earlier, and the fork would not yet have the task's streams for its error.
+  warm_fork: ["warm_fork", "set_variables"],
+  kept_model: ["kept_model", "KeptModel._load"],
+  fast_feeding: ["fast_feeding", "Pipeline._prepare"],
+  streamed_saving: ["streamed_saving", "FrameTables.add"],
+  parallel_tracking: ["spool_tracker", "unpack_frames"],
+} satisfies Partial<Record<Shortcut, [string, string]>>;
 
 type Fault = readonly [shortcut: keyof typeof PLACES, what: string, code: string, reason: RegExp];
 const ON_REUSE = "for _, network, _ in args[0]._networks.values():";
@@ -36,23 +38,29 @@ const FAULTS: readonly Fault[] = [
   ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
   ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
   ["streamed_saving", "a crash", CRASH, CRASHES],
+  ["parallel_tracking", "a lost frame", "args[0].pop()", DIFFERS],
+  ["parallel_tracking", "a crash", CRASH, CRASHES],
 ];
 
 function siteCustomize(faults: readonly Fault[]): string {
   const sources = faults.map(([shortcut, , code]) => [
-    `sleap_rtc_worker.${shortcut}`,
+    `sleap_rtc_worker.${PLACES[shortcut][0]}`,
     `
-def faulty(*args, sound=${PLACES[shortcut]}, **options):
+def faulty(*args, sound=${PLACES[shortcut][1]}, **options):
     import time, torch
     ${code}
     return sound(*args, **options)
-${PLACES[shortcut]} = faulty`,
+${PLACES[shortcut][1]} = faulty`,
   ]);
   return `from importlib.machinery import SourceFileLoader
 def load(loader, module, plain=SourceFileLoader.exec_module):
     plain(loader, module)
     exec(${JSON.stringify(Object.fromEntries(sources))}.get(module.__name__, ""), vars(module))
 SourceFileLoader.exec_module = load`;
+}
+
+function trackingIf(isTracked: boolean): string[] {
+  return isTracked ? ["--tracking"] : [];
 }
 
 // More threads are slower on shared cores.
@@ -70,16 +78,20 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
   const resultOf = (video: string, folder: string) =>
     join(folder, `${basename(video, ".mp4")}.predictions.slp`);
   const read = (folder: string) => room.predictions(...videos.map((one) => resultOf(one, folder)));
-  await Promise.all(videos.map((video) =>
-    room.direct(
-      ...["predict", "--data_path", video, "--model_paths", model],
-      ...["-o", resultOf(video, room.path()), "--batch_size", "50", "--peak_threshold", "0"],
-    )
-  ));
-  const expected = await read(room.path());
-  ok(expected.flat().every(({ instances }) => instances.length > 0));
+  const expected = new Map<boolean, unknown>();
+  for (const isTracked of [false, true]) {
+    await Promise.all(videos.map((video) =>
+      room.direct(
+        ...["predict", "--data_path", video, "--model_paths", model, ...trackingIf(isTracked)],
+        ...["-o", resultOf(video, room.path()), "--batch_size", "50", "--peak_threshold", "0"],
+      )
+    ));
+    const predicted = await read(room.path());
+    ok(predicted.flat().every(({ instances }) => instances.length > 0));
+    expected.set(isTracked, predicted);
+  }
 
-  /** Runs a job on a worker with these faults. Returns its log's entries about them, and `doctor`'s. */
+  /** Runs jobs on a worker with these faults. Returns its log's entries about them, and `doctor`'s. */
   async function runWith(faults: readonly Fault[], variables = {}): Promise<string[]> {
     const site = await Deno.makeTempDir({ dir: room.path() });
     await Deno.writeTextFile(join(site, "sitecustomize.py"), siteCustomize(faults));
@@ -90,13 +102,16 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     try {
       await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
       match(worker.text.stderr, /passed its self-test/);
-      const output = `${site}-results`;
-      const options = ["--batch-size", "50", "--peak-threshold", "0", "--output", output];
-      const [doctor] = await Promise.all([
-        endsWith(room.lab.start(["doctor", "--json"]), 0),
-        room.remote("track", ...videos, "--model", model, ...options),
-      ]);
-      deepEqual(await read(output), expected);
+      const doctor = await endsWith(room.lab.start(["doctor", "--json"]), 0);
+      // Only a tracked job reaches a fault of the tracker, and only an untracked one that of saving.
+      for (const isTracked of new Set(faults.map(([name]) => name === "parallel_tracking"))) {
+        const output = `${site}-${isTracked}`;
+        await room.remote(
+          ...["track", ...videos, "--model", model, ...trackingIf(isTracked)],
+          ...["--batch-size", "50", "--peak-threshold", "0", "--output", output],
+        );
+        deepEqual(await read(output), expected.get(isTracked));
+      }
       return (worker.text.stderr + doctor.stdout).match(/(?<=he shortcut ).*/g) ?? [];
     } finally {
       await worker.end();
