@@ -42,7 +42,7 @@ export function shortcutFaultIn(line: string): ShortcutFault | undefined {
   return shortcut && { shortcut, reason };
 }
 
-/** Recognizes the lines in which a job replaces a shortcut's dead process, and then continues. */
+/** Returns the first clause of a line in which a job replaces a shortcut's dead process. */
 export function survivedCrashIn(line: string): string | undefined {
-  return /The tracker was killed|The job's shared Python process has ended/.exec(line)?.[0];
+  return /\[shortcut_crash\] ([^,;]*)/.exec(line)?.[1];
 }

@@ -191,7 +191,7 @@ const FORK_FAULTS: [what: string, code: string, reason: string][] = [
   ],
   [
     "survives a crash",
-    'print("The tracker was killed, probably for lack of memory. It runs again alone.")',
+    'print("[shortcut_crash] The tracker was killed, probably for lack of memory. It runs again alone.")',
     "The tracker was killed",
   ],
 ];

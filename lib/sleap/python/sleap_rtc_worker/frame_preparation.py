@@ -29,14 +29,19 @@ def shape_of(batch: Any) -> tuple[int, ...]:
     return tuple(batch.shape)
 
 
+def grid_of(planes: Any) -> Any:
+    rows, columns = (-(-side // GRID_LINES) for side in planes.shape[-2:])
+    return planes[..., ::rows, ::columns]
+
+
 def is_blank(plane: Any) -> bool:
     """Any fault that misplaces pixels would pass a check on such a picture."""
-    rows, columns = (-(-side // GRID_LINES) for side in plane.shape)
-    return bool(np.ptp(plane[::rows, ::columns]) <= NOISE_LEVELS)
+    return bool(np.ptp(grid_of(plane)) <= NOISE_LEVELS)
 
 
 def kind_of(frames: Any) -> tuple[object, ...]:
-    return shape_of(frames), frozenset(map(is_blank, frames[:, 0].cpu().numpy()))
+    # The frames may be on a GPU, so only the grid is copied.
+    return shape_of(frames), frozenset(map(is_blank, grid_of(frames[:, 0]).cpu().numpy()))
 
 
 def has_size(frames: Any, size: Sequence["int | None"]) -> bool:

@@ -34,7 +34,7 @@ from .warm_link import connect, run_in_fork
 PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 UNTRACKED_NAME = "untracked.slp"
-TRACKER_KILLED = "The tracker was killed, probably for lack of memory. It runs again alone."
+TRACKER_KILLED = "[shortcut_crash] The tracker was killed, probably for lack of memory. It runs again alone."
 
 
 def import_for_forks() -> None:
