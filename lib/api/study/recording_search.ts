@@ -22,7 +22,7 @@ const SLP = /\.slp$/i;
 const UNNAMED = "predictions";
 
 /** One result of `track` on a whole video. The file itself may no longer exist. */
-export interface Tracking extends Groupable {
+export interface FoundTracking extends Groupable {
   readonly predictions: string;
   /** Absent if another computer has submitted the job. */
   readonly record: Provenance | undefined;
@@ -59,7 +59,7 @@ export class RecordingSearch {
    *
    * @throws {UsageError} If the study cannot be searched completely.
    */
-  async survey(folder: string): Promise<{ home: string; groups: Tracking[][] }> {
+  async survey(folder: string): Promise<{ home: string; groups: FoundTracking[][] }> {
     const marked = this.#folders.has(join(folder, TABLES_RECORD)) ||
         this.#folders.list(folder).folders.has(TABLES_FOLDER)
       ? folder
@@ -101,7 +101,7 @@ export class RecordingSearch {
   readonly #isExported = memoized((folder: string) => !!fileInfo(join(folder, TABLES_RECORD)));
 
   /** Returns `undefined` for results that are not those of one whole video. */
-  readonly tracking = memoized(async (predictions: string): Promise<Tracking | undefined> => {
+  readonly tracking = memoized(async (predictions: string): Promise<FoundTracking | undefined> => {
     const record = await this.#folders.tracking(predictions);
     const { kind, frame_filter: filter } = record?.request.options ?? {};
     if (kind === "train" || filter !== undefined) return undefined;
@@ -164,8 +164,8 @@ export class RecordingSearch {
     return { recorded, place, fingerprint: place && await this.#contents.fingerprint(place) };
   }
 
-  async #group(files: readonly string[]): Promise<Tracking[][]> {
-    const trackings: Tracking[] = [];
+  async #group(files: readonly string[]): Promise<FoundTracking[][]> {
+    const trackings: FoundTracking[] = [];
     for (const file of files.toSorted()) {
       const tracking = await this.tracking(file);
       if (tracking !== undefined) trackings.push(tracking);

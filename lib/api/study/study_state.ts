@@ -66,7 +66,7 @@ export interface VideoState extends Proofreading, Family {
 }
 
 /** One recording of a study. */
-export interface Recording {
+export interface StudyRecording {
   readonly video: TrackedVideo;
   readonly state: VideoState;
 }
@@ -103,9 +103,9 @@ export class StudyState implements AsyncDisposable {
    *
    * @throws {UsageError} If the study cannot be searched completely.
    */
-  async recordings(folder: string): Promise<{ home: string; recordings: Recording[] }> {
+  async recordings(folder: string): Promise<{ home: string; recordings: StudyRecording[] }> {
     const { home, groups } = await this.search.survey(folder);
-    const recordings: Recording[] = [];
+    const recordings: StudyRecording[] = [];
     const listed = new Set<RecordedCopy>();
     const add = async (video: TrackedVideo, families: readonly Family[]) => {
       const paths = families.flatMap(({ predictions, copies }) => {

@@ -24,7 +24,7 @@ import { StudyState } from "../study/study_state.ts";
 import { recordSightings, updateRecords } from "../study/study_upkeep.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
 import type { ExportContext, ExportReport } from "./export_contract.ts";
-import { foreignText, namesOf, problemLines } from "./problem_text.ts";
+import { foreignText, problemLines, recordingNames } from "./problem_text.ts";
 import { COMBINED_NAME, INDEX_NAME, StudyFiles } from "./study_files.ts";
 import { type ListedRecording, listRecordings, type TableProblem } from "./study_listing.ts";
 import {
@@ -293,7 +293,8 @@ function studyWarnings(recordings: readonly ListedRecording[], { search }: Study
   const [mixed] = search.mixed;
   return [
     mixedModelWarning(models),
-    namesakes && `${namesOf(namesakes)} were tracked from different videos at the same path.`,
+    namesakes &&
+    `${recordingNames(namesakes)} were tracked from different videos at the same path.`,
     mixed &&
     `Left out ${count(search.mixed.size, "file")} with several videos, such as ${
       shownPath(mixed)

@@ -33,7 +33,9 @@ export async function problemLines(
       lines: () => conflictLines(some, command, contents),
     })),
     ...[...Map.groupBy(all, (one) => problems.get(one)?.text)].flatMap(([text, some]) =>
-      text === undefined ? [] : { size: some.length, lines: () => [`${namesOf(some)}: ${text}`] }
+      text === undefined
+        ? []
+        : { size: some.length, lines: () => [`${recordingNames(some)}: ${text}`] }
     ),
   ];
   const lines: string[] = [];
@@ -45,7 +47,7 @@ export async function problemLines(
   return [...lines, `To go on without a recording: ${command} --drop ${shellWord(absent.name)}`];
 }
 
-export function namesOf(recordings: readonly { readonly name: string }[]): string {
+export function recordingNames(recordings: readonly { readonly name: string }[]): string {
   return someNames(recordings.map(({ name }) => name));
 }
 
@@ -82,7 +84,7 @@ async function conflictLines(
   const note = corrected.length === 0 ? "" : `, and ${corrected.length} of them corrected`;
   return [
     `${count(recordings.length, "recording")} were tracked more than once${note}: ` +
-    `${namesOf(recordings)}. The first differs${where}. Choose the results that count:`,
+    `${recordingNames(recordings)}. The first differs${where}. Choose the results that count:`,
     ...choices(recordings).map((paths) => `  ${command} ${paths.map(useFlag).join(" ")}`),
   ];
 }

@@ -5,7 +5,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import type { TrackedVideo } from "../study/core/recording_groups.ts";
 import { type KnownRecording, recordedPath, type TablesRecord } from "../study/study_records.ts";
-import type { Recording, VideoFile, VideoState } from "../study/study_state.ts";
+import type { StudyRecording, VideoFile, VideoState } from "../study/study_state.ts";
 import { lostAdvice, lostVersion } from "../study/study_warnings.ts";
 import { nameRecordings } from "./core/recording_names.ts";
 import type { SurveyedStudy, UntrackedVideo } from "./untracked_videos.ts";
@@ -70,14 +70,14 @@ export function listRecordings(
 
 /** Takes each recording's entry out of `unmatched`: by its predictions, or after a move by its video. */
 function matchEarlier(
-  recordings: readonly Recording[],
+  recordings: readonly StudyRecording[],
   unmatched: Map<string, KnownRecording>,
   home: string,
 ): ([name: string, KnownRecording] | undefined)[] {
   const matched = recordings.map((): [string, KnownRecording] | undefined => undefined);
   const match = (
     keyOf: (earlier: KnownRecording) => string | undefined,
-    keysOf: (recording: Recording) => (string | undefined)[],
+    keysOf: (recording: StudyRecording) => (string | undefined)[],
   ) => {
     const byKey = Map.groupBy(unmatched, ([, earlier]) => keyOf(earlier));
     recordings.forEach((recording, at) => {

@@ -13,7 +13,7 @@ import type { LocalStore } from "../local/local_store.ts";
 import type { TrackedVideo } from "../study/core/recording_groups.ts";
 import { readTable } from "../study/study_columns.ts";
 import { taskOf } from "../study/study_folders.ts";
-import type { Recording, StudyState } from "../study/study_state.ts";
+import type { StudyRecording, StudyState } from "../study/study_state.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 
 /** The flag of a row whose task has failed. */
@@ -30,7 +30,7 @@ export interface UntrackedVideo {
 /** Where a study is, and what it has. */
 export interface SurveyedStudy {
   readonly home: string;
-  readonly recordings: readonly Recording[];
+  readonly recordings: readonly StudyRecording[];
   readonly state: StudyState;
 }
 
