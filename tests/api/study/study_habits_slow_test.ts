@@ -63,6 +63,8 @@ class Owner {
     tables: (pick: number) => this.#tables(pick),
     // The owner picks one of the versions that the export names.
     choose: async (pick: number) => {
+      // Without any file there is nothing to choose, and the folder may never have been a study.
+      if (this.#files(".slp").length === 0) return;
       const { problems } = await this.#laptop.tables(this.#root);
       const offered = problems.flatMap((line) => /--use '?(.*?)'?$/.exec(line)?.[1] ?? []);
       for (const path of offered.splice(pick % offered.length, 1).map((one) => resolve(one))) {
