@@ -20,7 +20,7 @@ export interface ReportedVideo {
   readonly record: Provenance | undefined;
 }
 
-/** Returns a warning unless the recording has a current export in each format that it has any in. */
+/** Warns if no file of the recording counts, or if an export is out of date and nothing replaces it. */
 export function studyWarning(reported: ReportedVideo): string | undefined {
   const { video, file } = reported;
   const problem = versionProblem(video);

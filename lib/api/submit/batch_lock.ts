@@ -31,7 +31,8 @@ export function lockBatch(
 /**
  * Takes the lock that `names` identify. Returns `undefined` if the disk cannot hold one.
  *
- * @param onWait Called once if another command has the lock. Without it, this one goes on unlocked.
+ * @param onWait Called once before waiting for another command's lock. If it is `undefined`, the
+ *   function does not wait, and returns `undefined`.
  * @throws The signal's reason, if it is aborted.
  */
 export async function waitForLock(
