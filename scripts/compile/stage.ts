@@ -42,13 +42,16 @@ const REQUIRE = [
 
 /**
  * Adds the `node:` prefix to built-ins. For a bare `fs`, Deno would search that `node_modules` too.
+ * In our own sources, such a name means a package, which the built-in must not replace.
  */
 const NODE_NAMES: Plugin = {
   name: "node names",
   setup({ onResolve }) {
-    onResolve({ filter: /^[a-z]/ }, ({ path }) => {
-      const isShort = isBuiltin(path) && !path.startsWith("node:");
-      return isShort ? { path: `node:${path}`, external: true } : undefined;
+    onResolve({ filter: /^[a-z]/ }, ({ path, importer }) => {
+      if (!isBuiltin(path) || path.startsWith("node:")) return undefined;
+      return /\.tsx?$/.test(importer)
+        ? { errors: [{ text: `Import "node:${path}", or a file within the package ${path}.` }] }
+        : { path: `node:${path}`, external: true };
     });
   },
 };

@@ -3,8 +3,9 @@
  * `._-`. Such a name travels and is stored as `u--PUNYCODE_`, and is decoded only for output.
  */
 
+// A bundler would take the bare name for Node's deprecated module, which prints a warning.
 // @ts-types="@types/punycode"
-import punycode from "punycode";
+import punycode from "punycode/punycode.js";
 
 const PREFIX = "u--";
 const SUFFIX = "_";
