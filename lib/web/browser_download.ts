@@ -9,7 +9,13 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { JobSource } from "./job_source.ts";
-import { archivedFiles, isPlainFile, type OfferedFile, offeredFiles } from "./offered_files.ts";
+import {
+  archivedFiles,
+  isPlainFile,
+  type OfferedFile,
+  offeredFiles,
+  unreplacedFiles,
+} from "./offered_files.ts";
 import type { RemoteJobs } from "./remote_jobs.ts";
 import type { ShownJob } from "./shown_job.ts";
 
@@ -111,9 +117,7 @@ async function* membersOf(
     }
     const pathOf = ({ name, isTable }: OfferedFile) =>
       tasks.length > 1 && !isTable ? `${folder}/${name}` : name;
-    for (const file of files) {
-      if (file.warning !== "") stale.push(`${pathOf(file)}: ${file.warning}\n`);
-    }
+    for (const file of unreplacedFiles(files)) stale.push(`${pathOf(file)}: ${file.warning}\n`);
     for (const file of archivedFiles(files)) {
       const path = pathOf(file);
       // An export may have had several versions of one recording.

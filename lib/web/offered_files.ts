@@ -1,6 +1,6 @@
 /** Lists the files of a task that the browser may save, with its corrections and a note on each stale file. */
 
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, extname, join, relative } from "node:path";
 import { infoIfPresent } from "../os/folder_content.ts";
 import { commonFolder } from "../os/platform/paths.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
@@ -100,6 +100,13 @@ export function archivedFiles(offered: readonly OfferedFile[]): OfferedFile[] {
     const plain = file.name.startsWith(CORRECTED_FOLDER) ? basename(file.name) : file.name;
     return names.has(plain) ? file : { ...file, name: plain };
   });
+}
+
+/** Returns the outdated files that a ZIP leaves out, and for which it has nothing of the same format. */
+export function unreplacedFiles(offered: readonly OfferedFile[]): OfferedFile[] {
+  const formatOf = ({ name }: OfferedFile) => exportFormatOf(name) ?? extname(name).toLowerCase();
+  const archived = new Set(archivedFiles(offered).map(formatOf));
+  return offered.filter((file) => file.warning !== "" && !archived.has(formatOf(file)));
 }
 
 /** Other people may write to a study, and a link in it could lead to any file of this computer. */

@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import type { Proofreading } from "../../lib/sleap/quality/proofreading.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
-import { archivedFiles, offeredFiles } from "../../lib/web/offered_files.ts";
+import { archivedFiles, offeredFiles, unreplacedFiles } from "../../lib/web/offered_files.ts";
 import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";
 import { pageQualityOf } from "../../lib/web/quality_tables.ts";
 import { write } from "../api/study/study_scene.ts";
@@ -59,6 +59,9 @@ Deno.test("a ZIP has the right files under the obvious names, and each table onc
       [h5, at("proofread", h5)],
       ["tables/day1/a.csv", at("tables/day1/a.csv")],
     ]);
+    deepEqual(unreplacedFiles(offered), []);
+    const beforeExport = offered.filter(({ name, warning }) => warning || name.endsWith(".slp"));
+    deepEqual(unreplacedFiles(beforeExport).map(({ name }) => name), [csv]);
   }));
 
 Deno.test("a worker's files are marked if the corrected study has moved away", async () => {
