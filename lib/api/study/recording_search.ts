@@ -1,6 +1,6 @@
 /** Finds the folder of a study, the results in it, and the video that each was made from. */
 
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Provenance } from "../../client/job/provenance.ts";
@@ -129,7 +129,10 @@ export class RecordingSearch {
           : []
       );
     });
-    if (fingerprint === undefined) return [path, ...near].find((one) => fileInfo(one));
+    if (fingerprint === undefined) {
+      // A relative path was typed in an unknown folder, which need not be the current one.
+      return [path, ...near].find((one) => isAbsolute(one) && fileInfo(one));
+    }
     for (const one of new Set([...near, path])) {
       // A fingerprint begins with the size, which settles most candidates without a read.
       if (fileInfo(one)?.size !== parseInt(fingerprint)) continue;

@@ -1,7 +1,7 @@
 /** Finds the videos that were submitted for a study, and have no predictions in it. */
 
 import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, extname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
@@ -9,7 +9,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";
 import { foreignPathOf, nameOf, sharedTail } from "../../sleap/runner/foreign_path.ts";
-import type { LocalStore } from "../local/local_store.ts";
+import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
 import type { TrackedVideo } from "../study/core/recording_groups.ts";
 import { readTable } from "../study/study_columns.ts";
 import { taskOf } from "../study/study_folders.ts";
@@ -27,6 +27,12 @@ export interface UntrackedVideo {
   readonly job: string | undefined;
 }
 
+/**
+ * Why a task's results are not missed: another task has tracked its video, or the user has cancelled it,
+ * or has removed its results from the study.
+ */
+type Exemption = "tracked" | "cancelled" | "removed";
+
 /** Where a study is, and what it has. */
 export interface SurveyedStudy {
   readonly home: string;
@@ -34,109 +40,158 @@ export interface SurveyedStudy {
   readonly state: StudyState;
 }
 
-/** This computer's jobs know of unfinished videos. On another one, the quality tables show the failed ones. */
+/**
+ * This computer's jobs know of unfinished videos. On another one, the quality tables show the failed ones.
+ * A video counts even if it cannot be found, because its disk may only be unplugged.
+ */
 export async function findUntrackedVideos(
   study: SurveyedStudy,
   store: LocalStore,
   warn: (warning: string) => void,
 ): Promise<UntrackedVideo[]> {
   const submitted = await amongSubmissions(study, store, warn);
-  const known = [...study.recordings, ...submitted].map(({ video }) => video.recorded);
-  return [...submitted, ...await amongQualityTables(study, known)];
+  const known = [
+    ...study.recordings.flatMap(({ video }) => [video.recorded, video.place ?? video.recorded]),
+    ...submitted.entries().flatMap(([path, one]) => one === "removed" ? [] : [path]),
+  ];
+  return [
+    ...submitted.values().filter((one) => typeof one === "object"),
+    ...await amongQualityTables(study, known),
+  ];
 }
 
+/** Returns what has become of each video whose latest task has no results here, by its path. */
 async function amongSubmissions(
   { home, recordings }: SurveyedStudy,
   store: LocalStore,
   warn: (warning: string) => void,
-): Promise<UntrackedVideo[]> {
+): Promise<Map<string, UntrackedVideo | Exemption>> {
   const families = recordings.flatMap(({ state }) => state.families);
   const done = new Set(families.flatMap(({ tracking }) => taskOf(tracking) ?? []));
-  const doneOf = Map.groupBy(done, parentJobId);
-  const jobs: Submission[] = [];
-  const read = new Set<JobId>();
-  // Reading a job whose results are here, but belong elsewhere, finds out that the study has moved.
-  for (const isFirst of [true, false]) {
-    const wanted = new Set<JobId>();
-    for (const [id, summary] of await store.summaries(warn)) {
-      const { tasks, folders, singleFolder, exportedFolder } = summary;
-      const isHere = [...folders, ...singleFolder ? [singleFolder] : []].some((one) =>
-        isWithin(home, one)
-      );
-      const isWanted = isHere ? (doneOf.get(id)?.length ?? 0) < tasks : isFirst && doneOf.has(id);
-      if (isWanted && exportedFolder === null && !read.has(id)) wanted.add(id);
-    }
-    if (wanted.size === 0) break;
-    wanted.forEach((id) => read.add(id));
-    jobs.push(...await store.submissions(warn, (id) => wanted.has(id)));
-  }
-  const tracked = new Set([
-    ...recordings.flatMap(({ video, state }) => [
-      video.place ?? video.fingerprint,
-      ...state.files.map(({ path }) => path),
-    ]),
-    ...families.map(({ tracking }) => tracking?.request.inputs.files[0]).flatMap((input) =>
-      input && /\.slp$/i.test(input.path) ? input.fingerprint : []
-    ),
-  ]);
-  const found = new Map<string, UntrackedVideo | undefined>();
-  // A video's latest task decides.
+  const jobs = await incompleteJobs(home, done, store, warn);
+  const found = new Map<string, UntrackedVideo | Exemption>();
+  if (jobs.length === 0) return found;
+  const isTracked = trackedTest(recordings);
   for (const job of jobs.sort((one, other) => other.submitted_at_ms - one.submitted_at_ms)) {
     for (const task of job.is_batch ? job.tasks : job.tasks.slice(-1)) {
-      if (done.has(task.id) || !isOfWholeVideo(job, task, home)) continue;
       const path = resolve(task.package);
+      if (done.has(task.id) || found.has(path) || !isOfWholeVideo(job, task, home)) continue;
       const { fingerprint } = task.request_facts?.inputs.files[0] ?? {};
-      const isTracked = tracked.has(path) || fingerprint !== undefined && tracked.has(fingerprint);
-      if (isTracked || found.has(path) || !existsSync(path)) continue;
-      const kind = await absenceOf(job, task, store);
       const video = { recorded: path, place: path, fingerprint };
-      found.set(path, kind && { video, kind, job: job.job_id });
+      const kind = isTracked(video, job) ? "tracked" : await absenceOf(job, task, store);
+      const isExempt = kind === "tracked" || kind === "cancelled" || kind === "removed";
+      found.set(path, isExempt ? kind : { video, kind, job: job.job_id });
     }
   }
-  return [...found.values()].filter((one) => one !== undefined);
+  return found;
+}
+
+/** Returns the jobs that were to save more results in `home` than those of the tasks in `done`. */
+async function incompleteJobs(
+  home: string,
+  done: ReadonlySet<JobId>,
+  store: LocalStore,
+  warn: (warning: string) => void,
+): Promise<Submission[]> {
+  const doneOf = Map.groupBy(done, parentJobId);
+  const isHere = ({ folders, singleFolder }: SubmissionSummary) =>
+    [...folders, ...singleFolder ? [singleFolder] : []].some((one) => isWithin(home, one));
+  let summaries = await store.summaries(warn);
+  const moved = [...summaries].filter(([id, summary]) => doneOf.has(id) && !isHere(summary));
+  // Reading a job whose results are here, but belong elsewhere, finds out that the study has moved.
+  for (const [id, { singleFolder }] of moved) {
+    const reading = singleFolder
+      ? store.tasks.read(doneOf.get(id)?.[0] ?? id)
+      : store.submission(id);
+    await reading.catch((error: unknown) => warn(errorMessage(error)));
+  }
+  if (moved.length > 0) summaries = await store.summaries(warn);
+  const wanted = new Map(
+    summaries.entries().filter(([id, summary]) =>
+      summary.exportedFolder === null && (doneOf.get(id)?.length ?? 0) < summary.tasks &&
+      isHere(summary)
+    ),
+  );
+  return wanted.size === 0 ? [] : await store.submissions(warn, (id) => wanted.has(id));
+}
+
+/** Returns a test for whether a video of some job is among the recordings. */
+function trackedTest(
+  recordings: readonly StudyRecording[],
+): (video: TrackedVideo, job: Submission) => boolean {
+  const withoutExtension = (path: string) => path.slice(0, path.length - extname(path).length);
+  const [identities, contents] = [new Set<string | undefined>(), new Set<string | undefined>()];
+  const trackedAtMs = new Map<string, number>();
+  for (const { video, state } of recordings) {
+    identities.add(video.place ?? video.fingerprint);
+    contents.add(video.fingerprint);
+    for (const { path } of state.files) identities.add(path);
+    for (const { tracking } of state.families) {
+      const input = tracking?.request.inputs.files[0];
+      if (input && /\.slp$/i.test(input.path)) identities.add(input.fingerprint);
+      const atMs = tracking ? Date.parse(tracking.request.submitted_at) : Infinity;
+      for (const name of [video.recorded, video.place ?? video.recorded].map(withoutExtension)) {
+        trackedAtMs.set(name, Math.max(atMs, trackedAtMs.get(name) ?? 0));
+      }
+    }
+  }
+  return ({ recorded: path, fingerprint = "" }, { submitted_at_ms }) => {
+    if (identities.has(path) || identities.has(fingerprint)) return true;
+    if (existsSync(path)) return false;
+    // It was renamed, or else repaired or converted. An earlier tracking at that path may be of another
+    // video, because cameras reuse their names.
+    return contents.has(fingerprint) ||
+      (trackedAtMs.get(withoutExtension(path)) ?? 0) > submitted_at_ms;
+  };
+}
+
+function outputFolderOf({ stem, output_folder }: SubmittedTask): string {
+  return stem === undefined ? resolve(output_folder) : dirname(stem);
 }
 
 function isOfWholeVideo({ is_batch }: Submission, task: SubmittedTask, home: string): boolean {
-  const folder = task.stem === undefined ? resolve(task.output_folder) : dirname(task.stem);
-  if (task.is_export || !isWithin(home, folder)) return false;
+  if (task.is_export || !isWithin(home, outputFolderOf(task))) return false;
   if (task.request_facts?.options["frame_filter"] !== undefined) return false;
-  // A user who deletes a batch's folder has given it up. Labels alone are tracked to check a model.
-  return is_batch ? existsSync(folder) : !/\.(slp|zip)$/i.test(task.package);
+  // Labels alone are tracked to check a model.
+  return is_batch || !/\.(slp|zip)$/i.test(task.package);
 }
 
-/** Returns `undefined` if the user has cancelled the task, or has deleted the results of a single job. */
 async function absenceOf(
   { is_batch }: Submission,
-  { id, error }: SubmittedTask,
+  task: SubmittedTask,
   store: LocalStore,
-): Promise<UntrackedVideo["kind"] | undefined> {
-  if (error !== undefined) return "failed";
-  const { state, download } = await store.tasks.read(id);
-  if (state === "cancelled") return undefined;
+): Promise<UntrackedVideo["kind"] | Exemption> {
+  const { state, download } = task.error === undefined
+    ? await store.tasks.read(task.id)
+    : { state: "failed", download: "none" } as const;
+  if (state === "cancelled") return state;
+  if (state === "queued" || state === "running" || download === "due") return "unfinished";
+  // A user who deletes the folder of a finished batch has given it up.
+  if (is_batch && !existsSync(outputFolderOf(task))) return "removed";
   if (state === "failed") return state;
-  const isGone = state === "unknown" || ["here", "elsewhere", "missing"].includes(download);
-  return !isGone ? "unfinished" : is_batch ? "lost" : undefined;
+  return download === "missing" || is_batch && existsSync(task.package) ? "lost" : "removed";
 }
 
 async function amongQualityTables(
   { home, state }: SurveyedStudy,
   known: readonly string[],
 ): Promise<UntrackedVideo[]> {
-  const byName = Map.groupBy(known, nameOf);
+  const paths = new Set(known);
   const found: UntrackedVideo[] = [];
+  let byName: Map<string, string[]> | undefined;
   for (const folder of state.search.foldersBelow(home)) {
-    const path = join(folder, QUALITY_TABLE);
-    for (const typed of state.folders.has(path) ? await failedRows(path) : []) {
+    const table = join(folder, QUALITY_TABLE);
+    for (const typed of state.folders.has(table) ? await failedRows(table) : []) {
       const place = await state.search.locate({ path: typed }, folder);
-      // Only the end of a path that was typed elsewhere can be compared.
-      const parts = foreignPathOf(typed).parts.filter((part) => part !== "..").slice(-2);
-      const namesakes = byName.get(nameOf(typed)) ?? [];
-      const isKnown = namesakes.some((one) =>
-        sharedTail(parts, foreignPathOf(one).parts) === parts.length
-      );
-      if (isKnown || place === undefined || /\.slp$/i.test(typed)) continue;
-      byName.set(nameOf(typed), [...namesakes, typed]);
-      const video = { recorded: typed, place: resolve(place), fingerprint: undefined };
+      if (paths.has(place ?? typed) || /\.slp$/i.test(typed)) continue;
+      // Without the video, only the end of a path that was typed elsewhere can be compared.
+      const parts = foreignPathOf(typed).parts.filter((part) => part !== "..");
+      const namesakes = place ? [] : (byName ??= Map.groupBy(known, nameOf)).get(nameOf(typed));
+      if (namesakes?.some((one) => sharedTail(parts, foreignPathOf(one).parts) === parts.length)) {
+        continue;
+      }
+      paths.add(place ?? typed);
+      const video = { recorded: typed, place, fingerprint: undefined };
       found.push({ video, kind: "failed", job: undefined });
     }
   }

@@ -1,0 +1,175 @@
+/** Tests which videos without predictions an export misses. */
+
+import { deepEqual } from "node:assert/strict";
+import { renameSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { JobId } from "../../../lib/base/id.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { JobRecords } from "../../../lib/client/job/job_records.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { TaskStore } from "../../../lib/keeper/task_store.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
+import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
+import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
+import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { held, keeper, run, task } from "../../keeper/core/tasks.ts";
+import { ROOM } from "../../signaling/rooms/rooms_world.ts";
+import { withFolder } from "../../support/condition.ts";
+import { Laptop, write } from "../study/study_scene.ts";
+
+const HISTORIES = {
+  running: { runs: [run(1)] },
+  failed: { runs: [run(1, "failed")] },
+  cancelled: { runs: [run(1, "cancelled")], request: "cancel" },
+  waiting: { runs: [run(1, "succeeded")] },
+  downloaded: { runs: [run(1, "succeeded", { is_fetched: true })] },
+  expired: {
+    runs: [run(1, "succeeded")],
+    is_acknowledged: true,
+    holders: held("nothing", keeper("a")),
+  },
+} satisfies Record<string, Partial<TaskRecord>>;
+
+function sceneIn(folder: string) {
+  const at = (name: string) => join(folder, name);
+  const laptop = new Laptop(at("home"));
+  Deno.mkdirSync(at("study/models"), { recursive: true });
+
+  /** Records a job on one video, whose content is `submitted`. */
+  async function submit(
+    video: string,
+    history: keyof typeof HISTORIES,
+    { is_batch = true, submitted_at_ms = 1 } = {},
+  ): Promise<JobId> {
+    const [job_id, path] = [newJobId(), write(at(video), "submitted")];
+    const [id, output_folder] = [is_batch ? taskIdIn(job_id, 1) : job_id, at("study/new")];
+    const input = { path, ...await digestFile(path), fingerprint: await fingerprintFile(path) };
+    const request_facts = {
+      ...{ submitted_at: "", sleap_rtc_version: "1", options: { kind: "track" } },
+      inputs: { files: [{ ...input, modified: null }] },
+      ...{ models: { files: [] }, videos: { files: [] }, worker_videos: [] },
+    };
+    const stem = is_batch && { stem: join(output_folder, id) };
+    Deno.mkdirSync(output_folder, { recursive: true });
+    laptop.store.addTask(
+      { version: 1, job_id, room_id: ROOM, run_name: "run", submitted_at_ms, is_batch },
+      { id, name: path, package: path, output_folder, request_facts, ...stem },
+    );
+    const [journal, saved] = [
+      new TaskStore(at("home"), SILENT_LOG),
+      task(HISTORIES[history], { id }),
+    ];
+    journal.describe({ info: saved.info, room_id: ROOM, run_suffixes: "" });
+    journal.save(saved);
+    journal.flush();
+    return id;
+  }
+
+  const track = (video: string, content: string) =>
+    laptop.track(at(`study/tracked/${content}`), content, { videoPath: at(video) });
+  const remove = (name: string) => rmSync(at(name), { recursive: true });
+  const listAsFailed = (video: string) =>
+    write(at("study/tracked/quality.csv"), `video,flag_names\r\n"${video}","no_predictions"\r\n`);
+  const problems = async (study = "study") =>
+    (await laptop.tables(at(study))).recordings.flatMap(({ name, problem }) =>
+      problem ? `${name} ${problem}` : []
+    );
+  return { at, laptop, submit, track, remove, listAsFailed, problems };
+}
+
+function test(name: string, body: (scene: ReturnType<typeof sceneIn>) => Promise<void>): void {
+  Deno.test(`an export: ${name}`, () =>
+    withFolder(async (folder) => {
+      await using _reader = borrowResultReader();
+      const scene = sceneIn(folder);
+      await scene.track("study/m1/day1/a.mp4", "first");
+      await body(scene);
+    }));
+}
+
+/** The problem as it is, after the video's disk was unplugged, and after the output folder was deleted too. */
+const PROBLEMS = [
+  ["running", true, ["unfinished", "unfinished", "unfinished"]],
+  ["running", false, ["unfinished", "unfinished", "unfinished"]],
+  ["waiting", true, ["unfinished", "unfinished", "unfinished"]],
+  ["failed", true, ["failed", "failed", undefined]],
+  ["failed", false, ["failed", "failed", "failed"]],
+  ["expired", true, ["lost", "lost", undefined]],
+  ["expired", false, ["lost", "lost", "lost"]],
+  ["downloaded", true, ["lost", undefined, undefined]],
+  ["downloaded", false, [undefined, undefined, undefined]],
+  ["cancelled", true, [undefined, undefined, undefined]],
+] as const;
+
+for (const [history, is_batch, expected] of PROBLEMS) {
+  test(`a ${is_batch ? "batch" : "single job"} that is ${history}`, async (scene) => {
+    await scene.submit("usb/day2/b.mp4", history, { is_batch });
+    const found = [await scene.problems()];
+    for (const folder of ["usb", "study/new"]) {
+      scene.remove(folder);
+      found.push(await scene.problems());
+    }
+    deepEqual(found, expected.map((kind) => kind ? [`day2/b ${kind}`] : []));
+  });
+}
+
+const REPLACEMENTS = [
+  ["renamed", "usb/c.mp4", "submitted"],
+  ["converted", "usb/b.mp4", "converted"],
+  ["copied again", "usb/b.avi", "whole"],
+] as const;
+
+for (const [how, video, content] of REPLACEMENTS) {
+  test(`a failed video that was ${how} and tracked is not missed`, async (scene) => {
+    await scene.submit("usb/b.avi", "failed");
+    scene.listAsFailed("../usb/b.avi");
+    scene.remove("usb/b.avi");
+    await scene.track(video, content);
+    deepEqual(await scene.problems(), []);
+    scene.remove("usb");
+    deepEqual(await scene.problems(), []);
+  });
+}
+
+test("yesterday's video on a camera's card does not stand for today's", async (scene) => {
+  await scene.track("card/0001.mp4", "old");
+  await scene.problems();
+  await scene.submit("card/0001.mp4", "running", { submitted_at_ms: Date.now() + 1_000 });
+  scene.remove("card");
+  deepEqual((await scene.problems()).map((one) => one.split(" ").at(-1)), ["unfinished"]);
+});
+
+test("a cancelled video is not missed because of its row in the quality table", async (scene) => {
+  await scene.submit("study/day2/b.mp4", "cancelled");
+  scene.listAsFailed("day2/b.mp4");
+  deepEqual(await scene.problems(), []);
+});
+
+test("a colleague misses a failed video, without it and beside a namesake", async (scene) => {
+  scene.listAsFailed("m2/day1/a.mp4");
+  deepEqual(await scene.problems(), ["day1/a failed"]);
+  write(scene.at("study/m2/day1/a.mp4"), "damaged");
+  deepEqual(await scene.problems(), ["m2/day1/a failed"]);
+  await scene.track("study/m2/day1/a.mp4", "repaired");
+  deepEqual(await scene.problems(), []);
+  scene.remove("study/m2");
+  deepEqual(await scene.problems(), []);
+});
+
+test("a moved study of single jobs still misses the unfinished one", async (scene) => {
+  const { at, laptop, submit, problems } = scene;
+  const taskId = await submit("study/day2/b.mp4", "downloaded", { is_batch: false });
+  const file = await laptop.track(at("study/new/b"), "b", {
+    videoPath: at("study/day2/b.mp4"),
+    taskId,
+  });
+  new JobRecords(at("home")).save({
+    ...{ version: 1, job_id: taskId, room_id: ROOM, worker: run(1).worker, run_name: "run" },
+    ...{ output_folder: dirname(file), started_at_ms: 1, standing: "done" },
+    heard: { sequence: 0, epochs: 0, first_loss: null, last_loss: null },
+    home: { files: [{ path: "b.predictions.slp", ...await digestFile(file) }] },
+  });
+  await submit("study/day2/c.mp4", "running", { is_batch: false });
+  renameSync(at("study"), at("paper"));
+  deepEqual(await problems("paper"), ["day2/c unfinished"]);
+});
