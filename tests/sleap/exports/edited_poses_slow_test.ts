@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { loadSlp, saveSlpToBytes } from "@talmolab/sleap-io.js";
 import { z } from "zod";
+import { writeCombinedTable } from "../../../lib/api/tables/combined_table.ts";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -19,6 +20,7 @@ const PREDICTIONS = "cage.predictions.slp";
 
 const seenSchema = z.object({
   length: z.int(),
+  fps: z.number(),
   poses: z.array(z.object({ frame: z.int(), track: z.string().nullable(), points: z.unknown() })),
 });
 
@@ -27,11 +29,24 @@ async function saveAsSleapApp(path: string): Promise<void> {
   await Deno.writeFile(path, await saveSlpToBytes(labels));
 }
 
+async function readSeen(study: string): Promise<z.infer<typeof seenSchema>> {
+  return seenSchema.parse(JSON.parse(await Deno.readTextFile(join(study, "seen.json"))));
+}
+
+/** Writes the table that the tutorial reads. */
+async function combine(study: string): Promise<void> {
+  const [table, { fps }] = [join(study, "cage.predictions.csv"), await readSeen(study)];
+  const part = { name: "day1/cage3", table, video: undefined, fps };
+  await writeCombinedTable(
+    join(study, "tables-combined.csv"),
+    [part],
+    new AbortController().signal,
+  );
+}
+
 async function checkPlayer(study: string): Promise<void> {
   const path = join(study, PREDICTIONS);
-  const { length, poses } = seenSchema.parse(
-    JSON.parse(await Deno.readTextFile(join(study, "seen.json"))),
-  );
+  const { length, poses } = await readSeen(study);
   const { tracks = [], timeline = [] } = await previewPredictions(path) ?? {};
   const nameOf = (track: number | null) => tracks.find(({ id }) => id === track)?.name ?? null;
   // The second window starts within the tables.
@@ -68,6 +83,7 @@ Deno.test(`${SEEDS} seeded sequences of edits agree in every reader`, {
 
     await test.step("pandas, h5py, pynwb, movement and the quality measurements", async () => {
       await sleapPython(EXPORT_FOLDERS, ...studies);
+      for (const study of studies) await combine(study);
       const paths = ["read_exports.py", "../../../docs"].map((path) =>
         fileURLToPath(new URL(path, import.meta.url))
       );

@@ -15,6 +15,7 @@ from typing import Any
 
 import h5py
 import numpy as np
+import pandas as pd
 import pynwb
 from numpy.testing import assert_allclose, assert_array_equal
 
@@ -28,7 +29,8 @@ def run_recipe(word: str, track: str = "") -> dict[str, Any]:
     """Returns the variables of the recipe that has `word`."""
     (recipe,) = (one for one in RECIPES if word in one)
     unused_recipes.discard(recipe)
-    code = recipe.replace("day1/predictions/cage3", "cage").replace('"track=track_0"', repr(f"track={track}"))
+    code = recipe.replace("tables/day1/cage3", "cage.predictions")
+    code = code.replace('"track=track_0"', repr(f"track={track}"))
     variables: dict[str, Any] = {}
     with contextlib.redirect_stdout(io.StringIO()):
         exec(code, variables)  # noqa: S102 - the manual's own code
@@ -74,9 +76,13 @@ class Study:
         return values[..., :2], values[..., 2]
 
     def check_csv(self) -> None:
-        table = run_recipe("read_csv")["table"].fillna({"track": 0})
+        table, combined = pd.read_csv("cage.predictions.csv"), run_recipe("read_csv")["table"]
+        assert (combined.pop("video") == "day1/cage3").all()
+        assert_allclose(list(combined.pop("time_s")), list(table["frame_idx"] / self.fps), atol=1e-6)
+        pd.testing.assert_frame_equal(combined, table, check_exact=True)
+        table = table.fillna({"track": 0})
         columns = sorted(f"{part}.{value}" for part in self.parts for value in ("x", "y", "score"))
-        assert list(table) == ["track", "frame_idx", "instance.score", *columns, "time_s"], list(table)
+        assert list(table) == ["track", "frame_idx", "instance.score", *columns], list(table)
         assert table["frame_idx"].is_monotonic_increasing
         scored = ["instance", *self.parts]
         found = [
