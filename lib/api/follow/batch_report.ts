@@ -47,7 +47,10 @@ export async function reportBatch(
   const changed = list.map(({ video }) => video).filter(({ state, files, copies }) =>
     exportPlaces.length > 0 || state !== "untouched" || files.length + copies.length > 1
   );
-  const models = list.map(({ file, video: { tracking } }) => ({ name: shownPath(file), tracking }));
+  const models = list.map(({ file, video: { tracking } }) => ({
+    name: shownPath(file),
+    model: tracking?.request.models.files ?? [],
+  }));
   for (const warning of [...await updateRecords(study, changed), mixedModelWarning(models)]) {
     if (warning !== undefined) options.log.write("warning", warning);
   }

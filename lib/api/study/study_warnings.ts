@@ -83,15 +83,22 @@ export function lostAdvice(left: string): string {
   return `Put it back, or give it up with: ${exportCommand(dirname(left))} ${useFlag(left)}`;
 }
 
-/** Warns if the videos' records name different weights. */
+/** A file of a model. One that was not uploaded has only a fingerprint. */
+export interface RecordedModelFile {
+  readonly path: string;
+  readonly sha256: string | null;
+  readonly fingerprint?: string;
+}
+
+/** Warns if the videos were predicted with different weights. */
 export function mixedModelWarning(
-  reported: readonly { readonly name: string; readonly tracking: Provenance | undefined }[],
+  reported: readonly { readonly name: string; readonly model: readonly RecordedModelFile[] }[],
 ): string | undefined {
   const byModel = Map.groupBy(
     reported,
-    ({ tracking }) =>
-      tracking?.request.models.files.filter(({ path }) => /\.(ckpt|h5)$/.test(path))
-        .map(({ sha256, fingerprint }) => sha256 ?? fingerprint).sort().join() ?? "",
+    ({ model }) =>
+      model.filter(({ path }) => /\.(ckpt|h5)$/.test(path))
+        .map(({ sha256, fingerprint }) => sha256 ?? fingerprint).sort().join(),
   );
   byModel.delete("");
   if (byModel.size < 2) return undefined;

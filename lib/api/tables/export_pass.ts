@@ -25,6 +25,7 @@ import { recordSightings, updateRecords } from "../study/study_upkeep.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
 import type { ExportContext, ExportReport } from "./export_contract.ts";
 import { foreignText, problemLines, recordingNames } from "./problem_text.ts";
+import { findRecordingModels, type RecordingModel } from "./recording_model.ts";
 import { COMBINED_NAME, INDEX_NAME, StudyFiles } from "./study_files.ts";
 import { type ListedRecording, listRecordings, type TableProblem } from "./study_listing.ts";
 import {
@@ -35,7 +36,7 @@ import {
   TableFolder,
   workFolderOf,
 } from "./table_folder.ts";
-import { indexCsv, indexRow, predictionOf } from "./table_index.ts";
+import { indexCsv, indexRow } from "./table_index.ts";
 import { findUntrackedVideos, type SurveyedStudy } from "./untracked_videos.ts";
 
 /** What a pass has done, and the tables that it lacks. */
@@ -74,7 +75,10 @@ export async function runPass(
   const problems = problemsOf(recordings, update, context.failures);
   const finished = recordings.filter(isReady).filter((one) => !problems.has(one));
   const facts = await renewFacts(finished, { ...study, record, saved }, context);
-  const rows = recordings.map((one) => indexRow(one, problems.get(one), { home, record }));
+  const models = await findRecordingModels(recordings, home, state.folders);
+  const rows = [...models].map(([one, { name: model }]) =>
+    indexRow(one, problems.get(one), { home, record, model })
+  );
   const foreign = update.foreign.flatMap(({ path, name }) => name === undefined ? path : []);
   if (!await files.saveIndex(indexCsv(rows, record.formats, home))) {
     foreign.push(join(home, INDEX_NAME));
@@ -107,7 +111,7 @@ export async function runPass(
   if (update.due.size === 0 || context.failures !== undefined) {
     await removeOldWork(recordings, record, home);
     if (hasChanged || context.failures !== undefined) {
-      warnings.push(...studyWarnings(recordings, state));
+      warnings.push(...studyWarnings(models, state));
     }
   }
   warnings.push(...tableWarnings(facts), ...await keepRecords(study, hasChanged, context));
@@ -286,13 +290,15 @@ function tableWarnings(facts: ReadonlyMap<ReadyRecording, RecordingFacts>): stri
 }
 
 /** Says what the user may not expect of the study as a whole. */
-function studyWarnings(recordings: readonly ListedRecording[], { search }: StudyState): string[] {
-  const models = recordings.map((one) => ({ name: one.name, tracking: predictionOf(one) }));
-  const namesakes = [...Map.groupBy(recordings, ({ video }) => video.recorded).values()]
+function studyWarnings(
+  models: ReadonlyMap<ListedRecording, RecordingModel>,
+  { search }: StudyState,
+): string[] {
+  const namesakes = [...Map.groupBy(models.keys(), ({ video }) => video.recorded).values()]
     .find(({ length }) => length > 1);
   const [mixed] = search.mixed;
   return [
-    mixedModelWarning(models),
+    mixedModelWarning([...models].map(([{ name }, { files }]) => ({ name, model: files }))),
     namesakes &&
     `${recordingNames(namesakes)} were tracked from different videos at the same path.`,
     mixed &&

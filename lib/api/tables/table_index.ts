@@ -2,13 +2,10 @@
 
 import { join } from "node:path";
 import { csvCell } from "../../base/text/csv.ts";
-import type { Provenance } from "../../client/job/provenance.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
-import { nameOf, parentOf } from "../../sleap/runner/foreign_path.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ExportedRecording } from "../public/contract.ts";
-import { downloadedDigest } from "../study/study_folders.ts";
 import {
   recordedPath,
   tableName,
@@ -26,7 +23,11 @@ export interface IndexRow extends Omit<ExportedRecording, "file"> {
 export function indexRow(
   recording: ListedRecording,
   problem: TableProblem | undefined,
-  { home, record }: { readonly home: string; readonly record: TablesRecord },
+  { home, record, model }: {
+    readonly home: string;
+    readonly record: TablesRecord;
+    readonly model: string | null;
+  },
 ): IndexRow {
   const { name, video, file } = recording;
   const { flags, fps = null, warnings = [] } = record.recordings[name]?.facts ?? {};
@@ -41,28 +42,13 @@ export function indexRow(
     ),
     file: file?.path ?? null,
     corrected: file?.isCorrected ?? false,
-    model: modelName(predictionOf(recording)),
+    model,
     job: file?.family.tracking?.job_id ?? null,
     fps,
     flags: flags ? QUALITY_FLAG_KINDS.filter((kind) => flags.includes(kind)) : null,
     warnings,
     problem: problem?.kind ?? null,
   };
-}
-
-/** Returns the record of the job that ran the model. Another may have tracked its predictions. */
-export function predictionOf({ file, state }: ListedRecording): Provenance | undefined {
-  const own = file?.family.tracking;
-  const input = own?.request.inputs.files[0]?.sha256;
-  return state?.families.find(({ predictions = "", tracking }) =>
-    input && downloadedDigest(tracking, predictions) === input
-  )?.tracking ?? own;
-}
-
-function modelName(record: Provenance | undefined): string | null {
-  const { model_name: name, models, model_job: job } = record?.request ?? {};
-  const folders = new Set(models?.files.map(({ path }) => nameOf(parentOf(path))));
-  return name ?? ([...folders].join(" + ") || job) ?? null;
 }
 
 /** Returns the index. Its paths are relative to the study, so that a move does not change it. */

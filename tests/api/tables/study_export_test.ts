@@ -81,6 +81,29 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     });
     deepEqual((await run()).written, []);
   },
+  async "a model has one name, whether or not its job has waited for the training"(
+    { at, run, track, index },
+  ) {
+    const [first = "", second = ""] = ["cage1", "cage2"].map((cage) =>
+      at(`day1/predictions/${cage}.predictions.slp.provenance.json`)
+    );
+    const [waited, later] = [first, second].map((path) => JSON.parse(Deno.readTextFileSync(path)));
+    const [job, sha256] = ["job-aaaaaaaaaaaa", "a".repeat(64)];
+    Object.assign(waited.request, { models: { files: [] }, model_job: job });
+    later.request.models.files[0].sha256 = sha256;
+    write(first, JSON.stringify(waited));
+    write(second, JSON.stringify(later));
+    await run();
+    deepEqual(index().map(({ model }) => model), [job, "model0"]);
+    const results = [{ path: "best.ckpt", bytes: 1, sha256 }];
+    write(
+      at("models/model0/provenance.json"),
+      JSON.stringify({ ...later, job_id: `${job}t1`, results }),
+    );
+    await track("day2/cage1", { model: 1 });
+    match((await run()).warnings.join(), /2 different models: 2 videos such as day1.cage1, and 1/);
+    deepEqual(index().map(({ model }) => model), ["model0", "model0", "model1"]);
+  },
   async "a correction renews one table, and a save without an edit none"(
     { at, run, review, tables, index },
   ) {
