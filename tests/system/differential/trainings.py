@@ -146,7 +146,7 @@ def generate(seed: int) -> dict[str, Any]:
     corrected = {"seq": "Norpix videos", "channels_first.h5": "HDF5 axes"}
     return {
         "direct": [{"args": ["train", "config.yaml"], "reading": "plain"}],
-        "remote": ["train", *inputs, "--run-name", "model"],
+        "remote": ["train", *inputs, "--run-name", "model", "--verbose"],
         "said": [outcome] * is_packed,
         "traits": sorted(traits | {"package" for file in files if file.is_package}),
         "differences": ["Worker settings", "Frame cache", *(corrected[one] for one in corrected if one in kinds)],
