@@ -278,7 +278,7 @@ export async function prepareTraining(
             : detail(text);
         }),
         ...(await networkWarnings(configs, trainingFiles, sweep)).map(notice),
-        ...named.map(({ key, input }) => notice(`Including ${input.local} (${key})`)),
+        ...named.map(({ key, input }) => notice(`Including ${shownPath(input.local)} (${key})`)),
         ...(asked?.notes ?? []).map(notice),
         ...(runs === undefined ? [] : [notice(`Sweep of ${count(runs.length, "run")}`)]),
         // Without --resume, it is the configuration that has chosen the checkpoint.
