@@ -11,6 +11,7 @@ import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.t
 import { isCapable } from "../protocol/worker/capability.ts";
 import { claimedChange } from "./core/claim_reading.ts";
 import { isRecoverable } from "./core/deferred_flush.ts";
+import { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import {
@@ -25,7 +26,7 @@ import { type OperationParts, RunningOperation } from "./operations.ts";
 import { UnsavedRecord } from "./task_store.ts";
 
 /** What a keeper works with. */
-export interface KeeperParts extends Omit<OperationParts, "scheduler" | "push"> {
+export interface KeeperParts extends Omit<OperationParts, "scheduler" | "offers" | "push"> {
   /** Sends a message to a worker, if a link to it is open. */
   tell(worker: PeerId, tasks: readonly Task[]): void;
   /** Asks a worker for its records. */
@@ -44,6 +45,7 @@ export class Keeper {
   readonly #parts: KeeperParts;
   readonly #inputs: SchedulerInput[] = [];
   readonly #running = new Map<number, AbortController>();
+  readonly #offers = new OpenOffers();
   readonly #work = new Set<Promise<void>>();
   /** The claims of the last view that were found authentic. */
   #claims = new Set<string>();
@@ -160,6 +162,11 @@ export class Keeper {
     const told = Map.groupBy(effects.filter((one) => one.type === "tell"), ({ worker }) => worker);
     for (const [worker, all] of told) tell(worker, all.map(({ task }) => task));
     if (saved.length > 0) this.#parts.saved(saved);
+    for (const task of saved) {
+      for (const keeper of this.#offers.confirmedBy(task)) {
+        this.#parts.watch(task.info.id, { type: "handed_over", jobId: task.info.id, keeper });
+      }
+    }
     for (const effect of effects) {
       switch (effect.type) {
         case "save":
@@ -191,7 +198,12 @@ export class Keeper {
     const { task } = operation;
     const running = new AbortController();
     const { signal } = running;
-    const parts = { ...this.#parts, scheduler: this.scheduler, push: this.push.bind(this) };
+    const parts = {
+      ...this.#parts,
+      scheduler: this.scheduler,
+      offers: this.#offers,
+      push: this.push.bind(this),
+    };
     let outcome: Outcome = "done";
     this.#running.set(id, running);
     try {

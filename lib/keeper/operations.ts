@@ -41,6 +41,7 @@ import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { awaitsResend } from "./core/eviction_choice.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
+import type { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
 import { hasFiles } from "./core/run_copies.ts";
@@ -88,6 +89,7 @@ export interface OperationParts {
   /** This worker; undefined on a client. */
   readonly self: PeerId | undefined;
   readonly scheduler: TaskScheduler;
+  readonly offers: OpenOffers;
   readonly store: TaskStore;
   readonly sessions: SessionPool;
   readonly inputs: InputCheck;
@@ -551,16 +553,17 @@ export class RunningOperation {
   }
 
   async #replicate(to: PeerId, isRecordOnly: boolean): Promise<void> {
-    const { scheduler, store, sessions, push, watch } = this.#parts;
+    const { scheduler, store, sessions, offers, push, watch } = this.#parts;
     const id = this.#taskId;
     const hasFailed = taskState(this.#task) === "failed";
     const hasInputs = scheduler.get(id)?.hasInputs === true && !hasFailed && !isRecordOnly;
     const copy = hasInputs ? await this.#usableCopy() : await store.copy(id);
     if (copy === undefined) throw new Error("The task's order is missing");
-    let isAnnounced = false;
+    if (!hasFailed) offers.add(this.#task, to);
     const announce = () => {
-      if (!isAnnounced && !hasFailed) watch(id, { type: "handed_over", jobId: id, keeper: to });
-      isAnnounced = true;
+      if (offers.confirm(id, to) && !hasFailed) {
+        watch(id, { type: "handed_over", jobId: id, keeper: to });
+      }
     };
     using offer = this.#offerSignal(to, announce);
     try {

@@ -13,7 +13,7 @@ import { awaitsResend } from "../../lib/keeper/core/eviction_choice.ts";
 import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
 import { InputCheck } from "../../lib/keeper/input_check.ts";
 import { JobCopy } from "../../lib/keeper/job_copy.ts";
-import { Keeper } from "../../lib/keeper/keeper.ts";
+import { Keeper, type KeeperParts } from "../../lib/keeper/keeper.ts";
 import { SessionPool } from "../../lib/keeper/session_pool.ts";
 import { headerOf } from "../../lib/keeper/task_order.ts";
 import { TaskStore } from "../../lib/keeper/task_store.ts";
@@ -28,7 +28,7 @@ import { noise, write } from "../files/transfer/transfer_scene.ts";
 import { selfOf } from "../net/link/hello_self.ts";
 import { eventually, withFolder } from "../support/condition.ts";
 import { WORKER } from "../support/linked_peers.ts";
-import { INFO, keeper as seenKeeper, run, task } from "./core/tasks.ts";
+import { held, INFO, keeper as seenKeeper, run, task } from "./core/tasks.ts";
 import { keeperOptions, KeeperScene, specOf } from "./keeper_scene.ts";
 
 const ANN = selfOf("ann", "a", "client");
@@ -195,24 +195,29 @@ Deno.test("each job may exceed the limit with one ready task that only a keeper 
     deepEqual(exempt, [true, false, false, false]);
   }));
 
+function laptopIn(folder: string, parts: Partial<KeeperParts> = {}): Keeper {
+  return new Keeper({
+    self: undefined,
+    store: new TaskStore(folder, SILENT_LOG),
+    sessions: new SessionPool(keeperOptions(folder)),
+    inputs: new InputCheck(MountTable.none),
+    results: undefined,
+    log: SILENT_LOG,
+    workers: () => [],
+    queue: () => Promise.reject(new Error("No run may be queued")),
+    watch() {},
+    tell() {},
+    query() {},
+    saved() {},
+    ...parts,
+  });
+}
+
 Deno.test("an evicted task waits for a video that its owner has moved", () =>
   withFolder(async (folder) => {
     await storeBatch(folder);
     await Deno.rename(join(folder, "copies", id(1), "inputs", "video"), join(folder, "moved"));
-    const laptop = new Keeper({
-      self: undefined,
-      store: new TaskStore(folder, SILENT_LOG),
-      sessions: new SessionPool(keeperOptions(folder)),
-      inputs: new InputCheck(MountTable.none),
-      results: undefined,
-      log: SILENT_LOG,
-      workers: () => [],
-      queue: () => Promise.reject(new Error("No run may be queued")),
-      watch() {},
-      tell() {},
-      query() {},
-      saved() {},
-    });
+    const laptop = laptopIn(folder);
     await using _stop = { [Symbol.asyncDispose]: () => laptop.stop() };
     const waiting = task({ was_evicted: true }, { id: id(1), submitted_at_ms: Date.now() });
     laptop.see([seenKeeper("a")]);
@@ -220,4 +225,27 @@ Deno.test("an evicted task waits for a video that its owner has moved", () =>
     const record = () => laptop.scheduler.get(id(1))?.record;
     match(await eventually("the trouble", () => record()?.trouble?.reason), /Put it back/);
     equal(record()?.failure, undefined);
+  }));
+
+Deno.test("a handover is reported once, although the worker's answer was lost", () =>
+  withFolder(async (folder) => {
+    await storeBatch(folder);
+    const [worker, events, failed] = [seenKeeper("a"), [] as unknown[], Promise.withResolvers()];
+    const sessions = new SessionPool(keeperOptions(folder));
+    sessions.withLink = () => Promise.reject(new Error("The link has closed"));
+    const laptop = laptopIn(folder, {
+      sessions,
+      watch: (_id, event) => events.push(event),
+      refused: failed.resolve,
+    });
+    await using _stop = { [Symbol.asyncDispose]: () => laptop.stop() };
+    const waiting = task({}, { id: id(1), submitted_at_ms: Date.now() });
+    laptop.see([worker]);
+    laptop.push({ type: "task", task: waiting, hasInputs: true, isNew: true });
+    await failed.promise;
+    deepEqual(events, []);
+    for (const record of [{ holders: held("inputs", worker) }, { runs: [run(1)] }]) {
+      laptop.push({ type: "record_update", id: id(1), record, from: worker.peer_id });
+    }
+    deepEqual(events, [{ type: "handed_over", jobId: id(1), keeper: worker.peer_id }]);
   }));
