@@ -59,7 +59,7 @@ Deno.test({
       assert.match(name, /^animal\.pkg\.slp\.\d{6}_\d{6}\.predictions\.slp$/);
       const predictions = join(stage.folder, "predictions", name);
       assert.deepEqual((await listVideos(predictions)).map(({ files }) => files), [[file]]);
-      assert.ok(stderr.includes(`sleap label ${predictions}`), stderr);
+      assert.ok(stderr.includes(`sleap label ${join("predictions", name)}`), stderr);
 
       const opened = join(stage.folder, "opened");
       const bin = join(stage.folder, "bin");

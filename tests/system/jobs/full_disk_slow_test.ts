@@ -2,7 +2,6 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import type { Line } from "../../../lib/demo/lab/program.ts";
 import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { needsRoot } from "../../requirements.ts";
@@ -57,12 +56,8 @@ Deno.test(
       await using lab = new TransferLab(folder);
       await lab.start("sender", "auto");
       await lab.start("receiver", "auto");
+      await lab.of("receiver").say(JSON.stringify({ word: "fill", bytes: FILLER_BYTES }));
       const link = await lab.meet({ word: "meet" });
-      const hasBlock = ({ event, bytes }: Line) =>
-        event === "progress" && Number(bytes) >= BLOCK_BYTES;
-      await lab.of("receiver").line(hasBlock, "its first block", HANG_MS);
-      const filler = join(to, "filler");
-      await Deno.writeFile(filler, new Uint8Array(FILLER_BYTES));
       const full = await lab.ended("receiver", link, HANG_MS);
       equal(full["event"], "failed", "The file arrived before the disk was full");
       match(String(full["reason"]), /The disk for .*parts is full \(.* free\); free some space/);
@@ -71,7 +66,7 @@ Deno.test(
         /The disk for .* is full/,
       );
 
-      await Deno.remove(filler);
+      await Deno.remove(join(to, "filler"));
       const end = await lab.ended("receiver", await lab.meet({ word: "meet" }), HANG_MS);
       equal(end["event"], "done", String(end["reason"]));
       const kept = FILE_BYTES - Number(end["arrived"]);

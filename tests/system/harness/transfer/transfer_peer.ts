@@ -57,6 +57,8 @@ const wordSchema = z.discriminatedUnion("word", [
   z.object({ word: z.literal("copy"), port: z.int().positive().optional() }),
   z.object({ word: z.literal("signal"), signal: linkSignalSchema }),
   z.object({ word: z.literal("facts") }),
+  /** Write that many bytes to the file `filler` as soon as the next block has arrived. */
+  z.object({ word: z.literal("fill"), bytes: z.int().positive() }),
 ]);
 
 function say(event: string, info: Readonly<Record<string, unknown>> = {}): void {
@@ -72,6 +74,7 @@ const identity = temporaryIdentity();
 const manifest: Manifest | undefined = role === "sender" ? await describeFolder(folder) : undefined;
 let accept: (signal: LinkSignal) => void = () => {};
 let add: (path: LinkBackend) => void = () => {};
+let fillerBytes = 0;
 let port: DirectPort | undefined;
 
 /** Returns this process's peak memory in MB. */
@@ -134,6 +137,8 @@ function meet(id: LinkId, path: OnlyPath): void {
     // Printing a line for each credit would cost as much as the transfer.
     if (bytes - saidBytes < BLOCK_BYTES) return;
     saidBytes = bytes;
+    if (fillerBytes > 0) Deno.writeFileSync(join(folder, "filler"), new Uint8Array(fillerBytes));
+    fillerBytes = 0;
     say("progress", { link: id, bytes, bytes_max: bytesMax });
   };
   const link: PeerLink = new PeerLink(path === "webrtc" ? backend : withoutAnswers(backend), {
@@ -255,6 +260,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   switch (word.word) {
     case "meet":
       meet(word.link, word.path);
+      break;
+    case "fill":
+      fillerBytes = word.bytes;
       break;
     case "path":
       add(await openPath(word.place));
