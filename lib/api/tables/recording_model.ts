@@ -17,6 +17,8 @@ export interface RecordingModel {
 }
 
 /**
+ * Returns the model of each recording.
+ *
  * A job with `--after` records only the ID of its training. Its model is looked up in the study, so that
  * it has the same name as in the jobs that came after the download.
  */
@@ -56,11 +58,12 @@ async function weightsOf(
   folders: StudyFolders,
 ): Promise<RecordedModelFile[]> {
   const weights: RecordedModelFile[] = [];
-  for (const name of folders.list(models).folders) {
+  for (const name of [...folders.list(models).folders].sort()) {
     const record = await folders.provenance(join(models, name, PROVENANCE_NAME));
     const [task, path] = [taskOf(record), join(models, name, "best.ckpt")];
     const sha256 = downloadedDigest(record, path);
-    if (sha256 && task && (task === job || parentJobId(task) === job)) {
+    const isCopy = weights.some((one) => one.sha256 === sha256);
+    if (sha256 && !isCopy && task && (task === job || parentJobId(task) === job)) {
       weights.push({ path, sha256 });
     }
   }

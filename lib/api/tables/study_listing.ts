@@ -65,7 +65,7 @@ export function listRecordings(
     const problem = lostFile(resolve(home, own.predictions));
     listed.push({ name, video, state: undefined, file: undefined, problem, earlier: own });
   }
-  return listed.sort((one, other) => compareNames(one.name, other.name));
+  return sortedByName(listed);
 }
 
 /** Takes each recording's entry out of `unmatched`: by its predictions, or after a move by its video. */
@@ -129,9 +129,9 @@ function absenceOf({ kind, job }: UntrackedVideo): TableProblem {
 }
 
 /** Puts 2 before 10. A collator would take longer to create than the rest of an export with nothing to do. */
-function compareNames(one: string, other: string): number {
-  const [first = "", second = ""] = [one, other].map((name) =>
-    name.replace(/\d+/g, (digits) => digits.padStart(20, "0"))
-  );
-  return first < second ? -1 : Number(first > second);
+function sortedByName(listed: readonly ListedRecording[]): ListedRecording[] {
+  const padded = (name: string) => name.replace(/\d+/g, (digits) => digits.padStart(20, "0"));
+  return listed.map((recording) => ({ recording, key: padded(recording.name) }))
+    .sort((one, other) => one.key < other.key ? -1 : Number(one.key > other.key))
+    .map(({ recording }) => recording);
 }

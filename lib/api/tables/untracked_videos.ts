@@ -28,10 +28,18 @@ export interface UntrackedVideo {
 }
 
 /**
- * Why a task's results are not missed: another task has tracked its video, or the user has cancelled it,
- * or has removed its results from the study.
+ * Why a task's results are not missed: another task has tracked its video or a repaired version, or the
+ * user has cancelled it, or has removed its results from the study.
  */
 type Exemption = "tracked" | "cancelled" | "removed";
+
+/** What has become of a submitted video whose task has no results here. */
+interface SubmittedVideo extends Omit<UntrackedVideo, "kind"> {
+  readonly kind: UntrackedVideo["kind"] | Exemption;
+}
+
+/** How a study knows a submitted video: with the same content, or with other content in its place. */
+type VideoMatch = "same" | "replaced" | "none";
 
 /** Where a study is, and what it has. */
 export interface SurveyedStudy {
@@ -50,40 +58,41 @@ export async function findUntrackedVideos(
   warn: (warning: string) => void,
 ): Promise<UntrackedVideo[]> {
   const submitted = await amongSubmissions(study, store, warn);
-  const known = [
-    ...study.recordings.flatMap(({ video }) => [video.recorded, video.place ?? video.recorded]),
-    ...submitted.entries().flatMap(([path, one]) => one === "removed" ? [] : [path]),
-  ];
-  return [
-    ...submitted.values().filter((one) => typeof one === "object"),
-    ...await amongQualityTables(study, known),
-  ];
+  const known = submitted.flatMap(({ kind, video }) => kind === "removed" ? [] : video.recorded);
+  return [...submitted.filter(isMissed), ...await amongQualityTables(study, known)];
 }
 
-/** Returns what has become of each video whose latest task has no results here, by its path. */
+function isMissed(one: SubmittedVideo): one is UntrackedVideo {
+  return one.kind !== "tracked" && one.kind !== "cancelled" && one.kind !== "removed";
+}
+
+/** Returns the videos whose latest task has no results here. */
 async function amongSubmissions(
   { home, recordings }: SurveyedStudy,
   store: LocalStore,
   warn: (warning: string) => void,
-): Promise<Map<string, UntrackedVideo | Exemption>> {
+): Promise<SubmittedVideo[]> {
   const families = recordings.flatMap(({ state }) => state.families);
   const done = new Set(families.flatMap(({ tracking }) => taskOf(tracking) ?? []));
   const jobs = await incompleteJobs(home, done, store, warn);
-  const found = new Map<string, UntrackedVideo | Exemption>();
-  if (jobs.length === 0) return found;
-  const isTracked = trackedTest(recordings);
+  if (jobs.length === 0) return [];
+  const found = new Map<string, SubmittedVideo[]>();
+  const matchOf = videoMatcher(recordings);
   for (const job of jobs.sort((one, other) => other.submitted_at_ms - one.submitted_at_ms)) {
     for (const task of job.is_batch ? job.tasks : job.tasks.slice(-1)) {
+      if (done.has(task.id) || !isOfWholeVideo(job, task, home)) continue;
       const path = resolve(task.package);
-      if (done.has(task.id) || found.has(path) || !isOfWholeVideo(job, task, home)) continue;
       const { fingerprint } = task.request_facts?.inputs.files[0] ?? {};
-      const video = { recorded: path, place: path, fingerprint };
-      const kind = isTracked(video, job) ? "tracked" : await absenceOf(job, task, store);
-      const isExempt = kind === "tracked" || kind === "cancelled" || kind === "removed";
-      found.set(path, isExempt ? kind : { video, kind, job: job.job_id });
+      const later = found.get(path) ?? [];
+      if (later.some(({ video }) => video.fingerprint === fingerprint)) continue;
+      const match = matchOf({ recorded: path, place: path, fingerprint }, job);
+      const isReplaced = match === "replaced" || later.length > 0;
+      const video = { recorded: path, place: isReplaced ? undefined : path, fingerprint };
+      const kind = match === "same" ? "tracked" : await absenceOf(job, task, isReplaced, store);
+      found.set(path, [...later, { video, kind, job: job.job_id }]);
     }
   }
-  return found;
+  return [...found.values()].flat();
 }
 
 /** Returns the jobs that were to save more results in `home` than those of the tasks in `done`. */
@@ -115,16 +124,18 @@ async function incompleteJobs(
   return wanted.size === 0 ? [] : await store.submissions(warn, (id) => wanted.has(id));
 }
 
-/** Returns a test for whether a video of some job is among the recordings. */
-function trackedTest(
+/** Returns a function that looks for a video of some job among the recordings. */
+function videoMatcher(
   recordings: readonly StudyRecording[],
-): (video: TrackedVideo, job: Submission) => boolean {
+): (video: TrackedVideo, job: Submission) => VideoMatch {
   const withoutExtension = (path: string) => path.slice(0, path.length - extname(path).length);
   const [identities, contents] = [new Set<string | undefined>(), new Set<string | undefined>()];
+  const contentAt = new Map<string, string>();
   const trackedAtMs = new Map<string, number>();
   for (const { video, state } of recordings) {
     identities.add(video.place ?? video.fingerprint);
     contents.add(video.fingerprint);
+    if (video.place && video.fingerprint) contentAt.set(video.place, video.fingerprint);
     for (const { path } of state.files) identities.add(path);
     for (const { tracking } of state.families) {
       const input = tracking?.request.inputs.files[0];
@@ -135,13 +146,15 @@ function trackedTest(
       }
     }
   }
-  return ({ recorded: path, fingerprint = "" }, { submitted_at_ms }) => {
-    if (identities.has(path) || identities.has(fingerprint)) return true;
-    if (existsSync(path)) return false;
-    // It was renamed, or else repaired or converted. An earlier tracking at that path may be of another
-    // video, because cameras reuse their names.
-    return contents.has(fingerprint) ||
-      (trackedAtMs.get(withoutExtension(path)) ?? 0) > submitted_at_ms;
+  return ({ recorded: path, fingerprint }, { submitted_at_ms }) => {
+    if (fingerprint !== undefined && contentAt.has(path) && contentAt.get(path) !== fingerprint) {
+      return contents.has(fingerprint) ? "same" : "replaced";
+    }
+    if (identities.has(path) || identities.has(fingerprint ?? "")) return "same";
+    if (existsSync(path)) return "none";
+    if (contents.has(fingerprint ?? "")) return "same";
+    // An earlier tracking at that path may be of another video, because cameras reuse their names.
+    return (trackedAtMs.get(withoutExtension(path)) ?? 0) > submitted_at_ms ? "replaced" : "none";
   };
 }
 
@@ -159,43 +172,62 @@ function isOfWholeVideo({ is_batch }: Submission, task: SubmittedTask, home: str
 async function absenceOf(
   { is_batch }: Submission,
   task: SubmittedTask,
+  isReplaced: boolean,
   store: LocalStore,
-): Promise<UntrackedVideo["kind"] | Exemption> {
+): Promise<SubmittedVideo["kind"]> {
   const { state, download } = task.error === undefined
     ? await store.tasks.read(task.id)
     : { state: "failed", download: "none" } as const;
   if (state === "cancelled") return state;
   if (state === "queued" || state === "running" || download === "due") return "unfinished";
+  // Other content in a failed video's place is its repair. An expired result was of a sound video.
+  if (isReplaced && (state === "failed" || download !== "missing")) return "tracked";
   // A user who deletes the folder of a finished batch has given it up.
   if (is_batch && !existsSync(outputFolderOf(task))) return "removed";
   if (state === "failed") return state;
   return download === "missing" || is_batch && existsSync(task.package) ? "lost" : "removed";
 }
 
+/** @param submitted The videos that this computer's own jobs account for. */
 async function amongQualityTables(
-  { home, state }: SurveyedStudy,
-  known: readonly string[],
+  { home, state, recordings }: SurveyedStudy,
+  submitted: readonly string[],
 ): Promise<UntrackedVideo[]> {
-  const paths = new Set(known);
+  const pathsOf = ({ video }: StudyRecording) => [video.recorded, video.place ?? video.recorded];
+  const tracked = recordings.flatMap(pathsOf);
+  const paths = new Set([...tracked, ...submitted]);
   const found: UntrackedVideo[] = [];
-  let byName: Map<string, string[]> | undefined;
   for (const folder of state.search.foldersBelow(home)) {
     const table = join(folder, QUALITY_TABLE);
-    for (const typed of state.folders.has(table) ? await failedRows(table) : []) {
+    const rows = state.folders.has(table) ? await failedRows(table) : [];
+    if (rows.length === 0) continue;
+    const neighbours = recordings.filter((one) =>
+      one.state.files.some(({ path }) => isWithin(folder, path))
+    ).flatMap(pathsOf).map((path) => foreignPathOf(path).parts);
+    const isNear = (base: readonly string[]) =>
+      neighbours.some((parts) => base.every((part, at) => part === parts[at]));
+    for (const typed of rows) {
       const place = await state.search.locate({ path: typed }, folder);
       if (paths.has(place ?? typed) || /\.slp$/i.test(typed)) continue;
-      // Without the video, only the end of a path that was typed elsewhere can be compared.
-      const parts = foreignPathOf(typed).parts.filter((part) => part !== "..");
-      const namesakes = place ? [] : (byName ??= Map.groupBy(known, nameOf)).get(nameOf(typed));
-      if (namesakes?.some((one) => sharedTail(parts, foreignPathOf(one).parts) === parts.length)) {
-        continue;
-      }
+      // Without the video, only the end of a path that was typed elsewhere can be compared. A namesake
+      // from another day differs in its beginning from the other videos of this table.
+      const isKnown = place === undefined &&
+        (basesOf(typed, submitted).length > 0 || basesOf(typed, tracked).some(isNear));
+      if (isKnown) continue;
       paths.add(place ?? typed);
       const video = { recorded: typed, place, fingerprint: undefined };
       found.push({ video, kind: "failed", job: undefined });
     }
   }
   return found;
+}
+
+/** Returns the folders, split into their parts, from which `typed` would name one of `paths`. */
+function basesOf(typed: string, paths: readonly string[]): string[][] {
+  const [name, tail] = [nameOf(typed), foreignPathOf(typed).parts.filter((part) => part !== "..")];
+  return paths.filter((path) => path.endsWith(name)).map((path) => foreignPathOf(path).parts)
+    .filter((parts) => sharedTail(tail, parts) === tail.length)
+    .map((parts) => parts.slice(0, -tail.length));
 }
 
 async function failedRows(path: string): Promise<string[]> {

@@ -35,13 +35,13 @@ function sceneIn(folder: string) {
   const laptop = new Laptop(at("home"));
   Deno.mkdirSync(at("study/models"), { recursive: true });
 
-  /** Records a job on one video, whose content is `submitted`. */
+  /** Records a job on one video. */
   async function submit(
     video: string,
     history: keyof typeof HISTORIES,
-    { is_batch = true, submitted_at_ms = 1 } = {},
+    { is_batch = true, submitted_at_ms = 1, content = "submitted" } = {},
   ): Promise<JobId> {
-    const [job_id, path] = [newJobId(), write(at(video), "submitted")];
+    const [job_id, path] = [newJobId(), write(at(video), content)];
     const [id, output_folder] = [is_batch ? taskIdIn(job_id, 1) : job_id, at("study/new")];
     const input = { path, ...await digestFile(path), fingerprint: await fingerprintFile(path) };
     const request_facts = {
@@ -137,6 +137,32 @@ test("yesterday's video on a camera's card does not stand for today's", async (s
   await scene.submit("card/0001.mp4", "running", { submitted_at_ms: Date.now() + 1_000 });
   scene.remove("card");
   deepEqual((await scene.problems()).map((one) => one.split(" ").at(-1)), ["unfinished"]);
+});
+
+const REUSED = { running: ["unfinished"], expired: ["lost"], failed: [], downloaded: [] };
+
+for (const history of ["running", "expired", "failed", "downloaded"] as const) {
+  test(`today's video has the name of yesterday's, which is ${history}`, async (scene) => {
+    const kinds = async () => (await scene.problems()).map((one) => one.split(" ").at(-1));
+    await scene.submit("card/0001.mp4", history);
+    await scene.submit("card/0001.mp4", "cancelled", { submitted_at_ms: 2, content: "today" });
+    deepEqual(await kinds(), REUSED[history]);
+    await scene.track("card/0001.mp4", "today");
+    deepEqual(await kinds(), REUSED[history]);
+    scene.remove("card");
+    deepEqual(await kinds(), REUSED[history]);
+  });
+}
+
+test("a failed video that was typed without a folder is not its namesake", async (scene) => {
+  const { at, laptop } = scene;
+  await laptop.track(at("study/other/c"), "day 2", { videoPath: at("study/m1/day2/c.mp4") });
+  scene.listAsFailed("c.mp4");
+  scene.remove("study/m1/day2");
+  deepEqual(await scene.problems(), ["c failed"]);
+  await laptop.track(at("study/again/c"), "day 1", { videoPath: at("study/m1/day1/c.mp4") });
+  scene.remove("study/m1");
+  deepEqual(await scene.problems(), []);
 });
 
 test("a cancelled video is not missed because of its row in the quality table", async (scene) => {
