@@ -7,7 +7,7 @@ import { summarizeJob } from "../keeper/core/job_summary.ts";
 import { isFinished } from "../keeper/core/task_record.ts";
 import { type EndRequest, jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type TaskState } from "../protocol/job/task.ts";
-import { type JobDescription, parseJobOptions } from "../requests/job_description.ts";
+import { type JobDescription, parseJobOptions } from "../planning/job_description.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,

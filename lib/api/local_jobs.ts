@@ -1,8 +1,8 @@
 /** Reads this computer's job records, for commands that have no room or have not joined it. */
 
 import type { JobId } from "../base/id.ts";
-import type { RecordedStatus } from "../client/core/job_state.ts";
-import type { SavedResults } from "../client/job/result_folder.ts";
+import type { RecordedStatus } from "../remote/core/job_state.ts";
+import type { SavedResults } from "../remote/run/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";

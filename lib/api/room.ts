@@ -7,17 +7,17 @@ import { resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { UsageError } from "../base/usage_error.ts";
-import type { DryRun } from "../client/job/dry_run.ts";
-import type { ProgressWatcher } from "../client/job/event.ts";
-import type { FinishedRun } from "../client/job/following.ts";
-import type { JobRequest } from "../client/job/job_request.ts";
-import type { LiveEvent } from "../client/job/live_event.ts";
-import type { Session } from "../client/room/session.ts";
+import type { DryRun } from "../remote/run/dry_run.ts";
+import type { ProgressWatcher } from "../remote/run/event.ts";
+import type { FinishedRun } from "../remote/run/following.ts";
+import type { JobRequest } from "../remote/run/job_request.ts";
+import type { LiveEvent } from "../remote/run/live_event.ts";
+import type { Session } from "../remote/room/session.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import type { JobDescription } from "../requests/job_description.ts";
-import { type JobPlan, type PlanContext, planJob } from "../requests/job_plan.ts";
-import type { TrainingModels } from "../requests/training_models.ts";
+import type { JobDescription } from "../planning/job_description.ts";
+import { type JobPlan, type PlanContext, planJob } from "../planning/job_plan.ts";
+import type { TrainingModels } from "../planning/training_models.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import {
   type JobContext,
@@ -156,7 +156,7 @@ export class Room implements PublicRoom {
   };
 
   readonly writeConfig = async ({ folder, ...options }: WriteConfigOptions): Promise<string[]> => {
-    const { writeDefaultConfigs } = await import("../requests/config_export.ts");
+    const { writeDefaultConfigs } = await import("../planning/config_export.ts");
     // Checks the options as `train` does.
     describeJob({ ...options, kind: "train" });
     return await writeDefaultConfigs(options, resolve(folder));
@@ -308,7 +308,7 @@ export class Room implements PublicRoom {
       await tellKeeping(plan, keeper, this.options.signal);
     }
     await using prepared = await requestOfInput(plan, input, this.options, this.#settings.tell);
-    const { dryRun } = await import("../client/job/dry_run.ts");
+    const { dryRun } = await import("../remote/run/dry_run.ts");
     return await dryRun(prepared.request, { ...this.options, watch: () => {} });
   }
 

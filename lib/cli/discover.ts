@@ -5,9 +5,9 @@ import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
-import type { LinkedOptions } from "../client/room/linked_session.ts";
-import type { Discovery } from "../client/room/session.ts";
-import type { WorkerAnswer } from "../client/room/worker_request.ts";
+import type { LinkedOptions } from "../remote/room/linked_session.ts";
+import type { Discovery } from "../remote/room/session.ts";
+import type { WorkerAnswer } from "../remote/room/worker_request.ts";
 import { jsonText } from "../protocol/name/terminal_text.ts";
 import type { Filters } from "../protocol/worker/query.ts";
 import { defineCommand } from "./command/command.ts";
@@ -128,10 +128,10 @@ async function ask(
   options: LinkedOptions,
 ): Promise<Discovery | WorkerAnswer> {
   if (from === undefined) {
-    const { discoverWorkers } = await import("../client/room/discovery.ts");
+    const { discoverWorkers } = await import("../remote/room/discovery.ts");
     return await discoverWorkers(options.room, filters, options);
   }
-  const { askWorker } = await import("../client/room/worker_request.ts");
+  const { askWorker } = await import("../remote/room/worker_request.ts");
   return await askWorker(from, filters, options);
 }
 

@@ -4,7 +4,7 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
-import type { Finding } from "../client/doctor/finding.ts";
+import type { Finding } from "../doctor/finding.ts";
 import { cleanText, jsonText, paint, wrapText } from "../protocol/name/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_session.ts";
@@ -38,8 +38,8 @@ export const doctorCommand = defineCommand({
   exits: WORKER_EXITS,
   parser,
   async run(flags, io) {
-    const { diagnose } = await import("../client/doctor/diagnosis.ts");
-    const { checkVirtualMemory } = await import("../client/doctor/memory_check.ts");
+    const { diagnose } = await import("../doctor/diagnosis.ts");
+    const { checkVirtualMemory } = await import("../doctor/memory_check.ts");
     const { readProcFile } = await import("../os/platform/proc_file.ts");
     const show = (finding: Finding) =>
       flags.json ? io.out(jsonText(findingJson(finding))) : printFinding(finding, io);

@@ -36,7 +36,7 @@ export const extendRoomCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
   async run(flags, io) {
-    const { extendRoom } = await import("../client/room/room_api.ts");
+    const { extendRoom } = await import("../remote/room/room_api.ts");
     const bySeconds = requireRoomSeconds("--by", flags.by);
     const room = await memberAccess(flags, io, { usesSecret: false });
     const extended = await extendRoom(room, { bySeconds, signal: io.interruption() });

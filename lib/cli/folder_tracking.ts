@@ -8,7 +8,7 @@ import { count } from "../base/text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
-import type { JobDescription } from "../requests/job_description.ts";
+import type { JobDescription } from "../planning/job_description.ts";
 import { ConfigError } from "../settings/setting.ts";
 import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts";
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";

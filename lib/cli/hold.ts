@@ -50,7 +50,7 @@ export const holdCommand = defineCommand({
   parser,
   async run(flags, io) {
     const hold = { untilMs: untilMsOf(flags, Date.now()), is_forced: flags.force };
-    const { holdWorker } = await import("../client/record/room_ledger.ts");
+    const { holdWorker } = await import("../remote/record/room_ledger.ts");
     const room = await (flags.force ? ownedRoomAccess : roomAccess)(flags, io);
     const { person, worker } = await withRoomLinks(
       room,

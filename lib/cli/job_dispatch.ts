@@ -1,6 +1,6 @@
 /** Submits a job and follows or detaches it, for `train`, `track`, `run` and `rerun`. */
 
-import type { JobDescription } from "../requests/job_description.ts";
+import type { JobDescription } from "../planning/job_description.ts";
 import { Detachment } from "./job/detachment.ts";
 import { planContext, sendPlanned, type SubmissionFlags } from "./job/job_submission.ts";
 import type { Io } from "./terminal/io.ts";
@@ -16,7 +16,7 @@ export async function sendJob(
   flags: SubmissionFlags,
   io: Io,
 ): Promise<number> {
-  const { planJob } = await import("../requests/job_plan.ts");
+  const { planJob } = await import("../planning/job_plan.ts");
   await using plan = await planJob(description, await planContext(flags, io));
   const shown = {
     ...flags,

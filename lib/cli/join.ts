@@ -44,7 +44,7 @@ export const joinCommand = defineCommand({
       "../settings/config.ts"
     );
     const { loadIdentity } = await import("../settings/credentials.ts");
-    const { Session } = await import("../client/room/session.ts");
+    const { Session } = await import("../remote/room/session.ts");
     const { personOf } = await import("../protocol/member/person.ts");
     const { roomJson, roomLabel, savedRooms, selectRoom } = await import("./room/saved_room.ts");
     const config = await loadConfig({ ...serverLayer(flags), invite: text }, io.env, io.err);

@@ -6,7 +6,7 @@ import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
-import type { LedgerReading } from "../client/record/room_ledger.ts";
+import type { LedgerReading } from "../remote/record/room_ledger.ts";
 import { allowanceOf, limitsIn, spentBy } from "../mesh/ledger/allowance.ts";
 import { spansByPerson } from "../mesh/ledger/usage.ts";
 import { parseMemberName } from "../protocol/given_name.ts";
@@ -135,7 +135,7 @@ export function changedLimits(
 }
 
 async function change(flags: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
-  const { changeLimits } = await import("../client/record/room_ledger.ts");
+  const { changeLimits } = await import("../remote/record/room_ledger.ts");
   const { installationFolder } = await import("../settings/config.ts");
   const home = installationFolder(io.env);
   const changed = (limits: LimitsRecord) => changedLimits(limits, flags);

@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { count } from "../base/text/amount.ts";
-import type { FinishedRun } from "../client/job/following.ts";
+import type { FinishedRun } from "../remote/run/following.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";

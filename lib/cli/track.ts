@@ -10,7 +10,7 @@ import { path } from "@optique/run/valueparser";
 import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
-import type { JobDescription } from "../requests/job_description.ts";
+import type { JobDescription } from "../planning/job_description.ts";
 import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";

@@ -127,7 +127,7 @@ const train = withLegacy<Flags>(
 
 async function saveConfigs(folder: string, flags: Flags, io: Io): Promise<number> {
   if (flags.dryRun) throw new UsageError("--write-config submits nothing. Remove --dry-run.");
-  const { writeDefaultConfigs } = await import("../requests/config_export.ts");
+  const { writeDefaultConfigs } = await import("../planning/config_export.ts");
   const configs = await writeDefaultConfigs(flags, folder);
   const words = [
     ...[flags.file, ...flags.moreFiles],

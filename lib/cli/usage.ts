@@ -7,7 +7,7 @@ import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { count } from "../base/text/amount.ts";
 import { HOUR_MS } from "../base/time.ts";
-import { weekStarts } from "../client/record/week.ts";
+import { weekStarts } from "../remote/record/week.ts";
 import { WEEKS_KEPT } from "../mesh/ledger/ledger.ts";
 import { type PersonUsage, sumOver, usageByPerson } from "../mesh/ledger/usage.ts";
 import { jsonText } from "../protocol/name/terminal_text.ts";

@@ -193,7 +193,7 @@ export async function serveRoom(
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
     const listWorkers = existingRoom && (async () => {
-      const { discoverWorkers } = await import("../client/room/discovery.ts");
+      const { discoverWorkers } = await import("../remote/room/discovery.ts");
       const options = { identity, log, signal: io.interruption() };
       return (await discoverWorkers(existingRoom, {}, options)).list.workers;
     });

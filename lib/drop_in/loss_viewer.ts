@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import type { Log } from "../base/log.ts";
-import type { LiveEvent } from "../client/job/live_event.ts";
+import type { LiveEvent } from "../remote/run/live_event.ts";
 import { isOver } from "../protocol/link/job_message.ts";
 import { decodeJson } from "../protocol/name/decode.ts";
 import { ZmqSocket } from "./zmq_socket.ts";

@@ -4,10 +4,10 @@
  */
 
 import { UsageError } from "../base/usage_error.ts";
-import { RUN_LOCALLY } from "../requests/click_line.ts";
-import { asUsageError } from "../requests/input_option.ts";
-import type { TrackingOptions } from "../requests/tracking_request.ts";
-import { modelFilesOf } from "../requests/training_models.ts";
+import { RUN_LOCALLY } from "../planning/click_line.ts";
+import { asUsageError } from "../planning/input_option.ts";
+import type { TrackingOptions } from "../planning/tracking_request.ts";
+import { modelFilesOf } from "../planning/training_models.ts";
 import { readModelOutput, selectModels } from "../sleap/labels/model_folder.ts";
 import { enabledAmong } from "../sleap/runner/option_group.ts";
 import { predictionCall } from "./predict_call.ts";

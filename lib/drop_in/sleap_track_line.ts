@@ -5,9 +5,9 @@
 
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { type ClickLine, readClickLine } from "../requests/click_line.ts";
-import { readPredictLine } from "../requests/predict_line.ts";
-import type { TrackingOptions } from "../requests/tracking_request.ts";
+import { type ClickLine, readClickLine } from "../planning/click_line.ts";
+import { readPredictLine } from "../planning/predict_line.ts";
+import type { TrackingOptions } from "../planning/tracking_request.ts";
 import type { FlagSpelling } from "../sleap/runner/option_group.ts";
 
 /**

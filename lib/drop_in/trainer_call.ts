@@ -2,8 +2,8 @@
 
 import type { PathMap } from "../protocol/job/mount.ts";
 import type { EndRequest } from "../protocol/job/run.ts";
-import type { PreparedJob } from "../requests/input_option.ts";
-import type { ResultPlace } from "../requests/result_place.ts";
+import type { PreparedJob } from "../planning/input_option.ts";
+import type { ResultPlace } from "../planning/result_place.ts";
 import type { ViewerPorts } from "./loss_viewer.ts";
 
 /** One invocation of sleap-nn. */

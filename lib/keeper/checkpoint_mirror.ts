@@ -1,7 +1,7 @@
 /** Keeps the checkpoints in a job's copy up to date with its run. */
 
 import { addMs, FAR_PAST, msBetween } from "../base/time.ts";
-import type { ProvenJob, RunProgress, WorkerClient } from "../client/room/worker_client.ts";
+import type { ProvenJob, RunProgress, WorkerClient } from "../remote/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
 import { withinOr } from "../os/deadline.ts";
 import { removeTree } from "../os/folder_content.ts";

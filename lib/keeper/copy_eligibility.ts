@@ -4,9 +4,9 @@ import {
   EligibilityCheck,
   type EligibilityOptions,
   refusalBy,
-} from "../client/job/eligibility_check.ts";
-import { withExpectedInputs } from "../client/job/job_request.ts";
-import type { WorkerReach } from "../client/room/worker_client.ts";
+} from "../remote/run/eligibility_check.ts";
+import { withExpectedInputs } from "../remote/run/job_request.ts";
+import type { WorkerReach } from "../remote/room/worker_client.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { outdatedWorker } from "./run_start.ts";

@@ -1,8 +1,8 @@
 /** Finds workers for a run that needs no GPU. The room's queue is for GPUs, so it does not wait there. */
 
 import type { PeerId } from "../base/id.ts";
-import type { QueuedRun } from "../client/job/queue_place.ts";
-import { eligibleWorkers } from "../client/job/queue_status.ts";
+import type { QueuedRun } from "../remote/run/queue_place.ts";
+import { eligibleWorkers } from "../remote/run/queue_status.ts";
 import { isPool } from "../protocol/worker/pool.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import { cpuJobsOf } from "../protocol/worker/slots.ts";

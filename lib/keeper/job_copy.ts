@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { Sha256 } from "../base/id.ts";
 import { msBetween } from "../base/time.ts";
-import type { SentInputs } from "../client/job/worker_session.ts";
+import type { SentInputs } from "../remote/run/worker_session.ts";
 import { PROCESS_START, systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { infoIfPresent, namesIn, namesInSync, removeTree } from "../os/folder_content.ts";

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import { RefusedByWorkers } from "../client/job/refusal.ts";
-import { TaskRefused } from "../client/room/worker_client.ts";
+import { RefusedByWorkers } from "../remote/run/refusal.ts";
+import { TaskRefused } from "../remote/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";

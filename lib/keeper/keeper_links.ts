@@ -2,7 +2,7 @@
 
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
+import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
 import {

@@ -2,8 +2,8 @@
 
 import type { JobId, LinkId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import type { QueuedRun } from "../client/job/queue_place.ts";
-import { holderOf } from "../client/job/queue_status.ts";
+import type { QueuedRun } from "../remote/run/queue_place.ts";
+import { holderOf } from "../remote/run/queue_status.ts";
 import { newLinkId } from "../os/random_ids.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";

@@ -9,7 +9,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
-import { isUnfetched, JobRecords } from "../client/job/job_records.ts";
+import { isUnfetched, JobRecords } from "../remote/run/job_records.ts";
 import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
 import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
 import { CACHE_FOLDER } from "../files/stamped_cache.ts";

@@ -5,9 +5,9 @@
 
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { Session } from "../client/room/session.ts";
-import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
-import type { WorkerLinkOptions } from "../client/room/worker_link.ts";
+import { Session } from "../remote/room/session.ts";
+import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
+import type { WorkerLinkOptions } from "../remote/room/worker_link.ts";
 import type { LinkBackend } from "../net/link/lifecycle/link.ts";
 
 /** Until an idle session is closed. Higher: it takes a client's place in the room for longer. */

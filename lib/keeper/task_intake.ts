@@ -6,7 +6,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { DiskFailure, Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { ANSWER_MS } from "../client/core/client_timing.ts";
+import { ANSWER_MS } from "../remote/core/client_timing.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { FileCache } from "../files/transfer/file_cache.ts";

@@ -1,7 +1,7 @@
 /** Derives a task's description from its signed order, and a run's end from its verdict. */
 
 import type { RoomId, Sha256 } from "../base/id.ts";
-import { needsOf } from "../client/job/worker_choice.ts";
+import { needsOf } from "../remote/run/worker_choice.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { sha256OfBytes } from "../files/transfer/file_digest.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";

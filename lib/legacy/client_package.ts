@@ -10,8 +10,8 @@ import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
-import { readConfig } from "../requests/config_option.ts";
-import type { PreparedJob } from "../requests/input_option.ts";
+import { readConfig } from "../planning/config_option.ts";
+import type { PreparedJob } from "../planning/input_option.ts";
 import { readYaml } from "../sleap/config/yaml_text.ts";
 import { MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 

@@ -8,7 +8,7 @@ import { within } from "../os/deadline.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { randomName } from "../os/random_ids.ts";
-import type { PreparedJob } from "../requests/input_option.ts";
+import type { PreparedJob } from "../planning/input_option.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import { unpackZip } from "../sleap/labels/archive/unpacking.ts";
 import { ForeignResults } from "../sleap/labels/foreign_results.ts";

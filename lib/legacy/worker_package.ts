@@ -2,7 +2,7 @@
 
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
-import type { PreparedJob } from "../requests/input_option.ts";
+import type { PreparedJob } from "../planning/input_option.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";
 import type { RunnerPaths } from "../sleap/runner/runner_command.ts";

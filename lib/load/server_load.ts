@@ -7,7 +7,7 @@ import { ROOMS_PER_OWNER_MAX } from "../base/limits.ts";
 import type { Log } from "../base/log.ts";
 import { pick } from "../base/random.ts";
 import { addMs, msBetween, SECOND_MS } from "../base/time.ts";
-import { createRoom, signIn } from "../client/room/room_api.ts";
+import { createRoom, signIn } from "../remote/room/room_api.ts";
 import { requestServer } from "../net/paths/server_connection.ts";
 import type { RoomCredentials } from "../net/room/server_api_call.ts";
 import { systemClock } from "../os/clock.ts";

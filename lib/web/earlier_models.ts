@@ -5,7 +5,7 @@ import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { addMs, FAR_FUTURE, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
-import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
+import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
 import { systemClock } from "../os/clock.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 

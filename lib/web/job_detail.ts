@@ -7,7 +7,7 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
-import { parseJobOptions } from "../requests/job_description.ts";
+import { parseJobOptions } from "../planning/job_description.ts";
 import { isTraining } from "./model_progress.ts";
 import type { PageAction, PageDetail, ResultSource } from "./page/job_model.ts";
 import { pageJobsOf } from "./page_jobs.ts";

@@ -5,7 +5,7 @@ import { videoTitle } from "../api/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
-import { readModelQuality } from "../requests/model_quality.ts";
+import { readModelQuality } from "../planning/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";

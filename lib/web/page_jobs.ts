@@ -11,7 +11,7 @@ import {
 import type { JobId, PeerId } from "../base/id.ts";
 import { share } from "../base/text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
-import type { WantedRun } from "../client/monitor/room_monitor.ts";
+import type { WantedRun } from "../remote/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";

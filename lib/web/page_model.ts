@@ -3,11 +3,11 @@
 import { isAvailable, onlineGpus } from "../api/view/room_gpus.ts";
 import { isJobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { groupedSentences } from "../client/job/message_groups.ts";
-import { type QueueStatus, queueStatusOf } from "../client/job/queue_status.ts";
-import { weekStarts } from "../client/record/week.ts";
-import { freeTimeText } from "../client/room/free_time_text.ts";
-import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
+import { groupedSentences } from "../remote/run/message_groups.ts";
+import { type QueueStatus, queueStatusOf } from "../remote/run/queue_status.ts";
+import { weekStarts } from "../remote/record/week.ts";
+import { freeTimeText } from "../remote/room/free_time_text.ts";
+import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
 import { usageByPerson } from "../mesh/ledger/usage.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";

@@ -1,8 +1,8 @@
 /** Converts workers, their GPUs and their links for the page. */
 
 import type { PeerId } from "../base/id.ts";
-import type { LinkRates } from "../client/room/link_rates.ts";
-import type { MonitoredRoom, ProbedWorker } from "../client/monitor/room_monitor.ts";
+import type { LinkRates } from "../remote/room/link_rates.ts";
+import type { MonitoredRoom, ProbedWorker } from "../remote/monitor/room_monitor.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";
 import { isCapable } from "../protocol/worker/capability.ts";

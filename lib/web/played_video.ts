@@ -2,7 +2,7 @@
 
 import { dirname, extname, resolve } from "node:path";
 import type { SubmittedTask } from "../api/view/submission_record.ts";
-import type { FileGroup } from "../client/job/provenance.ts";
+import type { FileGroup } from "../remote/run/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";

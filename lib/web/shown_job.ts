@@ -3,7 +3,7 @@
 import type { StudyStep } from "../api/study/study_jobs.ts";
 import { type JobView, taskAsJob, type TaskView } from "../api/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import type { MonitoredRoom } from "../client/monitor/room_monitor.ts";
+import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
 

@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { shortestRoundTripMs } from "../client/room/round_trip.ts";
-import { Session } from "../client/room/session.ts";
-import { WorkerClient, type WorkerReach } from "../client/room/worker_client.ts";
+import { shortestRoundTripMs } from "../remote/room/round_trip.ts";
+import { Session } from "../remote/room/session.ts";
+import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import { chooseSources, type FileSource, GATHER_BYTES_MIN } from "../files/core/source_choice.ts";
 import { measureLeftovers, setAside } from "../files/transfer/file_destination.ts";
 import type { SeenWorker } from "../keeper/core/presence.ts";

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { Session, type SessionOptions } from "../../lib/client/room/session.ts";
+import { Session, type SessionOptions } from "../../lib/remote/room/session.ts";
 import { KnownRoomFile } from "../../lib/net/room/known_room.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";

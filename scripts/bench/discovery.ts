@@ -3,10 +3,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { fetchWorkers } from "../../lib/client/room/room_api.ts";
-import { RoomWatch } from "../../lib/client/room/room_watch.ts";
-import { Session } from "../../lib/client/room/session.ts";
-import { WorkerClient } from "../../lib/client/room/worker_client.ts";
+import { fetchWorkers } from "../../lib/remote/room/room_api.ts";
+import { RoomWatch } from "../../lib/remote/room/room_watch.ts";
+import { Session } from "../../lib/remote/room/session.ts";
+import { WorkerClient } from "../../lib/remote/room/worker_client.ts";
 import type { Lab } from "../../lib/demo/lab/lab.ts";
 import { selectBackend } from "../../lib/net/link/webrtc/backend.ts";
 import { rtcChoiceSchema } from "../../lib/settings/config.ts";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import { shardParts } from "../../lib/requests/video_shards.ts";
+import { shardParts } from "../../lib/planning/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";

@@ -45,11 +45,10 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     local: ["view"],
     view: [],
   },
-  "lib/client": {
+  "lib/remote": {
     monitor: ["record", "room"],
-    doctor: ["room"],
     record: ["room"],
-    job: ["room", "core"],
+    run: ["room", "core"],
     room: ["core"],
     core: [],
   },

@@ -14,19 +14,19 @@ const INTERNALS = [
   "lib/api/connection/",
   "lib/api/local/",
   "lib/keeper/",
-  "lib/client/job/",
+  "lib/remote/run/",
 ];
 
 /** Exceptions in those folders that do not act on jobs: rules, wording and local file formats. */
 const PASSIVE = [
   "lib/keeper/core/",
   "lib/keeper/disk_usage.ts",
-  "lib/client/job/provenance.ts",
-  "lib/client/job/queue_status.ts",
-  "lib/client/job/refusal.ts",
-  "lib/client/job/request_info.ts",
-  "lib/client/job/result_layout.ts",
-  "lib/client/job/message_groups.ts",
+  "lib/remote/run/provenance.ts",
+  "lib/remote/run/queue_status.ts",
+  "lib/remote/run/refusal.ts",
+  "lib/remote/run/request_info.ts",
+  "lib/remote/run/result_layout.ts",
+  "lib/remote/run/message_groups.ts",
 ];
 
 function isTypeOnly(node: Deno.lint.Node): boolean {

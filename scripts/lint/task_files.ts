@@ -9,12 +9,12 @@ const USERS: Readonly<Record<string, readonly string[]>> = {
   // Keepers write the journals, and prune them.
   TaskStore: ["lib/keeper/"],
   // A run's record is written while the run is followed, and pruned with the journals.
-  JobRecords: ["lib/client/job/", "lib/api/follow/task_driver.ts", "lib/keeper/retention_pass.ts"],
+  JobRecords: ["lib/remote/run/", "lib/api/follow/task_driver.ts", "lib/keeper/retention_pass.ts"],
   // A download creates and removes its staging folder.
-  stagingFolder: ["lib/client/job/result_folder.ts"],
+  stagingFolder: ["lib/remote/run/result_folder.ts"],
   // These read what a result was made from, and not whether a task has finished.
   readProvenance: [
-    "lib/client/job/provenance.ts",
+    "lib/remote/run/provenance.ts",
     "lib/api/review/prediction_origin.ts",
     "lib/api/study/",
     "lib/api/watch/saved_recordings.ts",

@@ -9,8 +9,8 @@ import {
   trainerForShards,
 } from "../../lib/api/submit/common_trainer.ts";
 import { workersWithFitTrainer } from "../../lib/api/submit/task_placement.ts";
-import { keepTrainer, preferredFirst } from "../../lib/client/job/trainer_preference.ts";
-import { needsOf } from "../../lib/client/job/worker_choice.ts";
+import { keepTrainer, preferredFirst } from "../../lib/remote/run/trainer_preference.ts";
+import { needsOf } from "../../lib/remote/run/worker_choice.ts";
 import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import { type WorkerView, workerViewSchema } from "../../lib/protocol/worker/worker.ts";
 import { trainerProperties } from "../../lib/sleap/runner/trainer_info.ts";

@@ -7,12 +7,12 @@ import { deepEqual, match } from "node:assert/strict";
 import { join } from "node:path";
 import { Room } from "../../lib/api/room.ts";
 import { SeededRandom } from "../../lib/base/random.ts";
-import type { LiveEvent } from "../../lib/client/job/live_event.ts";
+import type { LiveEvent } from "../../lib/remote/run/live_event.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
 import { encodePicture } from "../../lib/sleap/labels/training_package/picture.ts";
-import { attachOptionsOf } from "../client/job/job_lab.ts";
-import { test, WAITS, WRITES } from "../client/job/submission_scene.ts";
+import { attachOptionsOf } from "../remote/run/job_lab.ts";
+import { test, WAITS, WRITES } from "../remote/run/submission_scene.ts";
 
 const state = (previews: number[], ...batches: [epoch: number, batch: number][]) => {
   const losses = batches.map(([epoch, batch]) => ({ epoch, batch, loss: 0.5 }));

@@ -6,8 +6,8 @@ import type { FollowOptions } from "../../lib/api/follow/following.ts";
 import { Room } from "../../lib/api/room.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
-import { attachOptionsOf, fetchResults, submit } from "../client/job/job_lab.ts";
-import { test, WRITES } from "../client/job/submission_scene.ts";
+import { attachOptionsOf, fetchResults, submit } from "../remote/run/job_lab.ts";
+import { test, WRITES } from "../remote/run/submission_scene.ts";
 import { fixture } from "../fixtures/fixture.ts";
 
 const TRAINER = `${WRITES}

@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
-import { fetchWorkers } from "../../lib/client/room/room_api.ts";
+import { fetchWorkers } from "../../lib/remote/room/room_api.ts";
 import { decodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { startSignaling } from "../../signaling/server.ts";

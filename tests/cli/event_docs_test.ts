@@ -2,7 +2,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import type { VideoEvent } from "../../lib/api/view/job_event.ts";
-import type { SubmissionEvent } from "../../lib/client/job/event.ts";
+import type { SubmissionEvent } from "../../lib/remote/run/event.ts";
 
 /** The events of a submission. The type makes the compiler report a missing one. */
 const SUBMISSION: Readonly<Record<SubmissionEvent["type"], true>> = {

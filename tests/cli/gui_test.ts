@@ -10,13 +10,13 @@ import { instant } from "../../lib/base/time.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
 import { guiStatus } from "../../lib/cli/drop_in/gui_channel.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../lib/cli/view/job_progress.ts";
-import type { SubmissionEvent } from "../../lib/client/job/event.ts";
+import type { SubmissionEvent } from "../../lib/remote/run/event.ts";
 import { findSleapPython, writeGuiProgram } from "../../lib/drop_in/gui_launcher.ts";
 import { GRAMMAR } from "../../lib/drop_in/train_call.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 import { selfCommand } from "../../lib/os/self_command.ts";
-import { readClickLine } from "../../lib/requests/click_line.ts";
-import { readPredictLine } from "../../lib/requests/predict_line.ts";
+import { readClickLine } from "../../lib/planning/click_line.ts";
+import { readPredictLine } from "../../lib/planning/predict_line.ts";
 import { lacks } from "../requirements.ts";
 import { fakeIo } from "./fake_io.ts";
 

@@ -4,8 +4,8 @@ import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { enter } from "../../lib/cli/dispatch.ts";
 import { forgottenLines } from "../../lib/cli/room/forget.ts";
 import { missingHint } from "../../lib/cli/view/missing_worker.ts";
-import { goneWorker } from "../../lib/client/room/gone_workers.ts";
-import { list, view } from "../client/job/waiting_room.ts";
+import { goneWorker } from "../../lib/remote/room/gone_workers.ts";
+import { list, view } from "../remote/run/waiting_room.ts";
 import { peer } from "../mesh/peers.ts";
 import { fakeIo } from "./fake_io.ts";
 

@@ -25,11 +25,11 @@ import { workerLines } from "../../lib/cli/view/worker_table.ts";
 import { topLines } from "../../lib/cli/watch/top_display.ts";
 import { topJson } from "../../lib/cli/watch/top_view.ts";
 import { watchUpdateJson, watchUpdateLine } from "../../lib/cli/watch/watch_display.ts";
-import type { SubmissionEvent } from "../../lib/client/job/event.ts";
-import type { QueueStatus } from "../../lib/client/job/queue_status.ts";
+import type { SubmissionEvent } from "../../lib/remote/run/event.ts";
+import type { QueueStatus } from "../../lib/remote/run/queue_status.ts";
 import { jsonText } from "../../lib/protocol/name/terminal_text.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
-import { list, waiting } from "../client/job/waiting_room.ts";
+import { list, waiting } from "../remote/run/waiting_room.ts";
 import { fakeIo } from "./fake_io.ts";
 import { fullRoom } from "./watch/top_stage.ts";
 

@@ -4,7 +4,7 @@ import { equal, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { enter } from "../../lib/cli/dispatch.ts";
-import { createRoom } from "../../lib/client/room/room_api.ts";
+import { createRoom } from "../../lib/remote/room/room_api.ts";
 import { eventually } from "../signaling/lab_peer.ts";
 import { fakeIo } from "./fake_io.ts";
 

@@ -6,12 +6,12 @@ import { parse } from "@optique/core/parser";
 import { planContext } from "../../lib/cli/job/job_submission.ts";
 import { describeTracking, trackParser } from "../../lib/cli/track.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
-import { planFolders, planJob } from "../../lib/requests/job_plan.ts";
-import { checkOptions } from "../../lib/requests/option_check.ts";
-import { studyOf } from "../../lib/requests/study.ts";
-import { expectedModels } from "../../lib/requests/training_models.ts";
-import { shardParts } from "../../lib/requests/video_shards.ts";
-import { configOf, isUsageError, samplePackage } from "../requests/request_scene.ts";
+import { planFolders, planJob } from "../../lib/planning/job_plan.ts";
+import { checkOptions } from "../../lib/planning/option_check.ts";
+import { studyOf } from "../../lib/planning/study.ts";
+import { expectedModels } from "../../lib/planning/training_models.ts";
+import { shardParts } from "../../lib/planning/video_shards.ts";
+import { configOf, isUsageError, samplePackage } from "../planning/request_scene.ts";
 import { withFolder } from "../support/condition.ts";
 import { fakeIo } from "./fake_io.ts";
 

@@ -11,8 +11,8 @@ import { standInName } from "../../lib/cli/dispatch.ts";
 import { separateOptions } from "../../lib/cli/service.ts";
 import { readSleapTrackLine } from "../../lib/drop_in/sleap_track_line.ts";
 import { GRAMMAR as TRAIN } from "../../lib/drop_in/train_call.ts";
-import { readClickLine } from "../../lib/requests/click_line.ts";
-import { readPredictLine } from "../../lib/requests/predict_line.ts";
+import { readClickLine } from "../../lib/planning/click_line.ts";
+import { readPredictLine } from "../../lib/planning/predict_line.ts";
 import { consoleExamples, type Page, parsePage, shellCommands } from "./markdown.ts";
 import { PAGES } from "./pages.ts";
 

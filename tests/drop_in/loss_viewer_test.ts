@@ -4,7 +4,7 @@ import { deepEqual, ok } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { LossMessages, LossViewer } from "../../lib/drop_in/loss_viewer.ts";
-import type { LiveEvent } from "../../lib/client/job/live_event.ts";
+import type { LiveEvent } from "../../lib/remote/run/live_event.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
 
 function hello(type: string, more = ""): Buffer {

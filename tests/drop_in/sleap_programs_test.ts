@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join, relative } from "node:path";
 import { enter, standInName } from "../../lib/cli/dispatch.ts";
-import { placeOfResult } from "../../lib/client/job/result_layout.ts";
+import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
 import { sleapTrackCall } from "../../lib/drop_in/sleap_track_call.ts";
 import { sleapTrainCall } from "../../lib/drop_in/sleap_train_call.ts";
 import { readYaml } from "../../lib/sleap/config/yaml_text.ts";
@@ -11,7 +11,7 @@ import { predictionOptionArgs } from "../../lib/sleap/runner/sleap_nn_command.ts
 import { trackingSchema, trainingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { fakeIo } from "../cli/fake_io.ts";
 import { fixture } from "../fixtures/fixture.ts";
-import { configOf, samplePackage } from "../requests/request_scene.ts";
+import { configOf, samplePackage } from "../planning/request_scene.ts";
 import { withFolder } from "../support/condition.ts";
 
 const OKS = "--features keypoints --scoring_method oks";

@@ -5,8 +5,8 @@ import { readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { enter, standInName } from "../../lib/cli/dispatch.ts";
-import { ResultFolder } from "../../lib/client/job/result_folder.ts";
-import { placeOfResult } from "../../lib/client/job/result_layout.ts";
+import { ResultFolder } from "../../lib/remote/run/result_folder.ts";
+import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
 import { predictCall } from "../../lib/drop_in/predict_call.ts";
 import { PreviewFolder } from "../../lib/drop_in/preview_folder.ts";
 import { trainCall } from "../../lib/drop_in/train_call.ts";
@@ -17,7 +17,7 @@ import { predictionOptionArgs } from "../../lib/sleap/runner/sleap_nn_command.ts
 import { trackingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { findProgram } from "../../lib/worker/trainer/trainer_search.ts";
 import { fakeIo } from "../cli/fake_io.ts";
-import { configOf, samplePackage } from "../requests/request_scene.ts";
+import { configOf, samplePackage } from "../planning/request_scene.ts";
 
 async function inFolder(body: (folder: string) => Promise<void>) {
   const folder = await Deno.makeTempDir();

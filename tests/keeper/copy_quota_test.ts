@@ -3,7 +3,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import type { WorkerClient } from "../../lib/client/room/worker_client.ts";
+import type { WorkerClient } from "../../lib/remote/room/worker_client.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { sha256OfBytes } from "../../lib/files/transfer/file_digest.ts";

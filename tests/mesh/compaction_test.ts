@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { instant } from "../../lib/base/time.ts";
-import { Replica } from "../../lib/client/room/replica.ts";
+import { Replica } from "../../lib/remote/room/replica.ts";
 import {
   Compaction,
   DEPARTED_KEPT_MAX,

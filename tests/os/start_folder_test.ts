@@ -12,7 +12,7 @@ async function runIn(folder: string, body: string, env = {}): Promise<unknown> {
   const program = `
     import * as start from "${url("lib/os/start_folder.ts")}";
     import { ForeignLabels } from "${url("lib/sleap/labels/foreign_labels.ts")}";
-    import { isModelName } from "${url("lib/requests/named_files.ts")}";
+    import { isModelName } from "${url("lib/planning/named_files.ts")}";
     const remove = () => Deno.removeSync(${JSON.stringify(folder)}, { recursive: true });
     const read = async () => {
       await using reader = new ForeignLabels();

@@ -13,7 +13,7 @@ export const EXAMPLES = [
   "lib/worker/core",
   "lib/sleap/config",
   "lib/sleap/runner",
-  "lib/client/core",
+  "lib/remote/core",
   "lib/files/core",
   "lib/protocol",
 ];

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { fetchWorkers } from "../../lib/client/room/room_api.ts";
+import { fetchWorkers } from "../../lib/remote/room/room_api.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { CONFIG_OPTION } from "../support/deno_config.ts";
 import { HANG_MS } from "../system/harness/condition.ts";

@@ -3,7 +3,7 @@
 /** The folders in `tests` that cover the pure core. */
 const PURE_FOLDERS = [
   "base",
-  "client/core",
+  "remote/core",
   "conformance",
   "files/core",
   "keeper/core",

@@ -1,7 +1,7 @@
 /** Runs a real signaling server with one room on loopback, for tests of its clients. */
 
 import { SILENT_LOG } from "../../lib/base/log.ts";
-import { createRoom } from "../../lib/client/room/room_api.ts";
+import { createRoom } from "../../lib/remote/room/room_api.ts";
 import type { RoomAccess } from "../../lib/settings/config.ts";
 import { newRoomSecret } from "../../lib/settings/credentials.ts";
 import {

@@ -2,7 +2,7 @@
 
 import { equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { RoomOwner } from "../../lib/client/room/room_owner.ts";
+import { RoomOwner } from "../../lib/remote/room/room_owner.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { encodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";

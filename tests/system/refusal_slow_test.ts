@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Labels, saveSlp, Skeleton } from "@talmolab/sleap-io.js";
-import { createRoom } from "../../lib/client/room/room_api.ts";
+import { createRoom } from "../../lib/remote/room/room_api.ts";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import { encodeInvite } from "../../lib/protocol/signal/invite.ts";
 import { newRoomSecret } from "../../lib/settings/credentials.ts";

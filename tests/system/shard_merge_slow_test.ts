@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { removeTree } from "../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
-import { shardParts } from "../../lib/requests/video_shards.ts";
+import { shardParts } from "../../lib/planning/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { GPU_UNNEEDED } from "../../lib/sleap/runner/runner.ts";
 import { lacks } from "../requirements.ts";

@@ -6,7 +6,7 @@
 import { deepEqual, doesNotMatch, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { RoomOwner } from "../../lib/client/room/room_owner.ts";
+import { RoomOwner } from "../../lib/remote/room/room_owner.ts";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import type { InviteRole } from "../../lib/protocol/member/invite_role.ts";
 import { encodeInvite } from "../../lib/protocol/signal/invite.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
-import { readProvenance } from "../../lib/client/job/provenance.ts";
+import { readProvenance } from "../../lib/remote/run/provenance.ts";
 import { removeTree } from "../../lib/os/folder_content.ts";
 import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import { lacks } from "../requirements.ts";

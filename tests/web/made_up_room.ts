@@ -6,8 +6,8 @@
 import { taskAsJob, type TaskView } from "../../lib/api/view/task_view.ts";
 import type { PeerId } from "../../lib/base/id.ts";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
-import type { LinkRates } from "../../lib/client/room/link_rates.ts";
-import { BLANK_LIST } from "../../lib/client/room/room_change.ts";
+import type { LinkRates } from "../../lib/remote/room/link_rates.ts";
+import { BLANK_LIST } from "../../lib/remote/room/room_change.ts";
 import type { ProgressSummary } from "../../lib/protocol/link/progress_message.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import type { RunRecord } from "../../lib/protocol/record/ledger_record.ts";

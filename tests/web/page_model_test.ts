@@ -2,11 +2,11 @@
 
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
-import type { MonitoredRoom } from "../../lib/client/monitor/room_monitor.ts";
+import type { MonitoredRoom } from "../../lib/remote/monitor/room_monitor.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { timelineEntrySchema } from "../../lib/protocol/record/timeline_entry.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
-import { parseDescription } from "../../lib/requests/job_description.ts";
+import { parseDescription } from "../../lib/planning/job_description.ts";
 import { pageDetailOf } from "../../lib/web/job_detail.ts";
 import { BLANK_PAGE } from "../../lib/web/page/model.ts";
 import { patchBetween, patchedModel } from "../../lib/web/page/patch.ts";

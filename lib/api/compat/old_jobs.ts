@@ -7,9 +7,9 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { msBetween, SECOND_MS } from "../../base/time.ts";
-import type { ProgressWatcher } from "../../client/job/event.ts";
-import { holderOf, newestRunIn, waitingJob } from "../../client/job/queue_status.ts";
-import { linkedEvent } from "../../client/job/worker_session.ts";
+import type { ProgressWatcher } from "../../remote/run/event.ts";
+import { holderOf, newestRunIn, waitingJob } from "../../remote/run/queue_status.ts";
+import { linkedEvent } from "../../remote/run/worker_session.ts";
 import { expiryMs, keepDaysOf } from "../../files/core/retention.ts";
 import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/core/task_record.ts";
 import { headerOf } from "../../keeper/task_order.ts";

@@ -1,6 +1,6 @@
 /** Holds the connection that all operations on a room's jobs share. */
 
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { pruneClientFolder } from "../../keeper/retention_pass.ts";
 import { clockDoubt } from "../../net/room/server_clock.ts";

@@ -5,11 +5,11 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { csvCell } from "../../base/text/csv.ts";
-import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
-import { removeStagingFiles, replaceText } from "../../client/job/staging_file.ts";
+import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
+import { removeStagingFiles, replaceText } from "../../remote/run/staging_file.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
-import { type Study, trackAdvice } from "../../requests/study.ts";
+import { type Study, trackAdvice } from "../../planning/study.ts";
 import {
   assessQuality,
   type QualityInput,

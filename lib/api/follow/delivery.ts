@@ -3,7 +3,7 @@
  * after submission.
  */
 
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { FollowResult } from "../view/follow_result.ts";
 import type { Note } from "../view/job_event.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";

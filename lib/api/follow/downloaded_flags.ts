@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { studyOf } from "../../requests/study.ts";
+import { studyOf } from "../../planning/study.ts";
 import { assessQuality } from "../../sleap/quality/quality_rules.ts";
 import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
 import { flagKinds, type VideoQuality } from "../../sleap/quality/video_quality.ts";

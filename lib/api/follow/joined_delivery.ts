@@ -6,9 +6,9 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, TrainerFailure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
-import type { RequestInfo } from "../../client/job/provenance.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../remote/run/event.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
+import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
 import {

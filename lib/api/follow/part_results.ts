@@ -5,16 +5,16 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
-import type { SavedResults } from "../../client/job/result_folder.ts";
-import { placeOfResult } from "../../client/job/result_layout.ts";
-import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
-import type { SweepRow } from "../../client/job/sweep_row.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
+import type { SavedResults } from "../../remote/run/result_folder.ts";
+import { placeOfResult } from "../../remote/run/result_layout.ts";
+import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
+import type { SweepRow } from "../../remote/run/sweep_row.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
 import { decodeFileName } from "../../protocol/name/name_encoding.ts";
-import type { SweepRun } from "../../requests/sweep_table.ts";
+import type { SweepRun } from "../../planning/sweep_table.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 
 /**
@@ -67,7 +67,7 @@ export async function saveSweep(
   { outputFolder, layout = [] }: ResultTarget,
   log: Log,
 ): Promise<{ rows: SweepRow[]; table: SavedResults }> {
-  const { rankSweep, SWEEP_TABLE, sweepCsv } = await import("../../requests/sweep_table.ts");
+  const { rankSweep, SWEEP_TABLE, sweepCsv } = await import("../../planning/sweep_table.ts");
   const rows = await rankSweep(runs, (reason) => log.write("warning", reason));
   const text = sweepCsv(rows);
   const wanted = resolve(outputFolder, placeOfResult(SWEEP_TABLE, layout));

@@ -8,8 +8,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
-import { saveWithoutOverwriting } from "../../client/job/safe_move.ts";
-import { replaceText } from "../../client/job/staging_file.ts";
+import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
+import { replaceText } from "../../remote/run/staging_file.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { withSlashes } from "../../os/platform/paths.ts";

@@ -9,9 +9,9 @@ import {
   type OriginalJob,
   packagePlace,
   requestDigest,
-} from "../../client/job/job_request.ts";
-import { provenancePathOf, readProvenance, type RequestInfo } from "../../client/job/provenance.ts";
-import { localFiles, RequestComparison } from "../../client/job/request_info.ts";
+} from "../../remote/run/job_request.ts";
+import { provenancePathOf, readProvenance, type RequestInfo } from "../../remote/run/provenance.ts";
+import { localFiles, RequestComparison } from "../../remote/run/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";

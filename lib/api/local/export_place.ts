@@ -7,8 +7,8 @@ import {
   type Provenance,
   provenancePathOf,
   readProvenance,
-} from "../../client/job/provenance.ts";
-import { EXPORT_ENDING } from "../../requests/result_stems.ts";
+} from "../../remote/run/provenance.ts";
+import { EXPORT_ENDING } from "../../planning/result_stems.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { isExportedFile, isQualityFile, isRenderedVideo } from "../../sleap/runner/result_files.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";

@@ -13,12 +13,12 @@ import {
   recordedOutcome,
   type RecordedStatus,
   type TrainingOutcome,
-} from "../../client/core/job_state.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
-import { type JobRecord, JobRecords } from "../../client/job/job_records.ts";
-import { trackingRecord } from "../../client/job/provenance.ts";
-import { ResultFolder, type SavedResults } from "../../client/job/result_folder.ts";
-import { placeOfResult, type ResultLayout } from "../../client/job/result_layout.ts";
+} from "../../remote/core/job_state.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
+import { type JobRecord, JobRecords } from "../../remote/run/job_records.ts";
+import { trackingRecord } from "../../remote/run/provenance.ts";
+import { ResultFolder, type SavedResults } from "../../remote/run/result_folder.ts";
+import { placeOfResult, type ResultLayout } from "../../remote/run/result_layout.ts";
 import { type JobStamps, replacedFileStamps } from "../../files/job_file_index.ts";
 import {
   acceptedOrigins,

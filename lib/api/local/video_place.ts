@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { type Provenance, provenancePathOf, readProvenance } from "../../client/job/provenance.ts";
-import type { SavedResults } from "../../client/job/result_folder.ts";
+import { type Provenance, provenancePathOf, readProvenance } from "../../remote/run/provenance.ts";
+import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { readTextInline } from "../../os/disk/text_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";

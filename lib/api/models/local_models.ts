@@ -5,7 +5,7 @@ import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import { modelTypes, PROVENANCE_NAME } from "../../client/job/provenance.ts";
+import { modelTypes, PROVENANCE_NAME } from "../../remote/run/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";

@@ -16,14 +16,14 @@ import {
   modelNameSchema,
   PUBLISHED_STEPS_MAX,
 } from "../../protocol/job/publication.ts";
-import { asUsageError } from "../../requests/input_option.ts";
-import { isModelName, needsLookup } from "../../requests/named_files.ts";
-import { hasProject } from "../../requests/result_place.ts";
+import { asUsageError } from "../../planning/input_option.ts";
+import { isModelName, needsLookup } from "../../planning/named_files.ts";
+import { hasProject } from "../../planning/result_place.ts";
 import {
   type ChosenModels,
   modelFilesOf,
   type ModelNames,
-} from "../../requests/training_models.ts";
+} from "../../planning/training_models.ts";
 import { ConfigError } from "../../settings/setting.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { demo } from "../../sleap/runner/demo.ts";

@@ -2,14 +2,14 @@
 
 import { basename, dirname } from "node:path";
 import { isJobId } from "../../base/id.ts";
-import type { TrainingOutcome } from "../../client/core/job_state.ts";
-import { modelTypes, type Provenance, readModelProvenance } from "../../client/job/provenance.ts";
+import type { TrainingOutcome } from "../../remote/core/job_state.ts";
+import { modelTypes, type Provenance, readModelProvenance } from "../../remote/run/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
-import { readModelQuality } from "../../requests/model_quality.ts";
+import { readModelQuality } from "../../planning/model_quality.ts";
 import { overallFigures } from "../../sleap/labels/core/metrics_overview.ts";
 import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";

@@ -7,7 +7,7 @@ import { isClosedTask, keepersOf } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { type Publication, publishedFolder } from "../../protocol/job/publication.ts";
 import { personOf } from "../../protocol/member/person.ts";
-import type { TrainingModels } from "../../requests/training_models.ts";
+import type { TrainingModels } from "../../planning/training_models.ts";
 
 /** One publication, as the reachable workers know it. */
 export interface PublishedModel {

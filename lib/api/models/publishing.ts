@@ -8,7 +8,7 @@ import { quote } from "../../base/text.ts";
 import { formatBytes } from "../../base/text/amount.ts";
 import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { TaskRefused } from "../../client/room/worker_client.ts";
+import { TaskRefused } from "../../remote/room/worker_client.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { chooseKeeper, KEEPERS_WANTED, takesModels } from "../../keeper/core/keeper_choice.ts";
 import { publicationRefusal } from "../../keeper/core/publication_decision.ts";

@@ -5,8 +5,8 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { Log } from "../../base/log.ts";
 import { count } from "../../base/text/amount.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
-import { recordedOutcomes } from "../../client/job/provenance.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
+import { recordedOutcomes } from "../../remote/run/provenance.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { decodeNames } from "../../protocol/name/name_encoding.ts";
@@ -153,7 +153,7 @@ export async function publicResults(
   emit?.({ type: "saved", input: undefined, files });
   const { warnings, accuracy } = await readFindings(result);
   requireExports(result.folder, warnings, await recordedOutcomes(result));
-  const { readModelQuality } = await import("../../requests/model_quality.ts");
+  const { readModelQuality } = await import("../../planning/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => log.write("warning", reason));
   const missingModels = end.type === "results" && end.missing?.names || [];
   return {

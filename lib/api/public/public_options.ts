@@ -4,7 +4,7 @@ import { formatFrames, parseFrames } from "../../base/frames.ts";
 import type { Parsed } from "../../base/parsed.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
-import { type JobDescription, parseDescription } from "../../requests/job_description.ts";
+import { type JobDescription, parseDescription } from "../../planning/job_description.ts";
 
 /**
  * Returns the description for a program's options, read as the command line reads its own.

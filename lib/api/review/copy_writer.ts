@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { moveIfAbsent } from "../../client/job/safe_move.ts";
-import { withStagingFile } from "../../client/job/staging_file.ts";
+import { moveIfAbsent } from "../../remote/run/safe_move.ts";
+import { withStagingFile } from "../../remote/run/staging_file.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";

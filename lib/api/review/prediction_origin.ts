@@ -8,7 +8,7 @@ import {
   readProvenance,
   type RequestInfo,
   trackingRecord,
-} from "../../client/job/provenance.ts";
+} from "../../remote/run/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "../study/study_state.ts";

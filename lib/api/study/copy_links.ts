@@ -7,7 +7,7 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import type { Provenance } from "../../client/job/provenance.ts";
+import type { Provenance } from "../../remote/run/provenance.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
 import type { FileContents } from "./file_contents.ts";

@@ -5,7 +5,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { readFolderContents } from "../../requests/folder_contents.ts";
+import { readFolderContents } from "../../planning/folder_contents.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { recordedPath } from "./study_records.ts";

@@ -3,7 +3,7 @@
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { Provenance } from "../../client/job/provenance.ts";
+import type { Provenance } from "../../remote/run/provenance.ts";
 import { ancestorsOf, commonFolder, isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { foreignPathOf, nameOf, sharedTail } from "../../sleap/runner/foreign_path.ts";

@@ -7,7 +7,7 @@
 
 import { basename, join } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import { PROVENANCE_NAME } from "../../client/job/provenance.ts";
+import { PROVENANCE_NAME } from "../../remote/run/provenance.ts";
 import { sharePoses } from "../../sleap/labels/pose_signature.ts";
 import type { CopyLinks } from "./copy_links.ts";
 import { type FileContents, recordingName } from "./file_contents.ts";

@@ -11,8 +11,8 @@ import {
   PROVENANCE_NAME,
   provenancePathOf,
   readProvenance,
-} from "../../client/job/provenance.ts";
-import { replaceText } from "../../client/job/staging_file.ts";
+} from "../../remote/run/provenance.ts";
+import { replaceText } from "../../remote/run/staging_file.ts";
 import { readTextInline, readTextSync, TextFileError } from "../../os/disk/text_file.ts";
 import { isPublicMode } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";

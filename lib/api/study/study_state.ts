@@ -11,7 +11,7 @@
 import { basename, dirname, resolve } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
-import type { Provenance } from "../../client/job/provenance.ts";
+import type { Provenance } from "../../remote/run/provenance.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { Proofreading, VideoExport } from "../../sleap/quality/proofreading.ts";

@@ -3,7 +3,7 @@
 import { basename, dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import { replaceText } from "../../client/job/staging_file.ts";
+import { replaceText } from "../../remote/run/staging_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import type { Sighting } from "../local/seen_results.ts";
 import { videoFingerprint } from "./copy_links.ts";

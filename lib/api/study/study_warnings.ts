@@ -2,7 +2,7 @@
 
 import { basename, dirname, relative } from "node:path";
 import { count } from "../../base/text/amount.ts";
-import type { Provenance } from "../../client/job/provenance.ts";
+import type { Provenance } from "../../remote/run/provenance.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { VideoExport } from "../../sleap/quality/proofreading.ts";

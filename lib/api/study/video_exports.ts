@@ -1,7 +1,7 @@
 /** Finds the exports of a video's files, and judges each by its content and by that of its input. */
 
 import { basename, dirname, join } from "node:path";
-import { type Provenance, readProvenance, trackingRecord } from "../../client/job/provenance.ts";
+import { type Provenance, readProvenance, trackingRecord } from "../../remote/run/provenance.ts";
 import type { VideoExport } from "../../sleap/quality/proofreading.ts";
 import { EXPORT_REVISION, exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isExportedFile, isQualityFile, isWarningsFile } from "../../sleap/runner/result_files.ts";

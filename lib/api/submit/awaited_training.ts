@@ -23,7 +23,7 @@ import {
   expectedModels,
   joinedModels,
   type TrainingModels,
-} from "../../requests/training_models.ts";
+} from "../../planning/training_models.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import type { LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";

@@ -5,7 +5,7 @@ import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { delay } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
-import type { BatchPlan } from "../../requests/job_plan.ts";
+import type { BatchPlan } from "../../planning/job_plan.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
 
 const POLL_MS = 200;

@@ -3,12 +3,12 @@
  * results.
  */
 
-import type { AddressedRequest } from "../../client/job/job_request.ts";
-import { namesInNeeds } from "../../client/job/trainer_refusal.ts";
+import type { AddressedRequest } from "../../remote/run/job_request.ts";
+import { namesInNeeds } from "../../remote/run/trainer_refusal.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { isPool } from "../../protocol/worker/pool.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import type { JobPart } from "../../requests/job_part.ts";
+import type { JobPart } from "../../planning/job_part.ts";
 import { sleapNn, specFault } from "../../sleap/runner/sleap_nn.ts";
 import {
   canShard,

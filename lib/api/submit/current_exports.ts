@@ -6,7 +6,7 @@ import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import type { TrackingOptions } from "../../requests/tracking_request.ts";
+import type { TrackingOptions } from "../../planning/tracking_request.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";

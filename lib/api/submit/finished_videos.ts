@@ -2,15 +2,15 @@
 
 import { dirname, join, resolve } from "node:path";
 import { someNames } from "../../base/text/name_list.ts";
-import { PROVENANCE_NAME, provenancePathOf } from "../../client/job/provenance.ts";
-import { localFiles, resultOptions } from "../../client/job/request_info.ts";
+import { PROVENANCE_NAME, provenancePathOf } from "../../remote/run/provenance.ts";
+import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
-import { FOLDER_VIDEO } from "../../requests/folder_contents.ts";
-import type { PreparedJob } from "../../requests/input_option.ts";
-import { type BatchPlan, buildRequest, prepareInput } from "../../requests/job_plan.ts";
+import { FOLDER_VIDEO } from "../../planning/folder_contents.ts";
+import type { PreparedJob } from "../../planning/input_option.ts";
+import { type BatchPlan, buildRequest, prepareInput } from "../../planning/job_plan.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";

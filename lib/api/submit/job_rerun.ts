@@ -3,11 +3,11 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { modelTypes } from "../../client/job/provenance.ts";
-import { requireEmpty } from "../../client/job/safe_move.ts";
+import { modelTypes } from "../../remote/run/provenance.ts";
+import { requireEmpty } from "../../remote/run/safe_move.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { type JobDescription, parseDescription } from "../../requests/job_description.ts";
+import { type JobDescription, parseDescription } from "../../planning/job_description.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { isJobOf, subscribedJobs } from "../tasks/job_listing.ts";

@@ -1,10 +1,10 @@
 /** Decides whether a job runs as several parts, and signs them. */
 
 import type { JobId } from "../../base/id.ts";
-import { type AddressedRequest, constraintsOf } from "../../client/job/job_request.ts";
-import { eligibleWorkers } from "../../client/job/queue_status.ts";
-import { describeRequest } from "../../client/job/request_info.ts";
-import { needsOf } from "../../client/job/worker_choice.ts";
+import { type AddressedRequest, constraintsOf } from "../../remote/run/job_request.ts";
+import { eligibleWorkers } from "../../remote/run/queue_status.ts";
+import { describeRequest } from "../../remote/run/request_info.ts";
+import { needsOf } from "../../remote/run/worker_choice.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { DEPENDENCIES_MAX } from "../../protocol/job/run.ts";
@@ -12,8 +12,8 @@ import { taskIdIn } from "../../protocol/job/task.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { freeSlotsOf } from "../../protocol/worker/gpu_fit.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import type { JobDescription } from "../../requests/job_description.ts";
-import type { JobPart } from "../../requests/job_part.ts";
+import type { JobDescription } from "../../planning/job_description.ts";
+import type { JobPart } from "../../planning/job_part.ts";
 import { omitsEmptyFrames } from "../../sleap/runner/sleap_nn_version.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { bindParts, trainerForModels, trainerForShards } from "./common_trainer.ts";
@@ -52,7 +52,7 @@ export async function splitJob(
     const places = trainer?.freePlaces ??
       servers.reduce((sum, worker) => sum + freePlacesOf(worker), 0);
     if (sweep.length === 0 && places < 2) return undefined;
-    const { modelParts, sweepParts } = await import("../../requests/model_parts.ts");
+    const { modelParts, sweepParts } = await import("../../planning/model_parts.ts");
     const parts = sweep.length > 0 ? sweepParts(spec, sweep) : modelParts(spec);
     return parts && bindParts(parts, trainer);
   }
@@ -61,7 +61,7 @@ export async function splitJob(
   const gpus = trainer === undefined || omitsEmptyFrames(trainer.version) ? 0 : trainer.freePlaces;
   if (description.shards === undefined && gpus < 2) return undefined;
   const { framesToPredict, shardCount, shardObstacle, shardParts } = await import(
-    "../../requests/video_shards.ts"
+    "../../planning/video_shards.ts"
   );
   const sharded = { ...request, published: request.original?.published };
   const wanted = description.shards ??

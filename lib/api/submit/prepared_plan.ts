@@ -7,12 +7,12 @@ import { basename } from "node:path";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { inputFiles, type JobRequest } from "../../client/job/job_request.ts";
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import { inputFiles, type JobRequest } from "../../remote/run/job_request.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import { chooseSnapshots, isEditable } from "../../files/core/snapshot.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
-import type { PreparedJob, SentJob } from "../../requests/input_option.ts";
-import type { JobDescription, JobOptions } from "../../requests/job_description.ts";
+import type { PreparedJob, SentJob } from "../../planning/input_option.ts";
+import type { JobDescription, JobOptions } from "../../planning/job_description.ts";
 import {
   type BatchPlan,
   buildRequest,
@@ -21,9 +21,9 @@ import {
   type PlanContext,
   prepareInput,
   type RequestPlace,
-} from "../../requests/job_plan.ts";
-import { lowSpaceWarning } from "../../requests/result_place.ts";
-import { retrackingWarnings } from "../../requests/retracking_warnings.ts";
+} from "../../planning/job_plan.ts";
+import { lowSpaceWarning } from "../../planning/result_place.ts";
+import { retrackingWarnings } from "../../planning/retracking_warnings.ts";
 import { totalBytes } from "../../sleap/labels/fingerprint.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
@@ -222,8 +222,8 @@ async function requestWithVideos(
   const requestFor = (sent: SentJob) => buildRequest(given, job, context, sent);
   if (videos.length === 0) return planOfRequest(requestFor(job));
   videoNotes.forEach((note) => tell(note));
-  const { inquireVideoSupport } = await import("../../client/job/video_inquiry.ts");
-  const { deliverVideos } = await import("../../requests/video_delivery.ts");
+  const { inquireVideoSupport } = await import("../../remote/run/video_inquiry.ts");
+  const { deliverVideos } = await import("../../planning/video_delivery.ts");
   const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
   const ask = (sent: SentJob) => room.ask(requestFor(sent));
   const sent = await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });

@@ -5,7 +5,7 @@ import type { JobId } from "../../base/id.ts";
 import type { Task } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { studyOf } from "../../requests/study.ts";
+import { studyOf } from "../../planning/study.ts";
 import { type Observer, operationSignal, type RoomConnection } from "../connection/job_context.ts";
 import { BatchDelivery, plannedView } from "../follow/batch_delivery.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "../follow/batch_quality.ts";

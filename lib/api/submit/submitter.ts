@@ -9,29 +9,29 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { NoteListener } from "../../base/note.ts";
-import { withEarlyBytes } from "../../client/job/early_upload.ts";
-import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
-import { InputReading } from "../../client/job/input_reading.ts";
+import { withEarlyBytes } from "../../remote/run/early_upload.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../remote/run/event.ts";
+import { InputReading } from "../../remote/run/input_reading.ts";
 import {
   type AddressedRequest,
   type JobRequest,
   packagePlace,
   requestDigest,
-} from "../../client/job/job_request.ts";
-import { ResultFolder } from "../../client/job/result_folder.ts";
+} from "../../remote/run/job_request.ts";
+import { ResultFolder } from "../../remote/run/result_folder.ts";
 import {
   preferredFirst,
   preferredTrainerOf,
   withKeptTrainer,
-} from "../../client/job/trainer_preference.ts";
-import { findNamedWorker } from "../../client/room/named_worker.ts";
+} from "../../remote/run/trainer_preference.ts";
+import { findNamedWorker } from "../../remote/room/named_worker.ts";
 import { keepersOf } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { newJobId } from "../../os/random_ids.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
-import { withAbsolutePaths } from "../../requests/job_description.ts";
+import { withAbsolutePaths } from "../../planning/job_description.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";

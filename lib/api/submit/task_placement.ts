@@ -3,21 +3,21 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { uploadEarly } from "../../client/job/early_upload.ts";
-import { holdersFirst, previousWorkerOf } from "../../client/job/input_holders.ts";
-import type { InputProgress, InputReading } from "../../client/job/input_reading.ts";
+import { uploadEarly } from "../../remote/run/early_upload.ts";
+import { holdersFirst, previousWorkerOf } from "../../remote/run/input_holders.ts";
+import type { InputProgress, InputReading } from "../../remote/run/input_reading.ts";
 import {
   type AddressedRequest,
   constraintsOf,
   type PlacedRequest,
-} from "../../client/job/job_request.ts";
-import { groupRemarks } from "../../client/job/message_groups.ts";
-import { eligibleWorkers } from "../../client/job/queue_status.ts";
-import { refusalOfAll } from "../../client/job/refusal.ts";
-import type { Rejection } from "../../client/job/rejection.ts";
-import { namesInNeeds, trainerRefusals } from "../../client/job/trainer_refusal.ts";
-import { preferredFirst } from "../../client/job/trainer_preference.ts";
-import { chooseWorkers, needsOf, requireQueueFor } from "../../client/job/worker_choice.ts";
+} from "../../remote/run/job_request.ts";
+import { groupRemarks } from "../../remote/run/message_groups.ts";
+import { eligibleWorkers } from "../../remote/run/queue_status.ts";
+import { refusalOfAll } from "../../remote/run/refusal.ts";
+import type { Rejection } from "../../remote/run/rejection.ts";
+import { namesInNeeds, trainerRefusals } from "../../remote/run/trainer_refusal.ts";
+import { preferredFirst } from "../../remote/run/trainer_preference.ts";
+import { chooseWorkers, needsOf, requireQueueFor } from "../../remote/run/worker_choice.ts";
 import { THREADED_BYTES_MIN } from "../../files/transfer/threaded_digest.ts";
 import { eligibilityOfCopy, eligibilityOptions } from "../../keeper/copy_eligibility.ts";
 import { chooseKeeper } from "../../keeper/core/keeper_choice.ts";

@@ -3,7 +3,7 @@
 import { join, resolve } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { requestFault } from "../../client/job/eligibility_check.ts";
+import { requestFault } from "../../remote/run/eligibility_check.ts";
 import {
   type AddressedRequest,
   constraintsOf,
@@ -12,10 +12,10 @@ import {
   packagePlace,
   requestDigest,
   withExpectedInputs,
-} from "../../client/job/job_request.ts";
-import type { RequestInfo } from "../../client/job/provenance.ts";
-import { describeRequest } from "../../client/job/request_info.ts";
-import { needsOf } from "../../client/job/worker_choice.ts";
+} from "../../remote/run/job_request.ts";
+import type { RequestInfo } from "../../remote/run/provenance.ts";
+import { describeRequest } from "../../remote/run/request_info.ts";
+import { needsOf } from "../../remote/run/worker_choice.ts";
 import { keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { linkOrCopy } from "../../keeper/file_linking.ts";
 import { JobCopy } from "../../keeper/job_copy.ts";

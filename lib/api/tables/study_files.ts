@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { replaceText, withStagingFile } from "../../client/job/staging_file.ts";
+import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { flushTree } from "../../os/platform/flushing.ts";

@@ -10,11 +10,11 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { moveIfAbsent } from "../../client/job/safe_move.ts";
+import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { removeIfEmpty, removeIfPresent } from "../../os/file_removal.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
-import { exportStems } from "../../requests/result_stems.ts";
+import { exportStems } from "../../planning/result_stems.ts";
 import {
   EXPORT_REVISION,
   type ExportFormat,

@@ -1,13 +1,13 @@
 /** Has a worker export the files that a study has no current tables of. */
 
 import { Failure } from "../../base/failure.ts";
-import { parseDescription } from "../../requests/job_description.ts";
+import { parseDescription } from "../../planning/job_description.ts";
 import {
   type BatchPlan,
   type PlanContext,
   planFileExport,
   prepareInput,
-} from "../../requests/job_plan.ts";
+} from "../../planning/job_plan.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Observer } from "../connection/job_context.ts";
 import type { PreparedPlan } from "../submit/prepared_plan.ts";

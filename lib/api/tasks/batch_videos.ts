@@ -1,7 +1,7 @@
 /** Lists the videos of a batch with the places of their results. */
 
 import type { JobId } from "../../base/id.ts";
-import { exportStems, resultStems } from "../../requests/result_stems.ts";
+import { exportStems, resultStems } from "../../planning/result_stems.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { submittedPlace } from "../local/export_place.ts";
 import type { VideoPlace } from "../local/video_place.ts";

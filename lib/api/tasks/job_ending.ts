@@ -3,11 +3,11 @@
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
-import { JobState } from "../../client/core/job_state.ts";
-import { driveJob } from "../../client/job/job_driver.ts";
-import { eligibleWorkers } from "../../client/job/queue_status.ts";
-import { rejectionBy } from "../../client/job/rejection.ts";
-import { withdrawJob } from "../../client/job/withdrawal.ts";
+import { JobState } from "../../remote/core/job_state.ts";
+import { driveJob } from "../../remote/run/job_driver.ts";
+import { eligibleWorkers } from "../../remote/run/queue_status.ts";
+import { rejectionBy } from "../../remote/run/rejection.ts";
+import { withdrawJob } from "../../remote/run/withdrawal.ts";
 import { areResultsMissing } from "../../keeper/core/next_step.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import {

@@ -8,7 +8,7 @@ import {
   type QueueStatus,
   queueStatusOf,
   waitingJob,
-} from "../../client/job/queue_status.ts";
+} from "../../remote/run/queue_status.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";

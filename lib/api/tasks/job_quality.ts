@@ -11,7 +11,7 @@ import { mapInGroups } from "../../os/in_groups.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
-import { studyOf } from "../../requests/study.ts";
+import { studyOf } from "../../planning/study.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import {

@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { ProgressWatcher } from "../../client/job/event.ts";
+import type { ProgressWatcher } from "../../remote/run/event.ts";
 import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
 import { sourcesOf, workersToAsk } from "../../keeper/core/run_sources.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";

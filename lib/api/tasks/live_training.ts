@@ -11,8 +11,8 @@ import {
   msBetween,
   SECOND_MS,
 } from "../../base/time.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { LiveEvent } from "../../client/job/live_event.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
+import type { LiveEvent } from "../../remote/run/live_event.ts";
 import { systemClock } from "../../os/clock.ts";
 import { pause } from "../../os/pause.ts";
 import { type LiveModel, PREVIEW_SPLITS, previewName } from "../../protocol/job/live_folder.ts";

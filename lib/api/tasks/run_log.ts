@@ -3,7 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, msBetween, SECOND_MS } from "../../base/time.ts";
-import { ANSWER_MS } from "../../client/core/client_timing.ts";
+import { ANSWER_MS } from "../../remote/core/client_timing.ts";
 import type { VerdictEvent } from "../../files/core/job_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";

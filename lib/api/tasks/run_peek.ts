@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import type { WorkerClient } from "../../client/room/worker_client.ts";
+import type { WorkerClient } from "../../remote/room/worker_client.ts";
 import {
   isPreview,
   type LiveModel,

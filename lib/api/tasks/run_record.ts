@@ -2,10 +2,10 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { NO_PROGRESS } from "../../client/core/job_state.ts";
-import type { JobRecord } from "../../client/job/job_records.ts";
-import { requestFactsSchema, type RequestInfo } from "../../client/job/provenance.ts";
-import type { ResultLayout } from "../../client/job/result_layout.ts";
+import { NO_PROGRESS } from "../../remote/core/job_state.ts";
+import type { JobRecord } from "../../remote/run/job_records.ts";
+import { requestFactsSchema, type RequestInfo } from "../../remote/run/provenance.ts";
+import type { ResultLayout } from "../../remote/run/result_layout.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 

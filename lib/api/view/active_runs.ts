@@ -1,6 +1,6 @@
 /** Lists the runs that the room state shows to every member: those on a worker, and those in the queue. */
 
-import { queueStatusOf } from "../../client/job/queue_status.ts";
+import { queueStatusOf } from "../../remote/run/queue_status.ts";
 import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";

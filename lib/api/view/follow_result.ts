@@ -1,7 +1,7 @@
 /** Defines the outcome of following a job. */
 
 import type { JobId } from "../../base/id.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { BatchVideoView } from "./job_event.ts";
 import type { MissingModels } from "./job_models.ts";

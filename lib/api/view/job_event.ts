@@ -2,8 +2,8 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { NoteKind } from "../../base/note.ts";
-import type { ProgressWatcher, SubmissionEvent } from "../../client/job/event.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
+import type { ProgressWatcher, SubmissionEvent } from "../../remote/run/event.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";

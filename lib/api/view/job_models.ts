@@ -2,7 +2,7 @@
 
 import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { modelTypes, type RequestInfo } from "../../client/job/provenance.ts";
+import { modelTypes, type RequestInfo } from "../../remote/run/provenance.ts";
 import { type Task, taskState } from "../../keeper/core/task_record.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 

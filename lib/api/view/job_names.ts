@@ -2,7 +2,7 @@
 
 import { isJobId, type JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
-import type { RequestInfo } from "../../client/job/provenance.ts";
+import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { runNameOf } from "../../protocol/given_name.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
 

@@ -1,7 +1,7 @@
 /** Combines task records with the worker list into one {@linkcode JobView} per job, without I/O. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { queueStatuses } from "../../client/job/queue_status.ts";
+import { queueStatuses } from "../../remote/run/queue_status.ts";
 import { keepDaysOf } from "../../files/core/retention.ts";
 import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
 import { expectedTasks, highest, summarizeJob } from "../../keeper/core/job_summary.ts";

@@ -1,7 +1,7 @@
 /** Tracks each model of a training from the events of the job's tasks. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import type { ModelProgress, SubmissionEvent } from "../../client/job/event.ts";
+import type { ModelProgress, SubmissionEvent } from "../../remote/run/event.ts";
 import { isFinished } from "../../keeper/core/task_record.ts";
 import type { StageLine } from "../../protocol/job/stage_outcome.ts";
 import type { TaskState } from "../../protocol/job/task.ts";

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { count } from "../../base/text/amount.ts";
-import { recordedRequest, type SeenFrames } from "../../client/job/provenance.ts";
+import { recordedRequest, type SeenFrames } from "../../remote/run/provenance.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/name/decode.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";

@@ -1,8 +1,8 @@
 /** Defines the file format of a computer's submissions. */
 
 import { z } from "zod";
-import { requestFactsSchema } from "../../client/job/provenance.ts";
-import { resultLayoutSchema } from "../../client/job/result_layout.ts";
+import { requestFactsSchema } from "../../remote/run/provenance.ts";
+import { resultLayoutSchema } from "../../remote/run/result_layout.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
 
 /** The first line of a job's file. */

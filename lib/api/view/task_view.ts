@@ -1,7 +1,7 @@
 /** Defines the views of jobs and tasks that every front end displays. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import type { QueueStatus } from "../../client/job/queue_status.ts";
+import type { QueueStatus } from "../../remote/run/queue_status.ts";
 import type { StateCounts } from "../../keeper/core/job_summary.ts";
 import { areResultsMissing, type NextStep } from "../../keeper/core/next_step.ts";
 import type { Task } from "../../keeper/core/task_record.ts";

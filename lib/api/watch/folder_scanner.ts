@@ -7,8 +7,8 @@ import { systemClock } from "../../os/clock.ts";
 import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { pathKey } from "../../os/platform/paths.ts";
-import { type FolderContents, readFolderContents } from "../../requests/folder_contents.ts";
-import { leftOutNotes, leftOutOf } from "../../requests/folder_input.ts";
+import { type FolderContents, readFolderContents } from "../../planning/folder_contents.ts";
+import { leftOutNotes, leftOutOf } from "../../planning/folder_input.ts";
 
 /** Pause between surveys, per subfolder. Higher: a left-out video is reported later. */
 const SURVEY_REST_MS = 100;

@@ -25,7 +25,7 @@ import { pause } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { parentJobId, TASKS_MAX } from "../../protocol/job/task.ts";
-import { resultStems } from "../../requests/result_stems.ts";
+import { resultStems } from "../../planning/result_stems.ts";
 import { RoomConnection, type RoomOptions } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import { followJob, type FollowOptions } from "../follow/following.ts";

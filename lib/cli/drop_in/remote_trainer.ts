@@ -9,16 +9,16 @@ import { requireExports } from "../../api/view/export_failure.ts";
 import { resultOf } from "../../api/view/follow_result.ts";
 import { onlyProgress } from "../../api/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
 import {
   moveProvenance,
   PROVENANCE_NAME,
   provenancePathOf,
   readProvenance,
-} from "../../client/job/provenance.ts";
-import { recordedOutcomes } from "../../client/job/provenance.ts";
-import { placeOfResult } from "../../client/job/result_layout.ts";
+} from "../../remote/run/provenance.ts";
+import { recordedOutcomes } from "../../remote/run/provenance.ts";
+import { placeOfResult } from "../../remote/run/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";
 import type { TrainerCall } from "../../drop_in/trainer_call.ts";
@@ -27,7 +27,7 @@ import { FileSet } from "../../os/disk/file_set.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import type { ResultPlace } from "../../requests/result_place.ts";
+import type { ResultPlace } from "../../planning/result_place.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";
 import { Detachment } from "../job/detachment.ts";

@@ -3,8 +3,8 @@
 import type { Observer } from "../../api/connection/job_context.ts";
 import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
-import { RefusedByWorkers } from "../../client/job/refusal.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
+import { RefusedByWorkers } from "../../remote/run/refusal.ts";
 import { systemClock } from "../../os/clock.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { BatchScreen } from "../batch/batch_screen.ts";

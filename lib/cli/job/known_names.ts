@@ -6,7 +6,7 @@ import type { NamedJob } from "../../api/tasks/job_lookup.ts";
 import { stateLabel } from "../../api/view/task_view.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { discoverWorkers } from "../../client/room/discovery.ts";
+import { discoverWorkers } from "../../remote/room/discovery.ts";
 import { namesAmong, workerArgument } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../../settings/config.ts";

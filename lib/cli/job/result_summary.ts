@@ -6,13 +6,13 @@ import { requireExports } from "../../api/view/export_failure.ts";
 import { missingText } from "../../api/view/job_models.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
-import { recordedOutcomes } from "../../client/job/provenance.ts";
-import type { SavedResults } from "../../client/job/result_folder.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
+import { recordedOutcomes } from "../../remote/run/provenance.ts";
+import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import { type Study, studyOf, trackAdvice } from "../../requests/study.ts";
-import { SWEEP_TABLE } from "../../requests/sweep_table.ts";
+import { type Study, studyOf, trackAdvice } from "../../planning/study.ts";
+import { SWEEP_TABLE } from "../../planning/sweep_table.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import {
   predictionsIn,
@@ -65,7 +65,7 @@ export async function printResults<Result extends LocalResults>(
 ): Promise<void> {
   const showPath = pathStyle(io);
   const found = await countResultPredictions(result, io);
-  const { readModelQuality } = await import("../../requests/model_quality.ts");
+  const { readModelQuality } = await import("../../planning/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
   const { lacksAccuracy, readFindings } = await import("../../api/view/prediction_accuracy.ts");
   const { warnings: saved, accuracy } = await readFindings(result);

@@ -2,7 +2,7 @@
 
 import { msBetween } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { Discovery } from "../../client/room/session.ts";
+import type { Discovery } from "../../remote/room/session.ts";
 import { createLegacyRoom, legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Filters } from "../../protocol/worker/query.ts";

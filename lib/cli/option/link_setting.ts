@@ -3,7 +3,7 @@
  */
 
 import type { Log } from "../../base/log.ts";
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { Config } from "../../settings/config.ts";
 
 /**

@@ -5,11 +5,11 @@
 
 import { jobsFolderIn } from "../../api/jobs_folder.ts";
 import { LocalJobs } from "../../api/local_jobs.ts";
-import { diagnose } from "../../client/doctor/diagnosis.ts";
-import { readLedger } from "../../client/record/room_ledger.ts";
-import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
-import { discoverWorkers } from "../../client/room/discovery.ts";
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import { diagnose } from "../../doctor/diagnosis.ts";
+import { readLedger } from "../../remote/record/room_ledger.ts";
+import { fetchTimelines } from "../../remote/record/timeline_fetch.ts";
+import { discoverWorkers } from "../../remote/room/discovery.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import { readTimelines } from "../../files/record/timeline_file.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";
 import { roomAccess } from "../room/owned_room.ts";

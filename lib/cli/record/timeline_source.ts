@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { fetchTimelines } from "../../client/record/timeline_fetch.ts";
+import { fetchTimelines } from "../../remote/record/timeline_fetch.ts";
 import { parseTimeline, readTimelines } from "../../files/record/timeline_file.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import { dropPermissions } from "../../os/permissions.ts";

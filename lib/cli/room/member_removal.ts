@@ -95,7 +95,7 @@ async function notifyWorkersOfRemovals(
   flags: RoomActionFlags,
   io: Io,
 ): Promise<NotifiedWorker> {
-  const { sendRemovals } = await import("../../client/room/removal_notice.ts");
+  const { sendRemovals } = await import("../../remote/room/removal_notice.ts");
   try {
     return await withRoomLinks(room, flags, io, (options) => sendRemovals(removals, options));
   } catch (error) {

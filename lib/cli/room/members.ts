@@ -3,7 +3,7 @@
 import { SILENT_LOG } from "../../base/log.ts";
 import { count } from "../../base/text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { ConnectedPeer, PresentMembers } from "../../client/room/linked_clients.ts";
+import type { ConnectedPeer, PresentMembers } from "../../remote/room/linked_clients.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
 import { MACHINES_MAX } from "../../protocol/member/pass.ts";
 import { isRevoked } from "../../protocol/member/removal.ts";

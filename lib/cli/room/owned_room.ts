@@ -1,7 +1,7 @@
 /** Resolves the room that a command refers to, with member or owner credentials. */
 
 import { UsageError } from "../../base/usage_error.ts";
-import type { RoomOwner } from "../../client/room/room_owner.ts";
+import type { RoomOwner } from "../../remote/room/room_owner.ts";
 import type { RoomKey } from "../../protocol/member/room_key.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
@@ -73,6 +73,6 @@ export async function ownedRoomAccess(flags: RoomFlags, io: Io): Promise<RoomAcc
 /** Returns the owner API for `room`, which backs up the member list in this installation. */
 export async function roomOwner(room: RoomAccess, io: Io): Promise<RoomOwner> {
   const { installationFolder } = await import("../../settings/config.ts");
-  const { RoomOwner } = await import("../../client/room/room_owner.ts");
+  const { RoomOwner } = await import("../../remote/room/room_owner.ts");
   return new RoomOwner(room, io.interruption(), installationFolder(io.env));
 }

@@ -1,7 +1,7 @@
 /** Sets up links to a room's workers for commands that do not involve a job. */
 
-import type { PresentMembers } from "../../client/room/linked_clients.ts";
-import type { LinkedOptions } from "../../client/room/linked_session.ts";
+import type { PresentMembers } from "../../remote/room/linked_clients.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { linkSettings } from "../option/link_setting.ts";
@@ -44,6 +44,6 @@ export async function findPresentMembers(
   io: Io,
 ): Promise<PresentMembers> {
   if (!members.present.some(({ role }) => role === "worker")) return members;
-  const { addLinkedClients } = await import("../../client/room/linked_clients.ts");
+  const { addLinkedClients } = await import("../../remote/room/linked_clients.ts");
   return await withRoomLinks(room, flags, io, (options) => addLinkedClients(members, options));
 }

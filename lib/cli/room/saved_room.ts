@@ -5,7 +5,7 @@ import type { RoomId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
 import { count } from "../../base/text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { deleteRoom } from "../../client/room/room_api.ts";
+import { deleteRoom } from "../../remote/room/room_api.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { decodeInvite } from "../../protocol/signal/invite.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";

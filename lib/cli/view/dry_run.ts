@@ -1,8 +1,8 @@
 /** Formats a dry run: each worker's response, and the worker that would be chosen. */
 
-import type { DryRun } from "../../client/job/dry_run.ts";
-import { groupRemarks, joinWorkerNames } from "../../client/job/message_groups.ts";
-import type { QueueStatus } from "../../client/job/queue_status.ts";
+import type { DryRun } from "../../remote/run/dry_run.ts";
+import { groupRemarks, joinWorkerNames } from "../../remote/run/message_groups.ts";
+import type { QueueStatus } from "../../remote/run/queue_status.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";

@@ -1,6 +1,6 @@
 /** Converts submission events to `--json` objects, using the protocol's field names. */
 
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { waitingJson } from "./queue_text.ts";
 import { listedFiles } from "../../sleap/runner/result_files.ts";

@@ -6,7 +6,7 @@
 import type { JobId } from "../../base/id.ts";
 import { bar, count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { resumptionText } from "../../keeper/core/resumption_text.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { isOver } from "../../protocol/link/job_message.ts";

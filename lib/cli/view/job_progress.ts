@@ -5,8 +5,8 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
-import type { LinkedEvent, SubmissionEvent } from "../../client/job/event.ts";
-import type { QueueStatus } from "../../client/job/queue_status.ts";
+import type { LinkedEvent, SubmissionEvent } from "../../remote/run/event.ts";
+import type { QueueStatus } from "../../remote/run/queue_status.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import type { StageLine } from "../../protocol/job/stage_outcome.ts";
 import { isOver } from "../../protocol/link/job_message.ts";

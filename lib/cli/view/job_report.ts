@@ -2,7 +2,7 @@
 
 import type { MissingModels } from "../../api/view/job_models.ts";
 import { count, formatLoss } from "../../base/text/amount.ts";
-import type { FinishedRun } from "../../client/job/following.ts";
+import type { FinishedRun } from "../../remote/run/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import { type Clock, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
-import type { SubmissionEvent } from "../../client/job/event.ts";
+import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
 import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";

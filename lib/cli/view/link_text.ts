@@ -2,7 +2,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
-import type { LinkedEvent } from "../../client/job/event.ts";
+import type { LinkedEvent } from "../../remote/run/event.ts";
 import { workerArgument, workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 

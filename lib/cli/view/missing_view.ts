@@ -1,7 +1,7 @@
 /** Formats the videos that workers could not find. */
 
-import { joinWorkerNames } from "../../client/job/message_groups.ts";
-import type { WorkerMissing } from "../../client/job/refusal.ts";
+import { joinWorkerNames } from "../../remote/run/message_groups.ts";
+import type { WorkerMissing } from "../../remote/run/refusal.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { tableLines } from "./table.ts";

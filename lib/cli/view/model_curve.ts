@@ -1,6 +1,6 @@
 /** Collects the loss curve of one model of a pair or sweep. Pure. */
 
-import type { ModelProgress } from "../../client/job/event.ts";
+import type { ModelProgress } from "../../remote/run/event.ts";
 
 /** One model, with the losses of its epochs so far. */
 export interface ModelCurve extends ModelProgress {

@@ -2,7 +2,7 @@
 
 import { stateLabel } from "../../api/view/task_view.ts";
 import { bar, count, formatLoss } from "../../base/text/amount.ts";
-import type { ModelProgress } from "../../client/job/event.ts";
+import type { ModelProgress } from "../../remote/run/event.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText, paint, widthOf } from "../../protocol/name/terminal_text.ts";
 import type { ModelCurve } from "./model_curve.ts";

@@ -1,9 +1,9 @@
 /** Formats a job's queue status as text and JSON. */
 
 import { ordinal } from "../../base/text/amount.ts";
-import { groupedSentences } from "../../client/job/message_groups.ts";
-import type { Obstacle, QueueStatus } from "../../client/job/queue_status.ts";
-import { freeTimeText } from "../../client/room/free_time_text.ts";
+import { groupedSentences } from "../../remote/run/message_groups.ts";
+import type { Obstacle, QueueStatus } from "../../remote/run/queue_status.ts";
+import { freeTimeText } from "../../remote/room/free_time_text.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 

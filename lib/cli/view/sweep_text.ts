@@ -2,9 +2,9 @@
 
 import { basename } from "node:path";
 import { count, formatLoss, formatPixels, formatRate } from "../../base/text/amount.ts";
-import type { SweepRow } from "../../client/job/sweep_row.ts";
+import type { SweepRow } from "../../remote/run/sweep_row.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
-import { FILE_SEPARATOR, withoutSeed } from "../../requests/sweep_cells.ts";
+import { FILE_SEPARATOR, withoutSeed } from "../../planning/sweep_cells.ts";
 import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 import { type Column, tableLines } from "./table.ts";

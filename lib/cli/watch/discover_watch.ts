@@ -1,8 +1,8 @@
 /** Implements `discover --watch`: shows a room's changes until Ctrl-C. */
 
-import { type LinkedOptions, LinkedSession } from "../../client/room/linked_session.ts";
-import { findNamedWorker } from "../../client/room/named_worker.ts";
-import { RoomWatch } from "../../client/room/room_watch.ts";
+import { type LinkedOptions, LinkedSession } from "../../remote/room/linked_session.ts";
+import { findNamedWorker } from "../../remote/room/named_worker.ts";
+import { RoomWatch } from "../../remote/room/room_watch.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Filters } from "../../protocol/worker/query.ts";
 import { EXIT } from "../terminal/exit_code.ts";

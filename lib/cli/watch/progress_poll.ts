@@ -5,9 +5,9 @@ import type { JobView } from "../../api/view/task_view.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { type LinkedOptions, LinkedSession } from "../../client/room/linked_session.ts";
-import { WorkerClient } from "../../client/room/worker_client.ts";
-import type { WantedRun } from "../../client/monitor/room_monitor.ts";
+import { type LinkedOptions, LinkedSession } from "../../remote/room/linked_session.ts";
+import { WorkerClient } from "../../remote/room/worker_client.ts";
+import type { WantedRun } from "../../remote/monitor/room_monitor.ts";
 import { withinOr } from "../../os/deadline.ts";
 import type { ProgressSummary } from "../../protocol/link/progress_message.ts";
 

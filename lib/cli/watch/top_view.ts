@@ -1,7 +1,7 @@
 /** Defines the snapshot of a room that `top` shows, and its JSON form. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import type { LinkRates } from "../../client/room/link_rates.ts";
+import type { LinkRates } from "../../remote/room/link_rates.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 
 /** A job's progress. */

@@ -2,8 +2,8 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
-import type { RoomChange } from "../../client/room/room_change.ts";
-import type { WatchEvent } from "../../client/room/room_watch.ts";
+import type { RoomChange } from "../../remote/room/room_change.ts";
+import type { WatchEvent } from "../../remote/room/room_watch.ts";
 import { ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";

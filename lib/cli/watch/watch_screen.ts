@@ -2,8 +2,8 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { type Clock, msBetween, SECOND_MS } from "../../base/time.ts";
-import { BLANK_LIST, roomChanges } from "../../client/room/room_change.ts";
-import type { WatchEvent } from "../../client/room/room_watch.ts";
+import { BLANK_LIST, roomChanges } from "../../remote/room/room_change.ts";
+import type { WatchEvent } from "../../remote/room/room_watch.ts";
 import { listWorkers } from "../../mesh/view/directory.ts";
 import { namesAmong } from "../../protocol/name/peer_name.ts";
 import { fitText, jsonText, paint } from "../../protocol/name/terminal_text.ts";

@@ -2,8 +2,8 @@
 
 import type { PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { Session } from "../../../lib/client/room/session.ts";
-import { WorkerClient } from "../../../lib/client/room/worker_client.ts";
+import { Session } from "../../../lib/remote/room/session.ts";
+import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
 import type { LinkBackend } from "../../../lib/net/link/lifecycle/link.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";

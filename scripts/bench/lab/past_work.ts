@@ -6,7 +6,7 @@ import { z } from "zod";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
-import { provenancePathOf } from "../../../lib/client/job/provenance.ts";
+import { provenancePathOf } from "../../../lib/remote/run/provenance.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { stampOf } from "../../../lib/os/disk/file_stamp.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";

@@ -5,12 +5,12 @@ import { cp, open } from "node:fs/promises";
 import { join } from "node:path";
 import { EarlierPredictions } from "../../../lib/api/local/earlier_predictions.ts";
 import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
-import { describeInputs, type JobRequest } from "../../../lib/client/job/job_request.ts";
-import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
+import { describeInputs, type JobRequest } from "../../../lib/remote/run/job_request.ts";
+import { describeRequest, RequestComparison } from "../../../lib/remote/run/request_info.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
 import { writePredictions } from "../../../lib/sleap/labels/training_package/label_writer.ts";
-import { samplePackage } from "../../requests/request_scene.ts";
+import { samplePackage } from "../../planning/request_scene.ts";
 import { withFolder } from "../../support/condition.ts";
 
 function requestIn(folder: string, options = {}): JobRequest {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { localState, type TaskFiles } from "../../../lib/api/local/core/local_state.ts";
-import type { RecordedStatus } from "../../../lib/client/core/job_state.ts";
+import type { RecordedStatus } from "../../../lib/remote/core/job_state.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 
 const NOTHING: TaskFiles = {

@@ -3,7 +3,7 @@
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { VideoPlace } from "../../../lib/api/local/video_place.ts";
-import { type Provenance, provenancePathOf } from "../../../lib/client/job/provenance.ts";
+import { type Provenance, provenancePathOf } from "../../../lib/remote/run/provenance.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("a video's exports are listed, and no other file that its record names", () =>

@@ -13,21 +13,21 @@ import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { NoteKind } from "../../../lib/base/note.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
-import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/client/core/job_state.ts";
-import type { JobRecord } from "../../../lib/client/job/job_records.ts";
-import { JobRecords } from "../../../lib/client/job/job_records.ts";
+import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/remote/core/job_state.ts";
+import type { JobRecord } from "../../../lib/remote/run/job_records.ts";
+import { JobRecords } from "../../../lib/remote/run/job_records.ts";
 import {
   readModelProvenance,
   type RequestInfo,
   saveProvenance,
-} from "../../../lib/client/job/provenance.ts";
-import { describeRequest, RequestComparison } from "../../../lib/client/job/request_info.ts";
+} from "../../../lib/remote/run/provenance.ts";
+import { describeRequest, RequestComparison } from "../../../lib/remote/run/request_info.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { resultsDigest } from "../../../lib/keeper/task_order.ts";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { publicationId } from "../../../lib/protocol/job/publication.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
-import { runTimestamp } from "../../../lib/requests/result_place.ts";
+import { runTimestamp } from "../../../lib/planning/result_place.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const [FIRST, SECOND, THIRD] = ["job-aaaaaaaaaaaa", "job-bbbbbbbbbbbb", "job-dddddddddddd"];

@@ -5,7 +5,7 @@ import { renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { JobRecords } from "../../../lib/client/job/job_records.ts";
+import { JobRecords } from "../../../lib/remote/run/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { newJobId } from "../../../lib/os/random_ids.ts";

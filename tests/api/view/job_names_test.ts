@@ -4,7 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { withProgress } from "../../../lib/api/view/active_runs.ts";
 import { modelName } from "../../../lib/api/view/job_names.ts";
 import type { TaskView } from "../../../lib/api/view/task_view.ts";
-import type { RequestInfo } from "../../../lib/client/job/provenance.ts";
+import type { RequestInfo } from "../../../lib/remote/run/provenance.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
 

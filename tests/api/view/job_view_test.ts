@@ -10,7 +10,7 @@ import { acceptedOrigins, type Task } from "../../../lib/keeper/core/task_record
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
-import { list, view, waiting } from "../../client/job/waiting_room.ts";
+import { list, view, waiting } from "../../remote/run/waiting_room.ts";
 import { INFO, roomFacts, run, task } from "../../keeper/core/tasks.ts";
 import { idOf } from "../../pool/core/members.ts";
 

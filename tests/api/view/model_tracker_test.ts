@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { ModelTracker } from "../../../lib/api/view/model_tracker.ts";
 import type { JobId } from "../../../lib/base/id.ts";
-import type { ModelProgress, SubmissionEvent } from "../../../lib/client/job/event.ts";
+import type { ModelProgress, SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { retryNotice } from "../../../lib/sleap/runner/out_of_memory.ts";
 import { trainingTitle } from "../../../lib/sleap/runner/stage_title.ts";

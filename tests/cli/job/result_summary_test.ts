@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { printResults } from "../../../lib/cli/job/result_summary.ts";
 import { fetchedReport } from "../../../lib/cli/results.ts";
 import { jobReport } from "../../../lib/cli/view/job_report.ts";
-import type { FinishedRun } from "../../../lib/client/job/following.ts";
+import type { FinishedRun } from "../../../lib/remote/run/following.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { writeTables } from "../../sleap/labels/label_tables.ts";
 import { withFolder } from "../../support/condition.ts";

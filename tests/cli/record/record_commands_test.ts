@@ -8,7 +8,7 @@ import { parseTime } from "../../../lib/cli/option/time_value.ts";
 import { requireValue } from "../../../lib/cli/option/typed_value.ts";
 import { localTime } from "../../../lib/cli/terminal/local_time.ts";
 import { usageLines } from "../../../lib/cli/usage.ts";
-import { weekStarts } from "../../../lib/client/record/week.ts";
+import { weekStarts } from "../../../lib/remote/record/week.ts";
 import { allowanceOf, limitsIn } from "../../../lib/mesh/ledger/allowance.ts";
 import { MONDAY, runRecord } from "../../mesh/ledger/records.ts";
 

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { dryRunReport } from "../../../lib/cli/view/dry_run.ts";
-import type { DryRun } from "../../../lib/client/job/dry_run.ts";
+import type { DryRun } from "../../../lib/remote/run/dry_run.ts";
 import { peerIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fakeIo } from "../fake_io.ts";
 

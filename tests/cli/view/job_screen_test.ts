@@ -5,7 +5,7 @@ import { Failure } from "../../../lib/base/failure.ts";
 import { instant } from "../../../lib/base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen, type JobScreenOptions } from "../../../lib/cli/view/job_screen.ts";
-import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { peer } from "../../mesh/peers.ts";
 import { fakeIo, type FakeIoOptions } from "../fake_io.ts";
 import { JOB, show, STORY } from "./job_story.ts";

@@ -8,7 +8,7 @@ import {
   type JobProgress,
 } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen, type JobScreenOptions } from "../../../lib/cli/view/job_screen.ts";
-import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { workerViewSchema } from "../../../lib/protocol/worker/worker.ts";
 import { type FakeIo, fakeIo, type FakeIoOptions } from "../fake_io.ts";

@@ -2,7 +2,7 @@
 
 import { equal } from "node:assert/strict";
 import { linkingText, linkText } from "../../../lib/cli/view/link_text.ts";
-import type { LinkedEvent } from "../../../lib/client/job/event.ts";
+import type { LinkedEvent } from "../../../lib/remote/run/event.ts";
 import { peer } from "../../mesh/peers.ts";
 
 const cases: [LinkedEvent["path"], LinkedEvent["backend"], string][] = [

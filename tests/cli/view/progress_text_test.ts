@@ -5,7 +5,7 @@ import { instant } from "../../../lib/base/time.ts";
 import { liveLines } from "../../../lib/cli/view/job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen } from "../../../lib/cli/view/job_screen.ts";
-import type { SubmissionEvent } from "../../../lib/client/job/event.ts";
+import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { fakeIo } from "../fake_io.ts";
 import { JOB } from "./job_story.ts";
 

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { instant } from "../../../lib/base/time.ts";
 import { WatchScreen } from "../../../lib/cli/watch/watch_screen.ts";
-import { BLANK_LIST } from "../../../lib/client/room/room_change.ts";
+import { BLANK_LIST } from "../../../lib/remote/room/room_change.ts";
 import { isJobId } from "../../../lib/base/id.ts";
 import type { Filters, WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";

@@ -7,7 +7,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { HelloSelf } from "../../../lib/net/link/hello.ts";
 import type { Link } from "../../../lib/net/link/lifecycle/link.ts";
 import { PeerLink } from "../../../lib/net/link/peer_link.ts";
-import { OfferingBackend } from "../../client/room/memory_room.ts";
+import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { linkOf, selfOf } from "./hello_self.ts";
 import { ManualTimers } from "./manual_timers.ts";
 import { MemoryBackend, settled } from "./memory_backend.ts";

@@ -2,10 +2,10 @@
 
 import { equal, match } from "node:assert/strict";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { Session } from "../../../lib/client/room/session.ts";
-import { WorkerClient } from "../../../lib/client/room/worker_client.ts";
+import { Session } from "../../../lib/remote/room/session.ts";
+import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
-import { OfferingBackend } from "../../client/room/memory_room.ts";
+import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";

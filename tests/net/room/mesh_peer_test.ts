@@ -1,9 +1,9 @@
 /** Tests a worker's presence in its room, with a real server and in-memory links. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { fetchWorkers } from "../../../lib/client/room/room_api.ts";
+import { fetchWorkers } from "../../../lib/remote/room/room_api.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
-import { OfferingBackend } from "../../client/room/memory_room.ts";
+import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { jobOf } from "../../mesh/queued.ts";
 import { automergeReady } from "../../sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";

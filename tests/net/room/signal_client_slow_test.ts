@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { WebSocketServer } from "ws";
 import { WORKERS_DEFAULT } from "../../../lib/base/limits.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { createRoom } from "../../../lib/client/room/room_api.ts";
+import { createRoom } from "../../../lib/remote/room/room_api.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import {

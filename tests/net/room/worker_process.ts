@@ -6,7 +6,7 @@ import { MeshPeer, type MeshPeerOptions } from "../../../lib/net/room/mesh_peer.
 import type { MeshPeerHandlers } from "../../../lib/net/room/mesh_peer_handlers.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import type { PeerIdentity } from "../../../lib/settings/credentials.ts";
-import type { OfferingBackend } from "../../client/room/memory_room.ts";
+import type { OfferingBackend } from "../../remote/room/memory_room.ts";
 
 /** One process of a worker. */
 export class Process {

@@ -1,7 +1,7 @@
 /** Tests what a signed mandate authorizes, and the claims and run IDs derived from it. */
 
 import { deepEqual, equal, notEqual, ok } from "node:assert/strict";
-import { redactMandate } from "../../../lib/client/core/mandate_redaction.ts";
+import { redactMandate } from "../../../lib/remote/core/mandate_redaction.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import { epochsSaved, newestCheckpoints } from "../../../lib/protocol/job/checkpoint.ts";
 import { isMandated } from "../../../lib/protocol/job/mandate.ts";

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { isLegacyRoom } from "../../../lib/protocol/signal/legacy_room.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
-import { fetchWorkers } from "../../../lib/client/room/room_api.ts";
+import { fetchWorkers } from "../../../lib/remote/room/room_api.ts";
 import { workerListSchema } from "../../../lib/protocol/worker/query.ts";
 import { type SignalingOptions, startSignaling } from "../../../signaling/server.ts";
 import { createRoom, enter, eventually, type OpenRoom, PeerKey, wrongToken } from "../lab_peer.ts";

@@ -1,16 +1,16 @@
 /**
  * Performs the effects of the real `ClientJob` over a simulated link. It is the counterpart of
- * `lib/client/job/job_driver.ts`, with timed transfers instead of files.
+ * `lib/remote/run/job_driver.ts`, with timed transfers instead of files.
  */
 
 import { Failure } from "../../../lib/base/failure.ts";
 import { isRequestId, type JobId, type PeerId, type RequestId } from "../../../lib/base/id.ts";
 import { type Instant, msBetween } from "../../../lib/base/time.ts";
-import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
-import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
-import type { ClientJob, ClientJobOptions } from "../../../lib/client/core/client_job.ts";
-import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
-import type { JobState } from "../../../lib/client/core/job_state.ts";
+import type { ClientJobEffect, ClientJobEnd } from "../../../lib/remote/core/client_effect.ts";
+import type { ClientJobInput } from "../../../lib/remote/core/client_input.ts";
+import type { ClientJob, ClientJobOptions } from "../../../lib/remote/core/client_job.ts";
+import type { JobOperation } from "../../../lib/remote/core/job_operation.ts";
+import type { JobState } from "../../../lib/remote/core/job_state.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import {
   jobFromClientSchema,

@@ -6,9 +6,9 @@
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { type Instant, msBetween } from "../../../lib/base/time.ts";
-import type { ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
-import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
-import { JobState } from "../../../lib/client/core/job_state.ts";
+import type { ClientJobEnd } from "../../../lib/remote/core/client_effect.ts";
+import type { JobOperation } from "../../../lib/remote/core/job_operation.ts";
+import { JobState } from "../../../lib/remote/core/job_state.ts";
 import type { EndRequest } from "../../../lib/protocol/job/run.ts";
 import type { GpuNeeds } from "../../../lib/protocol/worker/gpu_fit.ts";
 import {

@@ -5,7 +5,7 @@
 
 import type { JobId, PeerId, RoomId } from "../../../lib/base/id.ts";
 import { pick, type Random } from "../../../lib/base/random.ts";
-import { Replica } from "../../../lib/client/room/replica.ts";
+import { Replica } from "../../../lib/remote/room/replica.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { Needs } from "../../../lib/protocol/worker/queue_message.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";

@@ -19,7 +19,7 @@ type Fault = Pick<PlantedFault, "name" | "replacements">;
 
 const BY_FOLDER: Readonly<Record<string, readonly Fault[]>> = {
   "lib": Object.values(PLANTED_IN_PLANS).flat().map(fromRow),
-  "lib/client/core": PLANTED_IN_CLIENTS,
+  "lib/remote/core": PLANTED_IN_CLIENTS,
   "lib/mesh": [
     ...PLANTED_IN_ELECTIONS,
     ...PLANTED_IN_GPU_ROOMS,

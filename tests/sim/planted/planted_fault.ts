@@ -5,7 +5,7 @@
 
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { ClientJob } from "../../../lib/client/core/client_job.ts";
+import type { ClientJob } from "../../../lib/remote/core/client_job.ts";
 import type { MeshNode } from "../../../lib/mesh/node.ts";
 import type { PeerLink } from "../../../lib/net/link/peer_link.ts";
 import type { WorkerJobs } from "../../../lib/worker/core/jobs/worker_jobs.ts";
@@ -71,7 +71,7 @@ export async function withPlantedClientJob<T>(
   replacements: readonly Replacement[],
   use: (createClientJob: ClientJobFactory) => T,
 ): Promise<T> {
-  return await withCopy("lib/client/core", replacements, async (folder) => {
+  return await withCopy("lib/remote/core", replacements, async (folder) => {
     const file = join(folder, "client_job.ts");
     const module: unknown = await import(pathToFileURL(file).href);
     if (!isClientJobModule(module)) throw new Error(`Expected ${file} to export ClientJob`);

@@ -6,7 +6,7 @@
 
 import type { LinkId } from "../../../lib/base/id.ts";
 import { below, pick, SeededRandom } from "../../../lib/base/random.ts";
-import { ClientJob } from "../../../lib/client/core/client_job.ts";
+import { ClientJob } from "../../../lib/remote/core/client_job.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { TransferMessage } from "../../../lib/protocol/link/transfer_message.ts";
 import { WorkerJobs } from "../../../lib/worker/core/jobs/worker_jobs.ts";

@@ -14,10 +14,10 @@
 
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
-import type { ClientJobEffect, ClientJobEnd } from "../../../lib/client/core/client_effect.ts";
-import type { ClientJobInput } from "../../../lib/client/core/client_input.ts";
-import type { JobOperation } from "../../../lib/client/core/job_operation.ts";
-import type { JobState } from "../../../lib/client/core/job_state.ts";
+import type { ClientJobEffect, ClientJobEnd } from "../../../lib/remote/core/client_effect.ts";
+import type { ClientJobInput } from "../../../lib/remote/core/client_input.ts";
+import type { JobOperation } from "../../../lib/remote/core/job_operation.ts";
+import type { JobState } from "../../../lib/remote/core/job_state.ts";
 import type { JobMessage } from "../../../lib/protocol/link/job_message.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "./violation.ts";

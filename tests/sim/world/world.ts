@@ -5,7 +5,7 @@
 
 import { isRoomId, type PeerId, type RoomId } from "../../../lib/base/id.ts";
 import { type Random, SeededRandom } from "../../../lib/base/random.ts";
-import { ClientJob } from "../../../lib/client/core/client_job.ts";
+import { ClientJob } from "../../../lib/remote/core/client_job.ts";
 import { MeshNode } from "../../../lib/mesh/node.ts";
 import { type SimTime, Timeline } from "../base/timeline.ts";
 import { AskingClient, type ClientWatcher } from "../client/asking_client.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { receptiveField, viewWarnings } from "../../../lib/sleap/config/receptive_field.ts";
-import { Scene } from "../../requests/labels_scene.ts";
+import { Scene } from "../../planning/labels_scene.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("receptive fields equal those that sleap-nn computes", () => {

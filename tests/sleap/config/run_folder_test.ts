@@ -2,10 +2,10 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { runNameOf } from "../../../lib/protocol/given_name.ts";
-import { checkedSpec } from "../../../lib/requests/input_option.ts";
+import { checkedSpec } from "../../../lib/planning/input_option.ts";
 import { withOwnersRunFolder } from "../../../lib/sleap/config/run_folder.ts";
 import { readYaml } from "../../../lib/sleap/config/yaml_text.ts";
-import { configOf } from "../../requests/request_scene.ts";
+import { configOf } from "../../planning/request_scene.ts";
 
 function specOf(name: string, trainer: object) {
   const read = readYaml(configOf("centroid"));

@@ -2,7 +2,7 @@
 
 import { match, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { readVideoList } from "../../../lib/requests/video_list_file.ts";
+import { readVideoList } from "../../../lib/planning/video_list_file.ts";
 import { videoConversion } from "../../../lib/sleap/labels/conversion_advice.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
 import { withFolder } from "../../support/condition.ts";

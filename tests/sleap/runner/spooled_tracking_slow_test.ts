@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { z } from "zod";
-import { shardParts } from "../../../lib/requests/video_shards.ts";
+import { shardParts } from "../../../lib/planning/video_shards.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { readQualityRecord } from "../../../lib/sleap/quality/quality_record.ts";

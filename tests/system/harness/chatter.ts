@@ -6,7 +6,7 @@
 import { z } from "zod";
 import type { PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { createRoom, signIn } from "../../../lib/client/room/room_api.ts";
+import { createRoom, signIn } from "../../../lib/remote/room/room_api.ts";
 import type { RoomCredentials } from "../../../lib/net/room/server_api_call.ts";
 import { SignalClient } from "../../../lib/net/room/signal_client.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";

@@ -1,7 +1,7 @@
 /** Starts, measures and restarts one signaling server behind a simulated proxy. */
 
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
-import { createRoom } from "../../../lib/client/room/room_api.ts";
+import { createRoom } from "../../../lib/remote/room/room_api.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import type { RoomCredentials } from "../../../lib/net/room/server_api_call.ts";
 import { HANG_MS } from "./condition.ts";

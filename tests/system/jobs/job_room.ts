@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { discoverWorkers } from "../../../lib/client/room/discovery.ts";
+import { discoverWorkers } from "../../../lib/remote/room/discovery.ts";
 import type { Lab, LabWorker } from "../../../lib/demo/lab/lab.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import { HANG_MS } from "../harness/condition.ts";

@@ -62,8 +62,8 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Reconnect after removal",
     defense: "Every peer holds the signed removal",
     tests: [
-      ["tests/client/room/room_owner_test.ts", "a removed member loses every link"],
-      ["tests/client/room/room_owner_test.ts", "removing a machine also closes its invite"],
+      ["tests/remote/room/room_owner_test.ts", "a removed member loses every link"],
+      ["tests/remote/room/room_owner_test.ts", "removing a machine also closes its invite"],
     ],
   },
   {
@@ -97,15 +97,15 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Use a leaked invite",
     defense: "Rotation revokes it",
     tests: [
-      ["tests/client/room/room_owner_test.ts", "a rotation keeps all existing members"],
+      ["tests/remote/room/room_owner_test.ts", "a rotation keeps all existing members"],
     ],
   },
   {
     attack: "Query the server with a revoked invite",
     defense: "Remaining machines must prove their own keys",
     tests: [
-      ["tests/client/room/room_owner_test.ts", "removing a machine also closes its invite"],
-      ["tests/client/room/room_owner_test.ts", "a rotation keeps all existing members"],
+      ["tests/remote/room/room_owner_test.ts", "removing a machine also closes its invite"],
+      ["tests/remote/room/room_owner_test.ts", "a rotation keeps all existing members"],
     ],
   },
   {
@@ -134,7 +134,7 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Invite or remove people as a member",
     defense: "Only the owner's key can sign that",
     tests: [
-      ["tests/client/room/room_owner_test.ts", "a member cannot act as the room's owner"],
+      ["tests/remote/room/room_owner_test.ts", "a member cannot act as the room's owner"],
     ],
   },
   {
@@ -520,7 +520,7 @@ export const ATTACKS: readonly Attack[] = [
     attack: "Return results that read a laptop's files",
     defense: "Results are inspected before they are placed",
     tests: [
-      ["tests/client/job/submission_slow_test.ts", "refers to this machine's files"],
+      ["tests/remote/run/submission_slow_test.ts", "refers to this machine's files"],
     ],
   },
   {

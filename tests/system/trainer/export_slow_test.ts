@@ -2,8 +2,8 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { EOL } from "node:os";
-import { retrackingWarnings } from "../../../lib/requests/retracking_warnings.ts";
-import { prepareTracking } from "../../../lib/requests/tracking_request.ts";
+import { retrackingWarnings } from "../../../lib/planning/retracking_warnings.ts";
+import { prepareTracking } from "../../../lib/planning/tracking_request.ts";
 import { lacks } from "../../requirements.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { jobFolders } from "../harness/supervised_run.ts";

@@ -1,5 +1,5 @@
 /**
- * Tests a worker's checks before a job uses a GPU. `tests/client/job/prepared_job_slow_test.ts` has
+ * Tests a worker's checks before a job uses a GPU. `tests/remote/run/prepared_job_slow_test.ts` has
  * the end-to-end cases.
  */
 

@@ -31,7 +31,7 @@ import {
   msBetween,
   SECOND_MS,
 } from "../../../base/time.ts";
-import type { JobState } from "../../../client/core/job_state.ts";
+import type { JobState } from "../../../remote/core/job_state.ts";
 import { areResultsMissing, isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
 import { removersOf, workersWith } from "../../../keeper/core/run_copies.ts";

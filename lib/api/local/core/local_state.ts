@@ -6,7 +6,7 @@
  */
 
 import type { JobId } from "../../../base/id.ts";
-import type { RecordedStatus } from "../../../client/core/job_state.ts";
+import type { RecordedStatus } from "../../../remote/core/job_state.ts";
 import {
   fetchedRun,
   isFinished,

@@ -1,7 +1,7 @@
 /** Describes the models on this computer, joins the two steps of a pair, and says which are unusable. */
 
 import type { JobId } from "../../../base/id.ts";
-import type { TrainingOutcome } from "../../../client/core/job_state.ts";
+import type { TrainingOutcome } from "../../../remote/core/job_state.ts";
 import { areSameStage, isSecondStep } from "../../../sleap/config/model_pipeline.ts";
 import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
 import { type Overlap, overlapWarning } from "../../../sleap/labels/core/validation_overlap.ts";

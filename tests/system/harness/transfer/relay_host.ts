@@ -2,7 +2,7 @@
 
 import type { LinkId } from "../../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../../lib/base/log.ts";
-import { createRoom } from "../../../../lib/client/room/room_api.ts";
+import { createRoom } from "../../../../lib/remote/room/room_api.ts";
 import { SignalClient } from "../../../../lib/net/room/signal_client.ts";
 import type { FromServer } from "../../../../lib/protocol/signal/signal_message.ts";
 import { temporaryIdentity } from "../../../../lib/settings/credentials.ts";

@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { z } from "zod";
 import { isRoomId, type LinkId } from "../../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../../lib/base/log.ts";
-import { withoutAnswers } from "../../../../lib/client/doctor/probe_link.ts";
+import { withoutAnswers } from "../../../../lib/doctor/probe_link.ts";
 import { BLOCK_BYTES } from "../../../../lib/files/core/block.ts";
 import { describeFolder } from "../../../../lib/files/transfer/file_digest.ts";
 import { FileReceiver } from "../../../../lib/files/transfer/file_receiver.ts";

@@ -1,0 +1,34 @@
+/** Defines the result of one check of `doctor`. */
+
+import type { FailureKind } from "../base/failure.ts";
+
+/** The component that was checked. */
+export type Part =
+  | "memory"
+  | "server"
+  | "clock"
+  | "room"
+  | "udp"
+  | "workers"
+  | "worker"
+  | "relay"
+  | "direct"
+  | "webrtc"
+  | "disk"
+  | "mounts";
+
+/** Measurements for scripts. Names end in their units. */
+export type Figures = Readonly<Record<string, string | number>>;
+
+interface Found {
+  readonly part: Part;
+  readonly message: string;
+  readonly figures?: Figures;
+}
+
+/** The result of one check. */
+export type Finding =
+  | Found & { readonly result: "ok" }
+  /** Not fatal. `next` suggests a fix. */
+  | Found & { readonly result: "warning"; readonly next: string }
+  | Found & { readonly result: "error"; readonly next: string; readonly kind: FailureKind };

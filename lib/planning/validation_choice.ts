@@ -1,0 +1,124 @@
+/**
+ * Chooses a training's validation frames if sleap-nn's own split would pick frames that a model learns,
+ * or has learnt in an earlier training. If that cannot be ruled out, the job's record says so, and the
+ * model's figures are shown with a warning.
+ */
+
+import { count } from "../base/text/amount.ts";
+import type { SplitInfo } from "../remote/run/provenance.ts";
+import { sha256OfBytes } from "../files/transfer/file_digest.ts";
+import { readSavedTraining } from "../sleap/config/saved_training.ts";
+import { compareModels } from "../sleap/config/training_config.ts";
+import { type Overlap, worstOverlap } from "../sleap/labels/core/validation_overlap.ts";
+import { type DataFrame, holdOut } from "../sleap/labels/data_set/core/label_choice.ts";
+import { learntOverlap, unlearntValidation } from "../sleap/labels/data_set/core/learnt_frames.ts";
+import { isLabelled, type LabelledFrame } from "../sleap/labels/data_set/labelled_frames.ts";
+import type { ConfigSource } from "./config_option.ts";
+import type { TrainingSplit } from "./frame_selection.ts";
+import type { ModelStart } from "./model_start.ts";
+
+type Frame = DataFrame & LabelledFrame;
+
+/** The models of a training. */
+export interface ValidatedModels {
+  readonly configs: readonly ConfigSource[];
+  readonly starts: readonly ModelStart[];
+  /** Whether they then predict on the first training file, which needs all its labels for that. */
+  readonly predicts: boolean;
+}
+
+interface ChoiceContext extends ValidatedModels {
+  readonly split: TrainingSplit;
+  nameOf(frame: DataFrame): string;
+}
+
+/** The training frames to validate on instead, and what to record and say about the split. */
+export interface ValidationChoice {
+  readonly held: readonly Frame[];
+  readonly info: SplitInfo;
+  readonly notes: readonly string[];
+}
+
+/** Chooses among the frames of a training's files and validation files, each picture once. */
+export function chooseValidation(
+  frames: Record<"training" | "validation", readonly Frame[]>,
+  context: ChoiceContext,
+): ValidationChoice {
+  const { configs, starts, split, nameOf } = context;
+  const frame_order = frameOrder(frames.training);
+  const [training, given] = [
+    frames.training.filter(isLabelled),
+    frames.validation.filter(isLabelled),
+  ];
+  const isDrawn = split.type === "random" && frames.validation.length === 0;
+  if (isDrawn && frames.training.length === 1) {
+    const overlaps = configs.map(({ modelType }) => [modelType, "some"] as const);
+    return {
+      held: [],
+      info: { frame_order, validation_overlap: Object.fromEntries(overlaps) },
+      notes: ["Warning: the model is validated on its training frames. Label more frames."],
+    };
+  }
+  const { held, reason } = isDrawn
+    ? heldFrames(training, split.fraction, frame_order, context)
+    : { held: [], reason: "" };
+  const validation = [held, given].find(({ length }) => length > 0);
+  const overlapOf = ({ history, repeatsSplit }: ModelStart): Overlap =>
+    validation === undefined && repeatsSplit(frame_order)
+      ? "none"
+      : learntOverlap([...training, ...given], validation, history);
+  const overlaps = [...Map.groupBy(starts, ({ modelType }) => modelType)]
+    .map(([type, own]) => [type, worstOverlap(own.map(overlapOf))] as const);
+  return {
+    held,
+    info: {
+      frame_order,
+      ...overlaps.length > 0 && { validation_overlap: Object.fromEntries(overlaps) },
+    },
+    notes: [
+      ...[...Map.groupBy(held, nameOf)].map(([name, { length }]) =>
+        `Validating on ${count(length, "frame")} of ${name}, ${reason}`
+      ),
+      ...overlaps.flatMap(([type, overlap]) => overlapNotes(type, overlap)),
+    ],
+  };
+}
+
+/**
+ * The models of a job share their validation files, but sleap-nn has split the frames differently for
+ * each model of a pair. The last one decides, because its error is the pair's.
+ */
+function heldFrames(
+  frames: readonly Frame[],
+  fraction: number,
+  order: string,
+  { configs, starts, predicts }: ValidatedModels,
+): { held: Frame[]; reason: string } {
+  const last = starts.toSorted((one, other) => compareModels(one.modelType, other.modelType)).at(
+    -1,
+  );
+  // sleap-nn's split drops predictions. With validation files, such a training would learn them.
+  const usesPredictions = configs.some(({ text }) => readSavedTraining(text).usesPredictions);
+  const isKept = last === undefined || last.repeatsSplit(order) || usesPredictions || predicts;
+  const unlearnt = isKept ? [] : unlearntValidation(frames, last.history, fraction);
+  return unlearnt.length > 0
+    ? { held: unlearnt, reason: `which the ${last?.modelType} checkpoint was not trained on` }
+    : { held: holdOut(frames, fraction), reason: "because another file has only one" };
+}
+
+function overlapNotes(type: string, overlap: Overlap): string[] {
+  if (overlap === "none") return [];
+  return [
+    overlap === "some"
+      ? `Warning: the ${type} checkpoint was trained on some of the validation frames, so that ` +
+        "model's figures will be too good."
+      : `Warning: the ${type} checkpoint may have been trained on some of the validation frames, ` +
+        "so that model's figures may be too good.",
+  ];
+}
+
+/** With equal settings, sleap-nn draws the same split from frames in the same order. */
+function frameOrder(frames: readonly Frame[]): string {
+  const places = frames.map(({ file, frame, isNegative }) => [file, frame, isNegative]);
+  return sha256OfBytes(new TextEncoder().encode(JSON.stringify(places)));
+}

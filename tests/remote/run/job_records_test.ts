@@ -1,0 +1,269 @@
+/** Tests a client's job records, and the job list that is built from them. */
+
+import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
+import { join } from "node:path";
+import { followedRuns, placesToAsk } from "../../../lib/api/compat/old_jobs.ts";
+import { type FollowedLocalTask, LocalTasks } from "../../../lib/api/local/local_tasks.ts";
+import { stateLabel } from "../../../lib/api/view/task_view.ts";
+import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
+import type { LogLevel } from "../../../lib/base/log.ts";
+import { DAY_MS, instant } from "../../../lib/base/time.ts";
+import { JobState, NO_PROGRESS } from "../../../lib/remote/core/job_state.ts";
+import { EarlierResults } from "../../../lib/remote/run/earlier_results.ts";
+import { type JobRecord, JobRecords } from "../../../lib/remote/run/job_records.ts";
+import { RecordWriter } from "../../../lib/remote/run/record_writer.ts";
+import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
+import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
+import { pruneClientFolder } from "../../../lib/keeper/retention_pass.ts";
+import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
+import { untaskedViews } from "../../api/view/untasked_views.ts";
+import { withFolder } from "../../support/condition.ts";
+import { list } from "./waiting_room.ts";
+
+function named<Name extends string>(text: string, form: (text: string) => text is Name): Name {
+  if (!form(text)) throw new Error(`Expected a well-formed name, got ${text}`);
+  return text;
+}
+
+const ROOM = named("room12345", isRoomId);
+const ADA = named("laptop-x-adaadaadaaadaadaadaa", isPeerId);
+const BOB = named("laptop-y-bobbobbobbbobbobbobb", isPeerId);
+const ONE = named("job-one11111", isJobId);
+const TWO = named("job-two22222", isJobId);
+
+function record(changes: Partial<JobRecord> = {}): JobRecord {
+  return {
+    version: 1,
+    job_id: ONE,
+    room_id: ROOM,
+    worker: named("gpu-a-aaaaaaaaaaaaaaaaaaaa", isPeerId),
+    run_name: "fly",
+    output_folder: "/results",
+    started_at_ms: 1_000,
+    standing: "running",
+    heard: { ...NO_PROGRESS, sequence: 4, epochs: 2 },
+    ...changes,
+  };
+}
+
+function worker(name: string, changes: Partial<WorkerView> = {}): WorkerView {
+  return {
+    peer_id: named(name, isPeerId),
+    incarnation: 1,
+    status: "available",
+    current_job: null,
+    metadata: { tags: [], properties: {} },
+    is_admin: false,
+    alive: true,
+    last_heard_ms: 3,
+    ...changes,
+  };
+}
+
+Deno.test("job records: saved records are found by later commands, newest first", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(join(folder, "jobs"));
+    equal(await records.find(ONE), undefined);
+    deepEqual(await records.list(fail), []);
+    records.save(record());
+    records.save(record({ job_id: TWO, started_at_ms: 2_000 }));
+    records.save(record({ standing: "done" }));
+    await Deno.writeTextFile(join(folder, "jobs", "notes.txt"), "mine");
+    const later = new JobRecords(join(folder, "jobs"));
+    deepEqual(await later.find(ONE), record({ standing: "done" }));
+    deepEqual((await later.list(fail)).map(({ job_id }) => job_id), [TWO, ONE]);
+  }));
+
+Deno.test("job records: the latest worker for a package is found per room", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(folder);
+    const other = named("gpu-b-bbbbbbbbbbbbbbbbbbbb", isPeerId);
+    const there = { package: "/fly.slp" };
+    records.save(record(there));
+    records.save(record({ ...there, job_id: TWO, started_at_ms: 2_000, worker: other }));
+    const last = (place: string, roomId = ROOM) => records.lastWorkerFor({ roomId, place }, fail);
+    equal(await last("/fly.slp"), other);
+    equal(await last("/mouse.slp"), undefined);
+    equal(await last("/fly.slp", named("room67890", isRoomId)), undefined);
+  }));
+
+Deno.test("earlier results are reused from the folder that `results` has put them in", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(join(folder, "jobs"));
+    const file = { path: "best.ckpt", bytes: 2 * BLOCK_BYTES, sha256: sha256Of("a".repeat(64)) };
+    const labels = { package: "/flies.pkg.slp" };
+    records.save(record({ ...labels, home: { files: [file] }, fetched_to: { folder } }));
+    const earlier = new EarlierResults(records, record({ ...labels, job_id: TWO }));
+    equal(await earlier.hasChunks(), false);
+    await Deno.writeTextFile(join(folder, file.path), "weights");
+    equal(await earlier.hasChunks(), true);
+  }));
+
+Deno.test("job records: an invalid file is reported by name", () =>
+  withFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, `${ONE}.json`), `{"version":2}`);
+    await rejects(new JobRecords(folder).find(ONE), /Cannot read the job record .*job-one11111/);
+  }));
+
+Deno.test("job records: one that cannot be read does not hide the others", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(folder);
+    records.save(record());
+    await Deno.writeTextFile(join(folder, `${TWO}.json`), `{"version":2}`);
+    const unread: string[] = [];
+    const found = await records.list((reason) => void unread.push(reason));
+    deepEqual(found.map(({ job_id }) => job_id), [ONE]);
+    equal(unread.length, 1);
+    match(
+      unread.join(),
+      /Cannot read the job record .*job-two22222.*: it was written by a newer version; update/,
+    );
+  }));
+
+Deno.test("job records: only closed jobs are pruned by count, and never by reading", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(folder);
+    const open = [{ standing: "running" }, { standing: "done" }, { standing: "lost" }] as const;
+    for (let place = 0; place < 206; place++) {
+      const job_id = named(`job-${String(place).padStart(8, "0")}`, isJobId);
+      const state = open[place] ?? { standing: "done" as const, home: { files: [] } };
+      const text = JSON.stringify(record({ job_id, started_at_ms: place, ...state }));
+      Deno.writeTextFileSync(join(folder, `${job_id}.json`), text);
+    }
+    await Deno.mkdir(join(folder, "copies", "job-00000003"), { recursive: true });
+    equal((await records.list(fail)).length, 206);
+    await pruneClientFolder(
+      folder,
+      { log: { write: fail }, checkClock: () => fail("no age") },
+      1_000,
+    );
+    const kept = (await records.list(fail)).map(({ started_at_ms }) => started_at_ms);
+    deepEqual(kept.slice(199), [6, 3, 2, 1, 0]);
+  }));
+
+const log = (lines: string[]) => ({
+  write: (_level: LogLevel, message: string) => void lines.push(message),
+});
+
+Deno.test("record writer: it is written at most once a second, and at the end", () =>
+  withFolder(async (folder) => {
+    const records = new JobRecords(folder);
+    const state = new JobState();
+    const recordWriter = new RecordWriter(records, state, { record: record(), log: log([]) });
+    recordWriter.onEvent(instant(0));
+    recordWriter.close();
+    equal(await records.find(ONE), undefined, "A job that has not said a word is none");
+    const stamp = { job_id: ONE, attempt: 1 };
+    const heardAt = async (sequence: number, now: number) => {
+      state.apply({ type: "job_log", ...stamp, sequence, stream: "stdout", text: "on" });
+      recordWriter.onEvent(instant(now));
+      return (await records.find(ONE))?.heard.sequence;
+    };
+    deepEqual(await heardAt(1, 1_000), 1);
+    deepEqual(await heardAt(2, 1_500), 1);
+    deepEqual(await heardAt(3, 2_000), 3);
+    state.apply({ type: "job_cancelled", ...stamp, sequence: 4, duration_ms: 1 });
+    recordWriter.close();
+    const last = await records.find(ONE);
+    deepEqual([last?.heard.sequence, last?.standing], [4, "cancelled"]);
+  }));
+
+Deno.test("record writer: a write error is logged once, and a download after it is recorded", () =>
+  withFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, "jobs"), "in the way");
+    const lines: string[] = [];
+    const state = new JobState({ ...NO_PROGRESS, sequence: 1 });
+    const records = new JobRecords(join(folder, "jobs"));
+    const recordWriter = new RecordWriter(records, state, { record: record(), log: log(lines) });
+    for (const now of [0, 5_000, 10_000]) recordWriter.onEvent(instant(now));
+    equal(lines.length, 1);
+    await Deno.remove(join(folder, "jobs"));
+    recordWriter.onDownloaded({ files: [] });
+    deepEqual((await records.find(ONE))?.home, { files: [] });
+  }));
+
+Deno.test("record writer: a keeper that serves the results does not replace their worker's versions", () => {
+  const ranOn = record().worker;
+  const backup = named("gpu-b-bbbbbbbbbbbbbbbbbbbb", isPeerId);
+  const none = { files: [] };
+  const request_facts = {
+    submitted_at: "",
+    sleap_rtc_version: "",
+    inputs: none,
+    models: none,
+    videos: none,
+    worker_videos: [],
+    options: {},
+  };
+  const options = { record: record({ worker: backup, request_facts }), log: log([]) };
+  const recordWriter = new RecordWriter(undefined, new JobState(), options);
+  for (const [peer_id, gpu_model] of [[ranOn, "A100"], [backup, "T4"], [ranOn, "H100"]] as const) {
+    recordWriter.greeted({ peer_id, metadata: { tags: [], properties: { gpu_model } } }, ranOn);
+  }
+  deepEqual(recordWriter.record.worker_facts, { id: ranOn, gpu_model: "A100" });
+});
+
+/** Saves the records, and reads them back in the same order. */
+async function followed(records: readonly JobRecord[]): Promise<FollowedLocalTask[]> {
+  let tasks: FollowedLocalTask[] = [];
+  await withFolder(async (folder) => {
+    for (const one of records) new JobRecords(folder).save(one);
+    tasks = await new LocalTasks(folder).followed(fail);
+  });
+  return records.flatMap(({ job_id }) => tasks.filter(({ id }) => id === job_id));
+}
+
+Deno.test("job list: active jobs come first, then our finished ones, and each shows if it is ours", async () => {
+  const busy = (job_id: typeof ONE, client_id: typeof ADA) => ({
+    status: "busy" as const,
+    current_job: { job_id, client_id },
+  });
+  const other = named("job-other111", isJobId);
+  const lost = named("job-lost1111", isJobId);
+  const seen = list([
+    worker(
+      "gpu-a-aaaaaaaaaaaaaaaaaaaa",
+      busy(ONE, named("laptop-z-adaadaadaaadaadaadaa", isPeerId)),
+    ),
+    worker("gpu-b-bbbbbbbbbbbbbbbbbbbb", { ...busy(other, BOB), status: "reserved" }),
+    worker("gpu-c-cccccccccccccccccccc", { ...busy(lost, ADA), alive: false }),
+    worker("gpu-d-dddddddddddddddddddd"),
+  ], []);
+  const records = [
+    record(),
+    record({ job_id: TWO, standing: "failed" }),
+    record({ job_id: lost }),
+    record({ job_id: named("job-away1111", isJobId), room_id: named("room99999", isRoomId) }),
+  ];
+  const self = { client_id: ADA, pass: { name: "ada" } };
+  const jobs = untaskedViews(seen, self, followedRuns(await followed(records), ROOM, seen));
+  deepEqual(jobs.map((job) => [job.jobId, stateLabel(job), job.isOurs, job.epochs]), [
+    [ONE, "running", true, 2],
+    [other, "reserved", false, undefined],
+    [TWO, "failed", true, 2],
+    [lost, "ended", true, 2],
+  ]);
+});
+
+Deno.test("a job is looked for on its current worker first, and never on offline ones", () => {
+  const places = placesToAsk([
+    worker("gpu-a-aaaaaaaaaaaaaaaaaaaa"),
+    worker("gpu-b-bbbbbbbbbbbbbbbbbbbb", { alive: false }),
+    worker("gpu-c-cccccccccccccccccccc", { status: "left" }),
+    worker("gpu-d-dddddddddddddddddddd", {
+      status: "busy",
+      current_job: { job_id: ONE, client_id: ADA },
+    }),
+  ], ONE);
+  deepEqual(places, ["gpu-d-dddddddddddddddddddd", "gpu-a-aaaaaaaaaaaaaaaaaaaa"]);
+});
+
+Deno.test("job list: unfetched results show the expiry that their worker is set to", async () => {
+  const expiry = async (job: JobRecord, properties = {}) => {
+    const workers = [worker(job.worker, { metadata: { tags: [], properties } })];
+    return followedRuns(await followed([job]), ROOM, list(workers, []))[0]?.expiresAtMs;
+  };
+  equal(await expiry(record(), { keep_results_days: 30 }), 1_000 + 30 * DAY_MS);
+  equal(await expiry(record({ home: { files: [] } }), { keep_results_days: 30 }), undefined);
+  equal(await expiry(record()), undefined);
+});

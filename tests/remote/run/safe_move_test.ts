@@ -1,0 +1,102 @@
+/** Tests that the tables and provenance records that a download writes never replace a file. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { basename, join } from "node:path";
+import {
+  readProvenance,
+  requestFactsSchema,
+  saveProvenance,
+} from "../../../lib/remote/run/provenance.ts";
+import { moveIfAbsent, saveWithoutOverwriting } from "../../../lib/remote/run/safe_move.ts";
+import { replaceText, withStagingFile } from "../../../lib/remote/run/staging_file.ts";
+import { namesIn } from "../../../lib/os/folder_content.ts";
+import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
+import { withFolder } from "../../support/condition.ts";
+
+Deno.test("a text is saved once, under the first name that is free or has the same content", () =>
+  withFolder(async (folder) => {
+    const names = [];
+    for (const text of ["a", "a", "b", "c", "b"]) {
+      names.push(basename(await saveWithoutOverwriting(join(folder, "sweep.csv"), "job", text)));
+    }
+    deepEqual(names, [
+      "sweep.csv",
+      "sweep.csv",
+      "sweep.job.csv",
+      "sweep.job.2.csv",
+      "sweep.job.csv",
+    ]);
+    equal((await namesIn(folder)).length, 3);
+    equal(await Deno.readTextFile(join(folder, "sweep.csv")), "a");
+  }));
+
+Deno.test("the record of results that were moved away is kept next to the new one", () =>
+  withFolder(async (folder) => {
+    const none = { files: [] };
+    const request_facts = requestFactsSchema.parse({
+      ...{ submitted_at: "", sleap_rtc_version: "", worker_videos: [], options: {} },
+      ...{ inputs: none, models: none, videos: none },
+    });
+    const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
+    const log = { write: (_level: string, text: string) => equal(text, undefined) };
+    for (const id of ["job-aaaaaaaaaaaarun2xvxczt", "job-aaaaaaaaaaaa", "job-bbbbbbbb"]) {
+      const results = {
+        jobId: jobIdSchema.parse(id),
+        worker: peerIdSchema.parse("gpu"),
+        folder,
+        files,
+      };
+      await saveProvenance(results, { request_facts }, { isShared: true, log });
+    }
+    const makers = [];
+    for (const name of (await namesIn(folder)).toSorted()) {
+      makers.push([name, (await readProvenance(join(folder, name)))?.job_id]);
+    }
+    deepEqual(makers, [
+      ["a.slp.provenance.job-aaaaaaaaaaaa.json", "job-aaaaaaaaaaaa"],
+      ["a.slp.provenance.json", "job-bbbbbbbb"],
+    ]);
+  }));
+
+Deno.test("without hard links, a move takes over the claim of a killed one, and no other file", () =>
+  withFolder(async (folder) => {
+    const at = (name: string) => join(folder, name);
+    const { link } = Deno;
+    Deno.link = () => Promise.reject(new Deno.errors.NotSupported("No hard links"));
+    try {
+      const texts = { new: "results", claimed: "", taken: "mine" };
+      for (const [name, text] of Object.entries(texts)) await Deno.writeTextFile(at(name), text);
+      equal(await moveIfAbsent(at("new"), at("taken")), false);
+      equal(await moveIfAbsent(at("new"), at("claimed")), true);
+      equal(await Deno.readTextFile(at("claimed")), "results");
+      equal(await Deno.readTextFile(at("taken")), "mine");
+    } finally {
+      Deno.link = link;
+    }
+  }));
+
+Deno.test("the next writer removes the temporary file of one that never finished", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, `${"long".repeat(62)}.csv`);
+    const writers = [() => saveWithoutOverwriting(path, "job", "a"), () => replaceText(path, "b")];
+    for (const write of writers) {
+      await new Promise((resolve) =>
+        withStagingFile(path, (staged) => {
+          resolve(Deno.writeTextFile(staged, "half"));
+          return new Promise(() => {});
+        })
+      );
+      await write();
+      deepEqual(await namesIn(folder), [basename(path)]);
+    }
+  }));
+
+Deno.test("simultaneous writers of one name each save their text, and leave nothing else", () =>
+  withFolder(async (folder) => {
+    const texts = [..."abcdefgh"];
+    const paths = await Promise.all(
+      texts.map((text) => saveWithoutOverwriting(join(folder, "sweep.csv"), "job", text)),
+    );
+    deepEqual(paths.map((path) => Deno.readTextFileSync(path)), texts);
+    equal((await namesIn(folder)).length, texts.length);
+  }));
