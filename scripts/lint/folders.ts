@@ -31,10 +31,10 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
     page: [],
   },
   "lib/api": {
-    tables: ["public", "submit", "study", "connection", "local", "view"],
-    review: ["public", "study", "local", "view"],
+    public: ["tables", "review", "models", "view"],
+    tables: ["submit", "study", "connection", "local", "view"],
+    review: ["study", "local", "view"],
     watch: ["submit", "follow", "tasks", "connection", "local", "view"],
-    public: ["models", "view"],
     submit: ["models", "follow", "tasks", "study", "compat", "connection", "local", "view"],
     follow: ["tasks", "study", "compat", "connection", "local", "view"],
     tasks: ["study", "compat", "connection", "local", "view"],

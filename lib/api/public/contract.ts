@@ -1,7 +1,11 @@
 /** The types of the public API. Later releases may add fields and event types, and remove none. */
 
 import type { QualityFlagKind, VideoQuality } from "../../sleap/quality/video_quality.ts";
+import type { Review, ReviewOptions } from "../review/review_types.ts";
+import type { ExportOptions, StudyExport } from "../tables/export_types.ts";
 
+export type { Review, ReviewCopy, ReviewOptions } from "../review/review_types.ts";
+export type { ExportedRecording, ExportOptions, StudyExport } from "../tables/export_types.ts";
 export type { Proofreading, VideoExport } from "../../sleap/quality/proofreading.ts";
 export type {
   PossibleSwap,
@@ -364,110 +368,6 @@ export interface PublicJob {
    * @throws {UsageError} If the output file exists, or the job has no predictions to correct.
    */
   review(options: ReviewOptions): Promise<Review>;
-}
-
-/** Where a review goes, and its size. */
-export interface ReviewOptions {
-  /** Whether to proofread identities instead of correcting poses. */
-  readonly swaps?: boolean;
-  /** The new `.slp` file. With `swaps`, a folder, unless the job has only one file. */
-  readonly output: string;
-  /** The number of frames to suggest, or with `swaps` the most per video. The default is 50. */
-  readonly frames?: number;
-  /** Aborts the download and the choice of frames. */
-  readonly signal?: AbortSignal;
-}
-
-/** A SLEAP project with frames to correct. */
-export interface Review {
-  /** Its absolute path, which `moreFiles` accepts once it has labels, or the folder of `copies`. */
-  readonly file: string;
-  /** The suggested frames, counted from 0, with the most useful first (with `swaps`, per video). */
-  readonly frames: readonly {
-    readonly video: string;
-    readonly frame: number;
-    readonly reason: string;
-  }[];
-  /** Videos that were left out, or are not on this computer. */
-  readonly warnings: readonly string[];
-  /** With `swaps`, one entry for each predictions file. */
-  readonly copies?: readonly ReviewCopy[];
-  /** With `swaps`, the `max_tracks` that all videos were tracked with, to pass to their export. */
-  readonly animals?: number;
-}
-
-/** A whole copy of predictions, to proofread in SLEAP. */
-export interface ReviewCopy {
-  /** Its absolute path. */
-  readonly file: string;
-  /** The absolute path of the original. */
-  readonly predictions: string;
-  /** Whether it existed already, and was left as it is. */
-  readonly kept: boolean;
-  /** The number of places that this review has suggested in it. */
-  readonly suggested: number;
-  /** The number of possible swaps in the original. */
-  readonly places: number;
-}
-
-/** Which study to export, and how. The study remembers everything but `study` and `signal`. */
-export interface ExportOptions {
-  /** Any folder of the study. The default is the current one. */
-  readonly study?: string | undefined;
-  /** The default is those of the last export, or else `csv`. */
-  readonly formats?: TrackOptions["exports"];
-  /** The number of animals, for the flags. The default is the number that each video was tracked with. */
-  readonly maxTracks?: number | undefined;
-  /** Whether to write one CSV table of all recordings too. */
-  readonly combined?: boolean | undefined;
-  /** The versions that count in a conflict: `.slp` files, or folders of results. */
-  readonly use?: readonly string[] | undefined;
-  /** The names of recordings without a file, or of their folders, that no longer belong to the study. */
-  readonly drop?: readonly string[] | undefined;
-  /** Aborts the export. A later one continues its job. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-/** The tables of a study. All paths are absolute. */
-export interface StudyExport {
-  /** The folder that has the tables. */
-  readonly folder: string;
-  /** The CSV file that lists `recordings`. */
-  readonly index: string;
-  /** The combined table, if there is one. */
-  readonly combined: string | null;
-  /** In the order of their names. */
-  readonly recordings: readonly ExportedRecording[];
-  /** The tables that this export has written. */
-  readonly written: readonly string[];
-  /** The tables that it has removed, without writing another in their place. */
-  readonly removed: readonly string[];
-  /** What the user should know about the new tables. */
-  readonly warnings: readonly string[];
-}
-
-/** One recording of a study. */
-export interface ExportedRecording {
-  /** The name of its tables, such as `day1/cage1`. */
-  readonly name: string;
-  /** Its video, or the path that it was tracked at if this computer does not have it. */
-  readonly video: string;
-  /** Its table in each format. A video without animals has nothing to write in some. */
-  readonly tables: Readonly<Partial<Record<"csv" | "h5" | "nwb" | "mp4", string>>>;
-  /** The `.slp` file that they were made from. */
-  readonly file: string;
-  /** Whether that file differs from the predictions. */
-  readonly corrected: boolean;
-  /** The model's published name, folders or training job. Null if existing poses were tracked. */
-  readonly model: string | null;
-  /** The task that has tracked it, if that was recorded. */
-  readonly job: string | null;
-  /** The video's frames per second, if they are known. */
-  readonly fps: number | null;
-  /** The quality flags of that file, most serious first. Null if it was not measured. */
-  readonly flags: readonly QualityFlagKind[] | null;
-  /** Where its tables differ from the file, such as poses that a format cannot hold. */
-  readonly warnings: readonly string[];
 }
 
 /** What to stop. */

@@ -11,7 +11,7 @@ import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_qua
 import { chooseFrames, countDistinctDoubts } from "../../sleap/labels/review/core/frame_choice.ts";
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
-import type { Review, ReviewOptions } from "../public/contract.ts";
+import type { Review, ReviewOptions } from "./review_types.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import type { SubmittedJobs } from "./prediction_origin.ts";
 import {

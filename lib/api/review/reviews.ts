@@ -7,7 +7,7 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import type { Review, ReviewOptions } from "../public/contract.ts";
+import type { Review, ReviewOptions } from "./review_types.ts";
 import { folderQuality } from "../study/folder_quality.ts";
 import { StudyState } from "../study/study_state.ts";
 

@@ -11,7 +11,7 @@ import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import { type SuggestedSwap, suggestedSwaps } from "../../sleap/quality/suggested_swaps.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import type { Review, ReviewCopy, ReviewOptions } from "../public/contract.ts";
+import type { Review, ReviewCopy, ReviewOptions } from "./review_types.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import { StudyState, type VideoFile, type VideoState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";

@@ -3,7 +3,7 @@
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import type { StudyExport } from "../public/contract.ts";
+import type { StudyExport } from "./export_types.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import type { IndexRow } from "./table_index.ts";
 

@@ -10,7 +10,7 @@ import { removeIfEmpty } from "../../os/file_removal.ts";
 import { namesInSync, removeTree } from "../../os/folder_content.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
-import type { ExportOptions } from "../public/contract.ts";
+import type { ExportOptions } from "./export_types.ts";
 import {
   type KnownRecording,
   recordedPath,

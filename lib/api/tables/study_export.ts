@@ -18,7 +18,7 @@ import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import type { ExportPlace } from "../local/export_place.ts";
 import { LocalStore } from "../local/local_store.ts";
-import type { ExportOptions, StudyExport } from "../public/contract.ts";
+import type { ExportOptions, StudyExport } from "./export_types.ts";
 import { TABLES_WORK } from "../study/study_records.ts";
 import { StudyState } from "../study/study_state.ts";
 import { selectVersions } from "../study/version_selection.ts";

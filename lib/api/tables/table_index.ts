@@ -5,7 +5,7 @@ import { csvCell } from "../../base/text/csv.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
-import type { ExportedRecording } from "../public/contract.ts";
+import type { ExportedRecording } from "./export_types.ts";
 import {
   recordedPath,
   tableName,
