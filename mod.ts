@@ -85,6 +85,6 @@ export type {
   VideoExport,
   VideoQuality,
   WriteConfigOptions,
-} from "./lib/api/public/contract.ts";
+} from "./lib/api/contract.ts";
 export { Failure, type FailureKind, TrainerFailure } from "./lib/base/failure.ts";
 export { UsageError, type UsageErrorKind } from "./lib/base/usage_error.ts";

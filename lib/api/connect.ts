@@ -5,8 +5,8 @@ import type { Log } from "../base/log.ts";
 import { openMounts } from "../files/mounts/configured_mounts.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../settings/config.ts";
 import { loadIdentity } from "../settings/credentials.ts";
-import { jobsFolderIn } from "./jobs_folder.ts";
-import type { ConnectOptions, PublicRoom } from "./public/contract.ts";
+import { jobsFolderIn } from "../client/jobs_folder.ts";
+import type { ConnectOptions, PublicRoom } from "./contract.ts";
 import { Room } from "./room.ts";
 
 /**

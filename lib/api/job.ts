@@ -14,8 +14,8 @@ import {
   type Observer,
   operationSignal,
   type RoomConnection,
-} from "./connection/job_context.ts";
-import { followJob, type FollowOptions } from "./follow/following.ts";
+} from "../client/connection/job_context.ts";
+import { followJob, type FollowOptions } from "../client/follow/following.ts";
 import type {
   DownloadOptions,
   JobStatus,
@@ -28,7 +28,7 @@ import type {
   ReviewOptions,
   StopOptions,
   TaskStatus,
-} from "./public/contract.ts";
+} from "./contract.ts";
 import {
   publicEvents,
   publicLines,
@@ -36,27 +36,27 @@ import {
   publicStatus,
   streamEvents,
   taskStatus,
-} from "./public/public_form.ts";
-import { resultState } from "./study/single_result.ts";
-import { rerunDescription, type RerunOptions } from "./submit/job_rerun.ts";
-import type { PreparedPlan } from "./submit/prepared_plan.ts";
-import { type DetachedJob, submitAndDetach, submitAndFollow } from "./submit/submission.ts";
-import { JobSubmitter } from "./submit/submitter.ts";
-import { awaitHandOver } from "./tasks/hand_over.ts";
-import { endJob, type EndOptions, type EndReport } from "./tasks/job_ending.ts";
-import { explainJob, type Explanation } from "./tasks/job_explanation.ts";
-import { findView, isJobOf, subscribedJobs, viewWithId } from "./tasks/job_listing.ts";
-import { jobLog, type LogLine, type LogOptions } from "./tasks/job_log.ts";
-import type { JobQuality } from "./tasks/job_quality.ts";
-import { findTasks, knownTasks, subscribeToJobs, taskIds } from "./tasks/job_tasks.ts";
-import { type LastDownload, lastDownload } from "./tasks/last_download.ts";
-import type { ListedFlags } from "./tasks/listed_flags.ts";
-import { findMissingModels, missingFromDownload } from "./tasks/missing_models.ts";
-import { RunPeek } from "./tasks/run_peek.ts";
-import type { FollowResult, JobResults } from "./view/follow_result.ts";
-import type { ObservedEvent } from "./view/job_event.ts";
-import type { Submission } from "./view/submission_record.ts";
-import type { JobView } from "./view/task_view.ts";
+} from "./public_form.ts";
+import { resultState } from "../client/study/single_result.ts";
+import { rerunDescription, type RerunOptions } from "../client/submit/job_rerun.ts";
+import type { PreparedPlan } from "../client/submit/prepared_plan.ts";
+import { type DetachedJob, submitAndDetach, submitAndFollow } from "../client/submit/submission.ts";
+import { JobSubmitter } from "../client/submit/submitter.ts";
+import { awaitHandOver } from "../client/tasks/hand_over.ts";
+import { endJob, type EndOptions, type EndReport } from "../client/tasks/job_ending.ts";
+import { explainJob, type Explanation } from "../client/tasks/job_explanation.ts";
+import { findView, isJobOf, subscribedJobs, viewWithId } from "../client/tasks/job_listing.ts";
+import { jobLog, type LogLine, type LogOptions } from "../client/tasks/job_log.ts";
+import type { JobQuality } from "../client/tasks/job_quality.ts";
+import { findTasks, knownTasks, subscribeToJobs, taskIds } from "../client/tasks/job_tasks.ts";
+import { type LastDownload, lastDownload } from "../client/tasks/last_download.ts";
+import type { ListedFlags } from "../client/tasks/listed_flags.ts";
+import { findMissingModels, missingFromDownload } from "../client/tasks/missing_models.ts";
+import { RunPeek } from "../client/tasks/run_peek.ts";
+import type { FollowResult, JobResults } from "../client/view/follow_result.ts";
+import type { ObservedEvent } from "../client/view/job_event.ts";
+import type { Submission } from "../client/view/submission_record.ts";
+import type { JobView } from "../client/view/task_view.ts";
 
 const REATTACH_MS = parseJobOptions({}).reattach * SECOND_MS;
 
@@ -97,7 +97,7 @@ export class Job implements PublicJob {
   readonly download = (options: DownloadOptions = {}): Promise<Results> => this.#download(options);
 
   readonly quality = async (options: DownloadOptions = {}): Promise<VideoQuality[]> => {
-    const { JobQuality } = await import("./tasks/job_quality.ts");
+    const { JobQuality } = await import("../client/tasks/job_quality.ts");
     this.#quality ??= new JobQuality(
       this.id,
       this.#room.store,
@@ -110,7 +110,7 @@ export class Job implements PublicJob {
   readonly review = async (
     options: ReviewOptions & { readonly isLastJob?: boolean },
   ): Promise<Review> => {
-    const { studyOfExport, writeReview } = await import("./review/reviews.ts");
+    const { studyOfExport, writeReview } = await import("../client/review/reviews.ts");
     const [{ output, signal, isLastJob }, { store }] = [options, this.#room];
     const given = signal && { signal };
     return await writeReview(this.id, options, async () => {

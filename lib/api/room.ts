@@ -25,11 +25,15 @@ import {
   operationSignal,
   RoomConnection,
   type RoomOptions,
-} from "./connection/job_context.ts";
+} from "../client/connection/job_context.ts";
 import { Job } from "./job.ts";
-import { LocalModels } from "./models/local_models.ts";
-import type { ModelSources } from "./models/model_choice.ts";
-import { listPublished, type PublishedModel, requirePublished } from "./models/published_models.ts";
+import { LocalModels } from "../client/models/local_models.ts";
+import type { ModelSources } from "../client/models/model_choice.ts";
+import {
+  listPublished,
+  type PublishedModel,
+  requirePublished,
+} from "../client/models/published_models.ts";
 import type {
   ExportOptions,
   GetModelOptions,
@@ -44,32 +48,32 @@ import type {
   TrackOptions,
   TrainOptions,
   WriteConfigOptions,
-} from "./public/contract.ts";
-import { localRow, publishedRow, publishedRows } from "./public/model_rows.ts";
-import { publicStatus } from "./public/public_form.ts";
-import { describeJob } from "./public/public_options.ts";
-import { type StudyStep, studySteps } from "./study/study_jobs.ts";
-import { findTrainingFault, findTrainingModels } from "./submit/awaited_training.ts";
+} from "./contract.ts";
+import { localRow, publishedRow, publishedRows } from "./model_rows.ts";
+import { publicStatus } from "./public_form.ts";
+import { describeJob } from "./public_options.ts";
+import { type StudyStep, studySteps } from "../client/study/study_jobs.ts";
+import { findTrainingFault, findTrainingModels } from "../client/submit/awaited_training.ts";
 import {
   planOfRequest,
   type PreparedPlan,
   preparePlan,
   requestOfInput,
   tellKeeping,
-} from "./submit/prepared_plan.ts";
-import type { TableJob, TableOutcome } from "./tables/export_contract.ts";
-import { type JobQuery, listJobs } from "./tasks/job_listing.ts";
-import { findJob, localJobs, namedJob } from "./tasks/job_lookup.ts";
-import { listJobRows, type RowQuery } from "./tasks/job_rows.ts";
-import { watchedJobs } from "./tasks/job_watch.ts";
-import { ListedFlags } from "./tasks/listed_flags.ts";
-import { LiveTraining } from "./tasks/live_training.ts";
-import { resultOf } from "./view/follow_result.ts";
-import { type ObservedEvent, onlyProgress } from "./view/job_event.ts";
-import type { JobRow } from "./view/job_row.ts";
-import type { JobView } from "./view/task_view.ts";
-import type { FolderWatchOptions } from "./watch/folder_watch.ts";
-import type { WatchPlan } from "./watch/watch_plan.ts";
+} from "../client/submit/prepared_plan.ts";
+import type { TableJob, TableOutcome } from "../client/tables/export_contract.ts";
+import { type JobQuery, listJobs } from "../client/tasks/job_listing.ts";
+import { findJob, localJobs, namedJob } from "../client/tasks/job_lookup.ts";
+import { listJobRows, type RowQuery } from "../client/tasks/cached_listing.ts";
+import { watchedJobs } from "../client/tasks/job_watch.ts";
+import { ListedFlags } from "../client/tasks/listed_flags.ts";
+import { LiveTraining } from "../client/tasks/live_training.ts";
+import { resultOf } from "../client/view/follow_result.ts";
+import { type ObservedEvent, onlyProgress } from "../client/view/job_event.ts";
+import type { JobRow } from "../client/view/job_row.ts";
+import type { JobView } from "../client/view/task_view.ts";
+import type { FolderWatchOptions } from "../client/watch/folder_watch.ts";
+import type { WatchPlan } from "../client/watch/watch_plan.ts";
 
 /** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
 export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels">;
@@ -137,8 +141,8 @@ export class Room implements PublicRoom {
     model: string | readonly string[],
     { as: name, project = "." }: PublishOptions,
   ): Promise<PublicModel> => {
-    const { publishModel, requireModelName } = await import("./models/publishing.ts");
-    const { requireLocalModel } = await import("./models/model_choice.ts");
+    const { publishModel, requireModelName } = await import("../client/models/publishing.ts");
+    const { requireLocalModel } = await import("../client/models/model_choice.ts");
     const { tell } = this.#settings;
     requireModelName(name);
     const local = await requireLocalModel([model].flat(), project, this.#modelSources);
@@ -146,12 +150,12 @@ export class Room implements PublicRoom {
   };
 
   readonly getModel = async (name: string, options: GetModelOptions = {}): Promise<PublicModel> => {
-    const { downloadModel } = await import("./models/model_download.ts");
+    const { downloadModel } = await import("../client/models/model_download.ts");
     return localRow(await downloadModel(name, options, this.#localModels, await this.#open()));
   };
 
   readonly withdrawModel = async (name: string): Promise<PublicModel> => {
-    const { withdrawModel } = await import("./models/publishing.ts");
+    const { withdrawModel } = await import("../client/models/publishing.ts");
     return publishedRow(await withdrawModel(name, await this.#open()));
   };
 
@@ -163,7 +167,7 @@ export class Room implements PublicRoom {
   };
 
   readonly export = async (options: ExportOptions = {}): Promise<StudyExport> => {
-    const { exportStudy, requireTables } = await import("./tables/study_export.ts");
+    const { exportStudy, requireTables } = await import("../client/tables/study_export.ts");
     const { tell, ignoreFlags = [] } = this.#settings;
     const signal = operationSignal(this, options);
     signal.throwIfAborted();
@@ -221,7 +225,7 @@ export class Room implements PublicRoom {
 
   /** Names the body parts that downloaded predictions never found, by the predictions' path. */
   async missingPartWarnings(rows: readonly VideoQuality[]): Promise<Map<string, string>> {
-    const { missingPartWarnings } = await import("./tasks/missing_parts.ts");
+    const { missingPartWarnings } = await import("../client/tasks/missing_parts.ts");
     return await missingPartWarnings(rows, this.#connection.store.predictions);
   }
 
@@ -331,7 +335,7 @@ export class Room implements PublicRoom {
    * @throws {Failure} If the room is unreachable, or no worker would run it.
    */
   async runTableJob(job: TableJob, observer: Observer): Promise<readonly TableOutcome[]> {
-    const { runTableJob } = await import("./tables/table_job.ts");
+    const { runTableJob } = await import("../client/tables/table_job.ts");
     return await runTableJob(job, this, { ...observer, context: this.#planContext });
   }
 
@@ -341,7 +345,7 @@ export class Room implements PublicRoom {
    * @throws {Failure} If the room refuses this member. Outages are waited out.
    */
   async watchFolders(plan: WatchPlan, options: FolderWatchOptions): Promise<never> {
-    const { FolderWatch } = await import("./watch/folder_watch.ts");
+    const { FolderWatch } = await import("../client/watch/folder_watch.ts");
     return await new FolderWatch(plan, this.options, options).run();
   }
 
@@ -379,7 +383,7 @@ export class Room implements PublicRoom {
       ...this.#settings,
       trainingModels: (id, runner) => this.trainingModels(id, runner),
       chooseModels: async (names) => {
-        const { chooseModels } = await import("./models/model_choice.ts");
+        const { chooseModels } = await import("../client/models/model_choice.ts");
         return await chooseModels(names, this.#modelSources);
       },
     };

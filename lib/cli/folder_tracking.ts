@@ -1,8 +1,8 @@
 /** Implements `track --watch`: prints a line for each video that is submitted, saved or has failed. */
 
-import type { FolderWatchEvent } from "../api/watch/folder_watch.ts";
-import { withUnsavedJobs } from "../api/watch/unsaved_jobs.ts";
-import { awaitWatchPlan } from "../api/watch/watch_plan.ts";
+import type { FolderWatchEvent } from "../client/watch/folder_watch.ts";
+import { withUnsavedJobs } from "../client/watch/unsaved_jobs.ts";
+import { awaitWatchPlan } from "../client/watch/watch_plan.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";

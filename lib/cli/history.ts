@@ -5,7 +5,7 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
-import { jobsFolderIn } from "../api/jobs_folder.ts";
+import { jobsFolderIn } from "../client/jobs_folder.ts";
 import { formatDuration } from "../base/time.ts";
 import { METER_MS } from "../mesh/ledger/accounting.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -64,7 +64,7 @@ type PastRun = Omit<RunRecord, "kind" | "written_at_ms" | "state"> & {
 
 async function withFlags(runs: readonly PastRun[], io: Io): Promise<PastRun[]> {
   const { installationFolder } = await import("../settings/config.ts");
-  const { LocalJobs } = await import("../api/local_jobs.ts");
+  const { LocalJobs } = await import("../client/local_jobs.ts");
   const local = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
   const flagged: PastRun[] = [];
   for (const run of runs) {

@@ -8,7 +8,7 @@ import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import type { PublicModel } from "../api/public/contract.ts";
+import type { PublicModel } from "../api/contract.ts";
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import { count } from "../base/text/amount.ts";
@@ -87,7 +87,7 @@ export const modelsCommand = defineCommand({
 
 async function list(flags: Flags, io: Io): Promise<void> {
   const { project = ".", json } = flags;
-  const { localRow } = await import("../api/public/model_rows.ts");
+  const { localRow } = await import("../api/model_rows.ts");
   const models = flags.local
     ? await openLocalModels(io).then(async (local) =>
       (await local.list(await local.projectOf(project))).map(localRow)

@@ -8,7 +8,7 @@ import { type InferValue, type Parser, parseSync } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
 import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
-import { planWatch } from "../api/watch/watch_plan.ts";
+import { planWatch } from "../client/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";

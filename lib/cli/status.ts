@@ -1,8 +1,8 @@
 /** The `status` command: shows the room, your role, its free GPUs, your jobs and what lacks a backup. */
 
 import { merge, object } from "@optique/core/constructs";
-import { hasGpu, isAvailable, onlineGpus, onlineWorkers } from "../api/view/room_gpus.ts";
-import { isActive, type JobView, stateLabel } from "../api/view/task_view.ts";
+import { hasGpu, isAvailable, onlineGpus, onlineWorkers } from "../client/view/room_gpus.ts";
+import { isActive, type JobView, stateLabel } from "../client/view/task_view.ts";
 import { Failure } from "../base/failure.ts";
 import { count, formatMemory } from "../base/text/amount.ts";
 import { roleOf } from "../protocol/member/invite_role.ts";

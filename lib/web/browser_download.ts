@@ -1,7 +1,7 @@
 /** Sends results to the browser, from this computer or straight from their worker. */
 
 import { basename, dirname } from "node:path";
-import { pathNames, sharedFolders } from "../api/view/job_names.ts";
+import { pathNames, sharedFolders } from "../client/view/job_names.ts";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";

@@ -1,7 +1,7 @@
 /** Decides what a job's page shows and which actions it offers. */
 
-import { missingText } from "../api/view/job_models.ts";
-import { isActive, type JobView } from "../api/view/task_view.ts";
+import { missingText } from "../client/view/job_models.ts";
+import { isActive, type JobView } from "../client/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";

@@ -1,7 +1,7 @@
 /** Reads a task's results for the page, and lists the files that the page may load. */
 
 import { join } from "node:path";
-import { videoTitle } from "../api/view/job_names.ts";
+import { videoTitle } from "../client/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { count } from "../base/text/amount.ts";
 import { cleanText } from "../protocol/name/terminal_text.ts";

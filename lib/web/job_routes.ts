@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { Hono } from "hono";
 import { HTTPException } from "hono/http-exception";
 import { getMimeType } from "hono/utils/mime";
-import type { PublicModel } from "../api/public/contract.ts";
+import type { PublicModel } from "../api/contract.ts";
 import type { Room } from "../api/room.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";

@@ -1,8 +1,8 @@
 /** Reads jobs, their logs and their downloaded results from the job API, for all of the dashboard. */
 
 import type { Room } from "../api/room.ts";
-import type { StudyStep } from "../api/study/study_jobs.ts";
-import type { JobView } from "../api/view/task_view.ts";
+import type { StudyStep } from "../client/study/study_jobs.ts";
+import type { JobView } from "../client/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";

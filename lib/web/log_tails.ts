@@ -1,6 +1,6 @@
 /** Follows the logs that open pages ask for, and keeps the last lines of each. */
 
-import { ProgressBars } from "../api/view/progress_bars.ts";
+import { ProgressBars } from "../client/view/progress_bars.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId } from "../base/id.ts";
 import { FAR_FUTURE, msBetween, SECOND_MS } from "../base/time.ts";

@@ -1,7 +1,7 @@
 /** Lists the models of a job with their progress, whether they share a task or have one each. Pure. */
 
-import type { JobModel } from "../api/view/job_models.ts";
-import type { JobView } from "../api/view/task_view.ts";
+import type { JobModel } from "../client/view/job_models.ts";
+import type { JobView } from "../client/view/task_view.ts";
 import { share } from "../base/text/amount.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";

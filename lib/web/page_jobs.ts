@@ -1,13 +1,13 @@
 /** Converts the job API's list into the page's jobs, with the progress that workers report. Pure. */
 
-import { withProgress } from "../api/view/active_runs.ts";
+import { withProgress } from "../client/view/active_runs.ts";
 import {
   countsText,
   isActive,
   type JobView,
   type StateLabel,
   stateLabel,
-} from "../api/view/task_view.ts";
+} from "../client/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { share } from "../base/text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";

@@ -1,6 +1,6 @@
 /** Turns a snapshot of the room into what the page shows. Pure. */
 
-import { isAvailable, onlineGpus } from "../api/view/room_gpus.ts";
+import { isAvailable, onlineGpus } from "../client/view/room_gpus.ts";
 import { isJobId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { groupedSentences } from "../remote/run/message_groups.ts";

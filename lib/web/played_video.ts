@@ -1,7 +1,7 @@
 /** Chooses the video that the player shows, among the files that this computer has submitted. */
 
 import { dirname, extname, resolve } from "node:path";
-import type { SubmittedTask } from "../api/view/submission_record.ts";
+import type { SubmittedTask } from "../client/view/submission_record.ts";
 import type { FileGroup } from "../remote/run/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";

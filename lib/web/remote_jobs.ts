@@ -1,7 +1,7 @@
 /** Reads the previews, results and curves of this person's jobs from workers, without a download. */
 
 import type { Room } from "../api/room.ts";
-import type { RunPeek } from "../api/tasks/run_peek.ts";
+import type { RunPeek } from "../client/tasks/run_peek.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { JobId } from "../base/id.ts";

@@ -1,7 +1,7 @@
 /** Defines the dashboard server's view of a job, before it is converted for the page. */
 
-import type { StudyStep } from "../api/study/study_jobs.ts";
-import { type JobView, taskAsJob, type TaskView } from "../api/view/task_view.ts";
+import type { StudyStep } from "../client/study/study_jobs.ts";
+import { type JobView, taskAsJob, type TaskView } from "../client/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";

@@ -30,8 +30,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "lib/web": {
     page: [],
   },
-  "lib/api": {
-    public: ["tables", "review", "models", "view"],
+  "lib/client": {
     tables: ["submit", "study", "connection", "local", "view"],
     review: ["study", "local", "view"],
     watch: ["submit", "follow", "tasks", "connection", "local", "view"],

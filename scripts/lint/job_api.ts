@@ -7,12 +7,12 @@ const FRONT_ENDS = ["lib/cli/", "lib/drop_in/", "lib/web/", "lib/demo/"];
 
 /** The folders that implement jobs. */
 const INTERNALS = [
-  "lib/api/submit/",
-  "lib/api/follow/",
-  "lib/api/tasks/",
-  "lib/api/compat/",
-  "lib/api/connection/",
-  "lib/api/local/",
+  "lib/client/submit/",
+  "lib/client/follow/",
+  "lib/client/tasks/",
+  "lib/client/compat/",
+  "lib/client/connection/",
+  "lib/client/local/",
   "lib/keeper/",
   "lib/remote/run/",
 ];

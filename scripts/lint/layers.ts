@@ -15,6 +15,7 @@ const LIB_LAYERS = [
   "demo",
   "legacy",
   "api",
+  "client",
   "planning",
   "worker",
   "pool",

@@ -2,25 +2,29 @@
 
 import { type Fault, rule } from "./rule.ts";
 
-const READER = "lib/api/local/";
+const READER = "lib/client/local/";
 
 /** For each name that opens such a file, the other code that may use it, and why. */
 const USERS: Readonly<Record<string, readonly string[]>> = {
   // Keepers write the journals, and prune them.
   TaskStore: ["lib/keeper/"],
   // A run's record is written while the run is followed, and pruned with the journals.
-  JobRecords: ["lib/remote/run/", "lib/api/follow/task_driver.ts", "lib/keeper/retention_pass.ts"],
+  JobRecords: [
+    "lib/remote/run/",
+    "lib/client/follow/task_driver.ts",
+    "lib/keeper/retention_pass.ts",
+  ],
   // A download creates and removes its staging folder.
   stagingFolder: ["lib/remote/run/result_folder.ts"],
   // These read what a result was made from, and not whether a task has finished.
   readProvenance: [
     "lib/remote/run/provenance.ts",
-    "lib/api/review/prediction_origin.ts",
-    "lib/api/study/",
-    "lib/api/watch/saved_recordings.ts",
+    "lib/client/review/prediction_origin.ts",
+    "lib/client/study/",
+    "lib/client/watch/saved_recordings.ts",
     "lib/cli/drop_in/remote_trainer.ts",
   ],
-  trackingRecord: ["lib/api/study/", "lib/api/review/prediction_origin.ts"],
+  trackingRecord: ["lib/client/study/", "lib/client/review/prediction_origin.ts"],
 };
 
 function taskFileFault(path: string, name: string): Fault | undefined {

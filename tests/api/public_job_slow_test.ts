@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import type { FollowOptions } from "../../lib/api/follow/following.ts";
+import type { FollowOptions } from "../../lib/client/follow/following.ts";
 import { Room } from "../../lib/api/room.ts";
 import type { JobSpec } from "../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";

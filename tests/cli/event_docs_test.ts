@@ -1,7 +1,7 @@
 /** Tests that the docs list exactly the events that `--json` prints. */
 
 import { deepEqual } from "node:assert/strict";
-import type { VideoEvent } from "../../lib/api/view/job_event.ts";
+import type { VideoEvent } from "../../lib/client/view/job_event.ts";
 import type { SubmissionEvent } from "../../lib/remote/run/event.ts";
 
 /** The events of a submission. The type makes the compiler report a missing one. */

@@ -1,7 +1,7 @@
 /** Provides every view that displays untrusted text, as a function of that text. */
 
 import { object } from "@optique/core/constructs";
-import { whyAnswer } from "../../lib/api/tasks/job_explanation.ts";
+import { whyAnswer } from "../../lib/client/tasks/job_explanation.ts";
 import { Failure } from "../../lib/base/failure.ts";
 import { isJobId, isPeerId, type PeerId } from "../../lib/base/id.ts";
 import { instant } from "../../lib/base/time.ts";

@@ -1,8 +1,8 @@
 /** Tests how `why` and `jobs` explain a queued job. */
 
 import assert from "node:assert/strict";
-import { whyAnswer } from "../../lib/api/tasks/job_explanation.ts";
-import { type JobView, stateLabel } from "../../lib/api/view/task_view.ts";
+import { whyAnswer } from "../../lib/client/tasks/job_explanation.ts";
+import { type JobView, stateLabel } from "../../lib/client/view/task_view.ts";
 import { jobLines } from "../../lib/cli/view/job_table.ts";
 import { waitingText } from "../../lib/cli/view/queue_text.ts";
 import { whyLines } from "../../lib/cli/view/why_text.ts";
@@ -10,7 +10,7 @@ import { queueStatusOf } from "../../lib/remote/run/queue_status.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import type { WorkerList } from "../../lib/protocol/worker/query.ts";
-import { untaskedViews } from "../api/view/untasked_views.ts";
+import { untaskedViews } from "../client/view/untasked_views.ts";
 import { list, view, waiting } from "../remote/run/waiting_room.ts";
 import { peer } from "../mesh/peers.ts";
 import { ANY, jobOf, serving } from "../mesh/queued.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { resolve } from "node:path";
-import { partTarget } from "../../lib/api/follow/part_results.ts";
+import { partTarget } from "../../lib/client/follow/part_results.ts";
 import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
 import { modelParts, sweepParts, sweptRuns } from "../../lib/planning/model_parts.ts";
 import { projectLayout } from "../../lib/planning/result_place.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { basename, join } from "node:path";
-import { FolderScanner } from "../../lib/api/watch/folder_scanner.ts";
+import { FolderScanner } from "../../lib/client/watch/folder_scanner.ts";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { failureReportOf } from "../../lib/cli/command/failure_report.ts";
 import { HangGuard } from "../../lib/os/hang_guard.ts";

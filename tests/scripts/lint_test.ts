@@ -60,14 +60,14 @@ testRule("layers", {
     caseOf("lib/worker/runner.ts", 'import { a } from "./jobs/a.ts";'),
     caseOf("lib/worker/jobs/a.ts", 'import { a } from "../trainer/b.ts";'),
     caseOf("lib/sleap/labels/archive/a.ts", 'import { a } from "../b.ts";'),
-    caseOf("lib/api/submit/a.ts", 'import { a } from "../../remote/run/b.ts";'),
+    caseOf("lib/client/submit/a.ts", 'import { a } from "../../remote/run/b.ts";'),
     caseOf("lib/sleap/labels/a.ts", 'import { a } from "../../os/b.ts";'),
     caseOf("lib/worker/core/slot/a.ts", 'import { a } from "../../../sleap/runner/b.ts";'),
     caseOf("signaling/http/a.ts", 'import { a } from "../guard/b.ts";'),
   ],
   breaks: [
     caseOf("lib/os/a.ts", 'import { a } from "../worker/jobs/b.ts";'),
-    caseOf("lib/api/submit/a.ts", 'import { a } from "../../cli/terminal/b.ts";'),
+    caseOf("lib/client/submit/a.ts", 'import { a } from "../../cli/terminal/b.ts";'),
     caseOf("lib/sleap/labels/a.ts", 'import { a } from "../../files/jobs/b.ts";'),
     caseOf("lib/sleap/config/a.ts", 'import { a } from "../runner/b.ts";'),
     caseOf("lib/os/a.ts", 'import { a } from "../sleap/labels/b.ts";'),
@@ -190,27 +190,27 @@ testRule("purity", {
 testRule("job-api", {
   kept: [
     caseOf("lib/cli/a.ts", 'import { Room } from "../api/room.ts";'),
-    caseOf("lib/cli/a.ts", 'import { a } from "../api/view/a.ts";'),
+    caseOf("lib/cli/a.ts", 'import { a } from "../client/view/a.ts";'),
     caseOf("lib/cli/a.ts", 'import { a } from "../keeper/core/a.ts";'),
-    caseOf("lib/web/a.ts", 'import type { A } from "../api/tasks/a.ts";'),
-    caseOf("lib/api/job.ts", 'import { a } from "./tasks/a.ts";'),
+    caseOf("lib/web/a.ts", 'import type { A } from "../client/tasks/a.ts";'),
+    caseOf("lib/api/job.ts", 'import { a } from "../client/tasks/a.ts";'),
   ],
   breaks: [
-    caseOf("lib/cli/a.ts", 'import { a } from "../api/follow/a.ts";'),
+    caseOf("lib/cli/a.ts", 'import { a } from "../client/follow/a.ts";'),
     caseOf("lib/cli/drop_in/a.ts", 'import { a, type B } from "../../remote/run/a.ts";'),
     caseOf("lib/cli/a.ts", 'export const a = () => import("../keeper/a.ts");'),
-    caseOf("lib/web/a.ts", 'export { a } from "../api/tasks/a.ts";'),
+    caseOf("lib/web/a.ts", 'export { a } from "../client/tasks/a.ts";'),
   ],
 });
 
 testRule("task-files", {
   kept: [
-    caseOf("lib/api/local/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
+    caseOf("lib/client/local/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
     caseOf("lib/keeper/a.ts", 'import { TaskStore } from "./task_store.ts";'),
     caseOf("lib/api/a.ts", "export const a = [].toString;"),
   ],
   breaks: [
-    caseOf("lib/api/watch/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
+    caseOf("lib/client/watch/a.ts", 'import { TaskStore } from "../../keeper/task_store.ts";'),
     caseOf("lib/api/a.ts", 'import { JobRecords as A } from "../remote/run/job_records.ts";'),
     caseOf("lib/api/a.ts", 'import { readProvenance } from "../remote/run/provenance.ts";'),
     caseOf("lib/api/a.ts", "export const a = folder.stagingFolder;"),

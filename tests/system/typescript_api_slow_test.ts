@@ -43,7 +43,7 @@ Deno.test("e2e: the examples in the API's doc comments type-check and run", () =
   onStage("auto", async (stage) => {
     await stage.worker("gpu");
     await stage.package(6);
-    const scripts = ["mod.ts", "lib/api/public/contract.ts"]
+    const scripts = ["mod.ts", "lib/api/contract.ts"]
       .map((path) => Deno.readTextFileSync(new URL(path, ROOT)).replace(/^ *\* ?/gm, ""))
       .flatMap((text) => text.match(/(?<=```ts\n).*?(?=```)/gs) ?? [])
       .map((example, index) => {

@@ -3,7 +3,7 @@
  * produce.
  */
 
-import { taskAsJob, type TaskView } from "../../lib/api/view/task_view.ts";
+import { taskAsJob, type TaskView } from "../../lib/client/view/task_view.ts";
 import type { PeerId } from "../../lib/base/id.ts";
 import { HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
 import type { LinkRates } from "../../lib/remote/room/link_rates.ts";

@@ -1,7 +1,7 @@
 /** Tests the models that the page lists for a job, in cases that the browser tests do not reach. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import type { JobView } from "../../lib/api/view/task_view.ts";
+import type { JobView } from "../../lib/client/view/task_view.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import type { ProgressSummary } from "../../lib/protocol/link/progress_message.ts";
 import { pageDetailOf } from "../../lib/web/job_detail.ts";

@@ -7,7 +7,7 @@ import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
 import { archivedFiles, offeredFiles, unreplacedFiles } from "../../lib/web/offered_files.ts";
 import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";
 import { pageQualityOf } from "../../lib/web/quality_tables.ts";
-import { write } from "../api/study/study_scene.ts";
+import { write } from "../client/study/study_scene.ts";
 import { framesFrom, measured } from "../sleap/quality/sample_measures.ts";
 import { withFolder } from "../support/condition.ts";
 

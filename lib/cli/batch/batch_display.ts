@@ -1,6 +1,6 @@
 /** Formats a batch's progress as live lines for a terminal or plain lines for a file. */
 
-import type { VideoEvent } from "../../api/view/job_event.ts";
+import type { VideoEvent } from "../../client/view/job_event.ts";
 import type { PeerId } from "../../base/id.ts";
 import { bar, count, formatEta, formatFrameRate } from "../../base/text/amount.ts";
 import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";

@@ -1,6 +1,6 @@
 /** Converts batch events to `--json` objects, each of which names its video. */
 
-import type { BatchVideoView, Note, VideoEvent } from "../../api/view/job_event.ts";
+import type { BatchVideoView, Note, VideoEvent } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { foundJson, foundWarnings } from "../../sleap/labels/prediction_summary.ts";
 import { jsonEvent } from "../view/event_json.ts";

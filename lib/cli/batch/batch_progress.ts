@@ -5,7 +5,7 @@ import {
   isProgress,
   type ObservedEvent,
   type VideoEvent,
-} from "../../api/view/job_event.ts";
+} from "../../client/view/job_event.ts";
 import { share } from "../../base/text/amount.ts";
 import type { Instant } from "../../base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS, type JobProgress } from "../view/job_progress.ts";

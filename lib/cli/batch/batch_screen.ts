@@ -1,6 +1,6 @@
 /** Prints a batch's progress as a live display, plain lines or JSON, to suit the output. */
 
-import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
+import { isProgress, type ObservedEvent } from "../../client/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { NoteKind } from "../../base/note.ts";
 import type { Clock } from "../../base/time.ts";

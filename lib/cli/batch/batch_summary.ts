@@ -1,8 +1,8 @@
 /** Summarizes a finished batch: the results for each video, the failures, and the next steps. */
 
 import { basename, dirname, resolve } from "node:path";
-import type { BatchVideoView } from "../../api/view/job_event.ts";
-import type { BatchQuality, BatchResult } from "../../api/view/follow_result.ts";
+import type { BatchVideoView } from "../../client/view/job_event.ts";
+import type { BatchQuality, BatchResult } from "../../client/view/follow_result.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";

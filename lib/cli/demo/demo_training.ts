@@ -1,10 +1,10 @@
 /** The demo's training steps: submit a job, detach with Ctrl-C midway, and reattach. */
 
 import { basename, join, resolve } from "node:path";
-import type { RoomOptions } from "../../api/connection/job_context.ts";
+import type { RoomOptions } from "../../client/connection/job_context.ts";
 import { Room } from "../../api/room.ts";
-import { resultOf } from "../../api/view/follow_result.ts";
-import { onlyProgress } from "../../api/view/job_event.ts";
+import { resultOf } from "../../client/view/follow_result.ts";
+import { onlyProgress } from "../../client/view/job_event.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { count, formatBytes } from "../../base/text/amount.ts";

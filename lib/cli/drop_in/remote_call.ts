@@ -7,7 +7,7 @@ import { parseSync } from "@optique/core/parser";
 import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import type { Room } from "../../api/room.ts";
-import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
+import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { TrainerFailure } from "../../base/failure.ts";
 import { UsageError } from "../../base/usage_error.ts";

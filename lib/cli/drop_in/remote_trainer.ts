@@ -4,10 +4,10 @@
 
 import { join } from "node:path";
 import type { Room } from "../../api/room.ts";
-import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
-import { requireExports } from "../../api/view/export_failure.ts";
-import { resultOf } from "../../api/view/follow_result.ts";
-import { onlyProgress } from "../../api/view/job_event.ts";
+import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
+import { requireExports } from "../../client/view/export_failure.ts";
+import { resultOf } from "../../client/view/follow_result.ts";
+import { onlyProgress } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";

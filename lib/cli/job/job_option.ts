@@ -4,8 +4,8 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import type { LocalJobs } from "../../api/local_jobs.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import type { LocalJobs } from "../../client/local_jobs.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
@@ -75,7 +75,7 @@ export async function resolveJobId(
 
 export async function localJobsOf(io: Io): Promise<LocalJobs> {
   const { installationFolder } = await import("../../settings/config.ts");
-  const { LocalJobs } = await import("../../api/local_jobs.ts");
+  const { LocalJobs } = await import("../../client/local_jobs.ts");
   return new LocalJobs(jobsFolderIn(installationFolder(io.env)));
 }
 

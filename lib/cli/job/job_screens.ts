@@ -1,7 +1,7 @@
 /** Shows a job's events on one or more outputs, and prints advice if the command exits first. */
 
-import type { Observer } from "../../api/connection/job_context.ts";
-import { isProgress, type ObservedEvent } from "../../api/view/job_event.ts";
+import type { Observer } from "../../client/connection/job_context.ts";
+import { isProgress, type ObservedEvent } from "../../client/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { RefusedByWorkers } from "../../remote/run/refusal.ts";

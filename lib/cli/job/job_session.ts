@@ -1,6 +1,6 @@
 /** Loads what job commands need: the settings, identity, job records and log. */
 
-import type { RoomOptions } from "../../api/connection/job_context.ts";
+import type { RoomOptions } from "../../client/connection/job_context.ts";
 import type { PlanSettings, Room } from "../../api/room.ts";
 import type { Config } from "../../settings/config.ts";
 import { linkSettings } from "../option/link_setting.ts";
@@ -32,7 +32,7 @@ export async function withJobs<T>(
     "../../settings/config.ts"
   );
   const { loadIdentity } = await import("../../settings/credentials.ts");
-  const { jobsFolderIn } = await import("../../api/jobs_folder.ts");
+  const { jobsFolderIn } = await import("../../client/jobs_folder.ts");
   const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) };
   const config = await loadConfig(layer, io.env, io.err);
   const room = roomAccessOf(config);

@@ -4,10 +4,10 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import type { LocalModels } from "../../api/models/local_models.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import type { LocalModels } from "../../client/models/local_models.ts";
 import type { Room } from "../../api/room.ts";
-import type { PreparedPlan } from "../../api/submit/prepared_plan.ts";
+import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
 import type { NoteListener } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
@@ -175,7 +175,7 @@ export async function planContext(
     tell,
     trainingModels: (jobId, runner) => ask((room) => room.trainingModels(jobId, runner)),
     async chooseModels(names) {
-      const { chooseModels } = await import("../../api/models/model_choice.ts");
+      const { chooseModels } = await import("../../client/models/model_choice.ts");
       return await chooseModels(names, {
         local: await openLocalModels(io),
         publishedModels: () => ask((room) => room.publishedModels()),
@@ -189,7 +189,7 @@ export async function planContext(
 /** Returns this computer's models, which need no room. */
 export async function openLocalModels(io: Io): Promise<LocalModels> {
   const { installationFolder } = await import("../../settings/config.ts");
-  const { LocalJobs } = await import("../../api/local_jobs.ts");
+  const { LocalJobs } = await import("../../client/local_jobs.ts");
   return new LocalJobs(jobsFolderIn(installationFolder(io.env))).models((note) =>
     io.err(cleanText(note))
   );

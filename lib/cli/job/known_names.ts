@@ -1,9 +1,9 @@
 /** Looks up job and worker names for shell completion. */
 
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import { LocalJobs } from "../../api/local_jobs.ts";
-import type { NamedJob } from "../../api/tasks/job_lookup.ts";
-import { stateLabel } from "../../api/view/task_view.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { LocalJobs } from "../../client/local_jobs.ts";
+import type { NamedJob } from "../../client/tasks/job_lookup.ts";
+import { stateLabel } from "../../client/view/task_view.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";

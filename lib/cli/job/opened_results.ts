@@ -1,8 +1,8 @@
 /** Implements `results --open`: downloads the results and opens them in SLEAP. */
 
 import { join } from "node:path";
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import { LocalJobs } from "../../api/local_jobs.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { LocalJobs } from "../../client/local_jobs.ts";
 import { signalChild } from "../../os/platform/process_group.ts";
 import { selfCommand } from "../../os/self_command.ts";
 import { installationFolder } from "../../settings/config.ts";

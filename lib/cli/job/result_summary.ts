@@ -1,9 +1,9 @@
 /** Prints the summary, warnings and advice for downloaded results. Reads only local files. */
 
 import { dirname, join } from "node:path";
-import type { ResultState } from "../../api/study/single_result.ts";
-import { requireExports } from "../../api/view/export_failure.ts";
-import { missingText } from "../../api/view/job_models.ts";
+import type { ResultState } from "../../client/study/single_result.ts";
+import { requireExports } from "../../client/view/export_failure.ts";
+import { missingText } from "../../client/view/job_models.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
@@ -67,7 +67,7 @@ export async function printResults<Result extends LocalResults>(
   const found = await countResultPredictions(result, io);
   const { readModelQuality } = await import("../../planning/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
-  const { lacksAccuracy, readFindings } = await import("../../api/view/prediction_accuracy.ts");
+  const { lacksAccuracy, readFindings } = await import("../../client/view/prediction_accuracy.ts");
   const { warnings: saved, accuracy } = await readFindings(result);
   const predictionWarnings = found === undefined
     ? []

@@ -1,9 +1,9 @@
 /** Shows a followed job and prints its outcome, for every command that downloads results. */
 
-import type { FollowOptions } from "../../api/follow/following.ts";
+import type { FollowOptions } from "../../client/follow/following.ts";
 import type { Job } from "../../api/job.ts";
-import { requireBatchExports } from "../../api/view/export_failure.ts";
-import type { FollowResult } from "../../api/view/follow_result.ts";
+import { requireBatchExports } from "../../client/view/export_failure.ts";
+import type { FollowResult } from "../../client/view/follow_result.ts";
 import type { JobId } from "../../base/id.ts";
 import { jsonText } from "../../protocol/name/terminal_text.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";

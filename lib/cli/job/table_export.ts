@@ -1,9 +1,9 @@
 /** Runs `export`, and prints its outcome. The room is loaded only if a worker has to make tables. */
 
 import { basename } from "node:path";
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import type { ExportReport, TableJob, TableOutcome } from "../../api/tables/export_contract.ts";
-import { exportStudy, requireTables } from "../../api/tables/study_export.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import type { ExportReport, TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
+import { exportStudy, requireTables } from "../../client/tables/study_export.ts";
 import { count } from "../../base/text/amount.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";

@@ -1,7 +1,7 @@
 /** Runs the job of `export` in the room, and shows its progress. */
 
-import type { ExportOptions } from "../../api/public/contract.ts";
-import type { TableJob, TableOutcome } from "../../api/tables/export_contract.ts";
+import type { ExportOptions } from "../../api/contract.ts";
+import type { TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
 import type { Io } from "../terminal/io.ts";
 import { JobScreens } from "./job_screens.ts";

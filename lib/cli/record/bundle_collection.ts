@@ -3,8 +3,8 @@
  * configuration or output.
  */
 
-import { jobsFolderIn } from "../../api/jobs_folder.ts";
-import { LocalJobs } from "../../api/local_jobs.ts";
+import { jobsFolderIn } from "../../client/jobs_folder.ts";
+import { LocalJobs } from "../../client/local_jobs.ts";
 import { diagnose } from "../../doctor/diagnosis.ts";
 import { readLedger } from "../../remote/record/room_ledger.ts";
 import { fetchTimelines } from "../../remote/record/timeline_fetch.ts";

@@ -1,7 +1,7 @@
 /** Abstracts a command's streams, environment and signals, so that tests can replace them. */
 
-import type { RoomOptions } from "../../api/connection/job_context.ts";
-import type { JobHandOver } from "../../api/tasks/hand_over.ts";
+import type { RoomOptions } from "../../client/connection/job_context.ts";
+import type { JobHandOver } from "../../client/tasks/hand_over.ts";
 import type { JobId } from "../../base/id.ts";
 import { readTextStream } from "../../os/disk/text_file.ts";
 import { lineWriter, writeTextSync } from "../../os/line_writer.ts";

@@ -2,8 +2,8 @@
 
 import type { Job } from "../../api/job.ts";
 import type { Room } from "../../api/room.ts";
-import type { BatchVideoView } from "../../api/view/job_event.ts";
-import type { FollowResult } from "../../api/view/follow_result.ts";
+import type { BatchVideoView } from "../../client/view/job_event.ts";
+import type { FollowResult } from "../../client/view/follow_result.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import type { TaskState } from "../../protocol/job/task.ts";

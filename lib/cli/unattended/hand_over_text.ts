@@ -1,6 +1,6 @@
 /** Describes how much of a detached job can run without this computer. */
 
-import type { JobHandOver } from "../../api/tasks/hand_over.ts";
+import type { JobHandOver } from "../../client/tasks/hand_over.ts";
 import { detail, notice, type UserNote } from "../../base/note.ts";
 import { namesAmong } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";

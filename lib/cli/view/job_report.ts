@@ -1,6 +1,6 @@
 /** Formats a successful job's summary as text or JSON. */
 
-import type { MissingModels } from "../../api/view/job_models.ts";
+import type { MissingModels } from "../../client/view/job_models.ts";
 import { count, formatLoss } from "../../base/text/amount.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";

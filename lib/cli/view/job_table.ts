@@ -1,8 +1,8 @@
 /** Renders listed jobs as a table or as JSON. */
 
-import { missingText } from "../../api/view/job_models.ts";
-import type { JobRow } from "../../api/view/job_row.ts";
-import { countsText, stateLabel } from "../../api/view/task_view.ts";
+import { missingText } from "../../client/view/job_models.ts";
+import type { JobRow } from "../../client/view/job_row.ts";
+import { countsText, stateLabel } from "../../client/view/task_view.ts";
 import { count } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";

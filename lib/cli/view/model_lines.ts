@@ -1,6 +1,6 @@
 /** Shows each model of a pair or sweep with its own worker, total and curve. */
 
-import { stateLabel } from "../../api/view/task_view.ts";
+import { stateLabel } from "../../client/view/task_view.ts";
 import { bar, count, formatLoss } from "../../base/text/amount.ts";
 import type { ModelProgress } from "../../remote/run/event.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";

@@ -1,7 +1,7 @@
 /** Formats the list of models as tables and as JSON. */
 
 import { dirname, relative } from "node:path";
-import type { PublicModel } from "../../api/public/contract.ts";
+import type { PublicModel } from "../../api/contract.ts";
 import { count, formatPixels } from "../../base/text/amount.ts";
 import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
 import {

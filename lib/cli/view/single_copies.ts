@@ -1,7 +1,7 @@
 /** Finds and formats the published models, jobs and results that only one online worker has. */
 
-import type { PublishedModel } from "../../api/models/published_models.ts";
-import { isActive, type JobView } from "../../api/view/task_view.ts";
+import type { PublishedModel } from "../../client/models/published_models.ts";
+import { isActive, type JobView } from "../../client/view/task_view.ts";
 import type { PeerId } from "../../base/id.ts";
 import {
   copiesText,

@@ -1,6 +1,6 @@
 /** Names several videos of a batch in one line. */
 
-import type { BatchVideoView } from "../../api/view/job_event.ts";
+import type { BatchVideoView } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { someNames } from "../../base/text/name_list.ts";
 import { cleanText } from "../../protocol/name/terminal_text.ts";

@@ -1,14 +1,14 @@
 /** Renders the explanation of a job as sentences or as JSON. */
 
-import type { Explanation, TaskFailure, WhyAnswer } from "../../api/tasks/job_explanation.ts";
-import { missingText } from "../../api/view/job_models.ts";
+import type { Explanation, TaskFailure, WhyAnswer } from "../../client/tasks/job_explanation.ts";
+import { missingText } from "../../client/view/job_models.ts";
 import {
   countsText,
   isActive,
   type JobView,
   stateLabel,
   type TaskView,
-} from "../../api/view/task_view.ts";
+} from "../../client/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { count } from "../../base/text/amount.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";

@@ -1,6 +1,6 @@
 /** Formats a room's workers as a table with a footer. */
 
-import { isAvailable } from "../../api/view/room_gpus.ts";
+import { isAvailable } from "../../client/view/room_gpus.ts";
 import type { PeerId } from "../../base/id.ts";
 import { count, formatMemory } from "../../base/text/amount.ts";
 import { formatDuration } from "../../base/time.ts";

@@ -5,8 +5,8 @@
 
 import { stripVTControlCharacters } from "node:util";
 import type { Room } from "../../api/room.ts";
-import type { JobQuery } from "../../api/tasks/job_listing.ts";
-import { type JobView, stateLabel } from "../../api/view/task_view.ts";
+import type { JobQuery } from "../../client/tasks/job_listing.ts";
+import { type JobView, stateLabel } from "../../client/view/task_view.ts";
 import { systemClock } from "../../os/clock.ts";
 import { cleanText, wrapText } from "../../protocol/name/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";

@@ -1,7 +1,7 @@
 /** Asks workers for the names, epochs and losses of their runs, which every member may see. */
 
-import { withProgress } from "../../api/view/active_runs.ts";
-import type { JobView } from "../../api/view/task_view.ts";
+import { withProgress } from "../../client/view/active_runs.ts";
+import type { JobView } from "../../client/view/task_view.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";

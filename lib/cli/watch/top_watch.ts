@@ -1,8 +1,8 @@
 /** Watches a room for `top`, and shows it live or once, as text or JSON. */
 
-import type { RoomOptions } from "../../api/connection/job_context.ts";
-import { LocalJobs } from "../../api/local_jobs.ts";
-import { videoTitle } from "../../api/view/job_names.ts";
+import type { RoomOptions } from "../../client/connection/job_context.ts";
+import { LocalJobs } from "../../client/local_jobs.ts";
+import { videoTitle } from "../../client/view/job_names.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";

@@ -3,8 +3,8 @@
 import { ok } from "node:assert/strict";
 import { basename, join } from "node:path";
 import { z } from "zod";
-import { KnownPredictions } from "../../../lib/api/local/known_predictions.ts";
-import { VideoPlace } from "../../../lib/api/local/video_place.ts";
+import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
+import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import { provenancePathOf } from "../../../lib/remote/run/provenance.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";

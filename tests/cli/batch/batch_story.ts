@@ -1,6 +1,6 @@
 /** Provides a batch of three videos on two workers, for display tests. */
 
-import { advanceVideo, type VideoEvent } from "../../../lib/api/view/job_event.ts";
+import { advanceVideo, type VideoEvent } from "../../../lib/client/view/job_event.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import { instant } from "../../../lib/base/time.ts";
 import type { VideoProgress } from "../../../lib/cli/batch/batch_progress.ts";

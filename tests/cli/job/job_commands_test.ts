@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import type { JobView } from "../../../lib/api/view/task_view.ts";
+import type { JobView } from "../../../lib/client/view/task_view.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import { isJobId, isPeerId } from "../../../lib/base/id.ts";
 import { enter } from "../../../lib/cli/dispatch.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { gpuSetup, type GpuSetupOptions } from "../../../lib/cli/option/gpu_setup.ts";
 import { gpuLines } from "../../../lib/cli/view/gpu_view.ts";
-import { isAvailable } from "../../../lib/api/view/room_gpus.ts";
+import { isAvailable } from "../../../lib/client/view/room_gpus.ts";
 import { statusText } from "../../../lib/cli/view/worker_table.ts";
 import { healthOf } from "../../../lib/doctor/worker_check.ts";
 import { chooseWorkers } from "../../../lib/remote/run/worker_choice.ts";

@@ -5,7 +5,7 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import type { JobHandOver } from "../../../lib/api/tasks/hand_over.ts";
+import type { JobHandOver } from "../../../lib/client/tasks/hand_over.ts";
 import { backgroundPid, becomeBackground } from "../../../lib/downloader/launch.ts";
 import { isTakenOver, takeOver, tryWork } from "../../../lib/downloader/locks.ts";
 import {

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { LocalStore } from "../../../lib/api/local/local_store.ts";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";

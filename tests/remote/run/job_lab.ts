@@ -1,12 +1,12 @@
 /** Provides real in-process workers over werift, and functions to submit and follow jobs. */
 
 import { join } from "node:path";
-import type { RoomOptions } from "../../../lib/api/connection/job_context.ts";
-import type { FollowOptions } from "../../../lib/api/follow/following.ts";
+import type { RoomOptions } from "../../../lib/client/connection/job_context.ts";
+import type { FollowOptions } from "../../../lib/client/follow/following.ts";
 import { Room } from "../../../lib/api/room.ts";
-import type { EndedTask } from "../../../lib/api/tasks/job_ending.ts";
-import { resultOf } from "../../../lib/api/view/follow_result.ts";
-import { onlyProgress } from "../../../lib/api/view/job_event.ts";
+import type { EndedTask } from "../../../lib/client/tasks/job_ending.ts";
+import { resultOf } from "../../../lib/client/view/follow_result.ts";
+import { onlyProgress } from "../../../lib/client/view/job_event.ts";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { ProgressWatcher, SubmissionEvent } from "../../../lib/remote/run/event.ts";

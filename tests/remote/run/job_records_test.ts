@@ -2,9 +2,9 @@
 
 import { deepEqual, equal, fail, match, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { followedRuns, placesToAsk } from "../../../lib/api/compat/old_jobs.ts";
-import { type FollowedLocalTask, LocalTasks } from "../../../lib/api/local/local_tasks.ts";
-import { stateLabel } from "../../../lib/api/view/task_view.ts";
+import { followedRuns, placesToAsk } from "../../../lib/client/compat/old_jobs.ts";
+import { type FollowedLocalTask, LocalTasks } from "../../../lib/client/local/local_tasks.ts";
+import { stateLabel } from "../../../lib/client/view/task_view.ts";
 import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
 import type { LogLevel } from "../../../lib/base/log.ts";
 import { DAY_MS, instant } from "../../../lib/base/time.ts";
@@ -16,7 +16,7 @@ import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import { pruneClientFolder } from "../../../lib/keeper/retention_pass.ts";
 import type { WorkerView } from "../../../lib/protocol/worker/worker.ts";
-import { untaskedViews } from "../../api/view/untasked_views.ts";
+import { untaskedViews } from "../../client/view/untasked_views.ts";
 import { withFolder } from "../../support/condition.ts";
 import { list } from "./waiting_room.ts";
 

@@ -1,6 +1,6 @@
 /** Lists the code that the plan simulation tests. A planted fault replaces part of it. */
 
-import { TaskFollower } from "../../../lib/api/follow/core/task_follower.ts";
+import { TaskFollower } from "../../../lib/client/follow/core/task_follower.ts";
 import { claimedChange } from "../../../lib/keeper/core/claim_reading.ts";
 import { evictableTasks } from "../../../lib/keeper/core/eviction_choice.ts";
 import { areResultsMissing } from "../../../lib/keeper/core/next_step.ts";

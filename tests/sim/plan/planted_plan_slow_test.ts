@@ -19,7 +19,7 @@ const MODULES: Record<string, string[]> = {
     "task_expiry.ts",
   ],
   "pool/core": ["demand.ts"],
-  "api/follow/core": ["task_follower.ts"],
+  "client/follow/core": ["task_follower.ts"],
 };
 
 for (const [invariant, faults] of Object.entries(PLANTED_IN_PLANS)) {

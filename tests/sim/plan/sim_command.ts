@@ -11,7 +11,7 @@ import type {
   FollowerInput,
   FollowOutcome,
   TaskFollower,
-} from "../../../lib/api/follow/core/task_follower.ts";
+} from "../../../lib/client/follow/core/task_follower.ts";
 import { workersWith } from "../../../lib/keeper/core/run_copies.ts";
 import type { RunSource } from "../../../lib/keeper/core/run_sources.ts";
 import {

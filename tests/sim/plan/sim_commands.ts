@@ -1,6 +1,6 @@
 /** Keeps a command running for each open task of each laptop, as a person who tries again would. */
 
-import { localState } from "../../../lib/api/local/core/local_state.ts";
+import { localState } from "../../../lib/client/local/core/local_state.ts";
 import type { JobId } from "../../../lib/base/id.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import {

@@ -1,12 +1,12 @@
 /**
  * Lists faults in keepers, pools and followers that the plan simulation must find. A fault that only a
- * rare seed reveals does not belong here: it gets a scenario in `tests/keeper/core` or `tests/api/follow`.
+ * rare seed reveals does not belong here: it gets a scenario in `tests/keeper/core` or `tests/client/follow`.
  */
 
 const DECISION = "keeper/core/task_decision.ts";
 const WORKER = "keeper/core/worker_policy.ts";
 const EVICTION = "keeper/core/eviction_choice.ts";
-const FOLLOWER = "api/follow/core/task_follower.ts";
+const FOLLOWER = "client/follow/core/task_follower.ts";
 
 /** The fault's name, its file in `lib`, and the original and faulty text. */
 type Planted = [name: string, path: string, sound: string, faulty: string];

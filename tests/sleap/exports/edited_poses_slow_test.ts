@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { loadSlp, saveSlpToBytes } from "@talmolab/sleap-io.js";
 import { z } from "zod";
-import { writeCombinedTable } from "../../../lib/api/tables/combined_table.ts";
+import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";

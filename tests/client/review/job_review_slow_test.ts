@@ -1,0 +1,224 @@
+/** Tests the project that a review writes from `predictions.slp`, whose every tenth frame has a spurious fly. */
+
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
+import { reviewJob } from "../../../lib/client/review/job_review.ts";
+import { provenancePathOf, type RequestInfo } from "../../../lib/remote/run/provenance.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
+import { reviewWarnings } from "../../../lib/planning/further_labels.ts";
+import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";
+import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
+import type { QualityFlag, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
+import { fixture } from "../../fixtures/fixture.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+
+const PREDICTIONS = fixture("predictions.slp");
+
+function row(predictions: string | undefined, ...flags: QualityFlag[]): VideoQuality {
+  const measured = { figures: undefined, unmeasured: undefined, severity: 0 };
+  return { video: "arena.mp4", taskId: undefined, predictions, videoIndex: 0, flags, ...measured };
+}
+
+function storeOf(output: string): LocalStore {
+  return new LocalStore(join(dirname(output), "home"));
+}
+
+function review(output: string, frames: number, ...rows: VideoQuality[]) {
+  return reviewJob("job-1", { output, frames }, () => Promise.resolve(rows), storeOf(output));
+}
+
+Deno.test("a review has the doubtful frames as predictions, which cannot be trained on", () =>
+  withFolder(async (folder) => {
+    const { file, frames, warnings } = await review(join(folder, "new/r.slp"), 3, row(PREDICTIONS));
+    deepEqual(frames.map(({ frame }) => frame % 10), [0, 0, 0]);
+    match(warnings.join(), /SLEAP will ask for 1 video .*videos\/arena\.mp4/);
+    const { animals, tracks } = await countPredictions(file);
+    deepEqual([animals, tracks, readdirSync(join(folder, "new"))], [9, 0, ["r.slp"]]);
+    await rejects(
+      inspectPackage(file, { frames: "anywhere" }),
+      /3 predicted frames but no labelled/,
+    );
+  }));
+
+Deno.test("flagged frames are preferred, and a faulty picture removes none that has animals", () =>
+  withFolder(async (folder) => {
+    const flagged = row(
+      PREDICTIONS,
+      { kind: "blank", reason: "blank", ranges: [[0, 79]] },
+      { kind: "low_scores", reason: "unsure", ranges: [[81, 89]] },
+    );
+    const { frames, warnings } = await review(join(folder, "r.slp"), 200, flagged);
+    equal(frames.length, 100);
+    match(warnings.join(), /The 100 frames show only (\d+) doubtful moments.* --frames \1 /);
+    ok(frames.every(({ reason }) => reason !== "blank"));
+    ok(frames.slice(0, 2).some(({ reason }) => reason === "unsure"));
+  }));
+
+Deno.test("a review names what it leaves out, and never replaces a file", () =>
+  withFolder(async (folder) => {
+    const [output, damaged] = [join(folder, "r.slp"), join(folder, "damaged.slp")];
+    await Deno.writeTextFile(damaged, "text");
+    await rejects(review(output, 1, row(fixture("flies.slp"))), /no frames to review\. All its/);
+    await rejects(review(output, 0, row(PREDICTIONS)), /1 to 1000 frames/);
+    await rejects(review(join(folder, "r.pkg.slp"), 1, row(PREDICTIONS)), /must name a \.slp/);
+    await rejects(review(damaged, 1, row(PREDICTIONS)), /already exists/);
+    await rejects(review(join(damaged, "r.slp"), 1, row(PREDICTIONS)), /Cannot write/);
+    const late = async () => {
+      await Deno.writeTextFile(output, "mine");
+      return [row(PREDICTIONS)];
+    };
+    await rejects(reviewJob("job-1", { output }, late, storeOf(output)), /already exists/);
+    equal(await Deno.readTextFile(output), "mine");
+    const rows = [row(undefined), row(damaged), row(PREDICTIONS)];
+    const { warnings } = await review(join(folder, "other.slp"), 1, ...rows);
+    match(warnings.join("\n"), /1 video without predictions.*\n.*damaged\.slp is not a SLEAP/);
+    deepEqual(readdirSync(folder).toSorted(), ["damaged.slp", "other.slp", "r.slp"]);
+  }));
+
+/** Writes predictions with identities, a symmetry, a missing point and an empty frame. */
+const WRITE = `
+import sys, numpy as np, sleap_io as sio
+skeleton = sio.Skeleton(["nose", "öhr", "ear"], [("nose", "ear")], [("öhr", "ear")], "mouse")
+male = sio.Track("male")
+def animals(frame):
+    points = np.array([[frame, 2.5], [np.nan, np.nan], [7, 8]])
+    return [sio.PredictedInstance.from_numpy(points, skeleton, np.ones(3) / 2, 0.25, track=male)]
+images = ["/b/1.png", "/b/2.png"]
+listed = {"filename": images[0], "filenames": images}
+videos = [
+    sio.Video("/día 1/a.mp4", open_backend=False),
+    sio.Video(images, backend_metadata=listed, open_backend=False),
+]
+frames = [sio.LabeledFrame(video, at, animals(at) if at else []) for video in videos for at in (0, 1)]
+sio.Labels(frames).save(sys.argv[1])
+`;
+const COMPARE = `
+import sys, sleap_io as sio
+source, review = (sio.load_slp(path, open_videos=False) for path in sys.argv[1:])
+def contents(labels):
+    def animal(one):
+        return type(one).__name__, one.track.name, one.score, one.numpy(scores=True)[[0, 2]].tolist(), one.n_visible
+    frames = [(str(f.video.filename), f.frame_idx, [animal(one) for one in f]) for f in labels]
+    return sorted(frames), labels.skeleton.name, labels.skeleton.edge_names, len(labels.skeleton.symmetries)
+assert contents(source) == contents(review), (contents(source), contents(review))
+assert [(s.video, s.frame_idx) for s in review.suggestions] == [(f.video, f.frame_idx) for f in review]
+print(len(review.suggestions), review.skeleton.matches(source.skeleton, require_same_order=True))
+`;
+
+Deno.test({
+  name: "sleap-io reads the same skeleton, videos and poses from a review as from its predictions",
+  ignore: lacks("sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      const predictions = join(folder, "predictions.slp");
+      await sleapPython(WRITE, predictions);
+      const { file } = await review(join(folder, "r.slp"), 9, row(predictions));
+      equal(await sleapPython(COMPARE, predictions, file), "4 True");
+      const blank = row(predictions, { kind: "blank", reason: "blank", ranges: [[0, 1]] });
+      const { frames } = await review(join(folder, "blank.slp"), 9, blank);
+      deepEqual(frames.filter(({ video }) => video.endsWith("a.mp4")).map(({ frame }) => frame), [
+        1,
+      ]);
+    }),
+});
+
+/** Corrects every animal of the first frame, and one of the second. */
+const CORRECT = `
+import sys, sleap_io as sio
+labels = sio.load_slp(sys.argv[1], open_videos=False)
+for frame, animals in zip(labels, (None, 1)):
+    frame.instances += [
+        sio.Instance.from_numpy(one.numpy(), skeleton=labels.skeleton, from_predicted=one)
+        for one in frame.instances[:animals]
+    ]
+labels.save(sys.argv[1])
+`;
+
+Deno.test({
+  name: "a training warns of half corrected frames, and never learns a review's predictions",
+  ignore: lacks("sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      const { file } = await review(join(folder, "r.slp"), 5, row(PREDICTIONS));
+      await sleapPython(CORRECT, file);
+      equal((await inspectPackage(file, { frames: "anywhere" })).labelledFrames, 2);
+      match((await reviewWarnings([file], false)).join(), /than predicted animals in 1 frame\./);
+      await rejects(reviewWarnings([fixture("flies.slp"), file], true), /user_instances_only/);
+      deepEqual(await reviewWarnings([fixture("flies.slp")], true), []);
+    }),
+});
+
+/**
+ * Writes videos with dropped frames that show their numbers, and predictions whose x is that number.
+ * The model's labels name the first 20 frames of the even video through a copy.
+ */
+const WRITE_DROPPED = `
+import os, shutil, sys, av, numpy as np, sleap_io as sio
+os.chdir(sys.argv[1])
+skeleton = sio.Skeleton(["nose"])
+for name, codec in zip(sys.argv[2:], ["libx264", "libx264", "libx264", "libx264", "mpeg4"]):
+    with av.open(name, "w") as file:
+        stream = file.add_stream(codec, rate=30, options={"g": "12", "qmax": "3"}, width=64, height=16)
+        for number in range(80):
+            bits = np.kron(30 + 190 * np.unpackbits(np.uint8([number])), np.ones((16, 8), np.uint8))
+            frame = av.VideoFrame.from_ndarray(bits, format="gray")
+            frame.pts = number + (0 if "even" in name else 5 * (number > 10) + 3 * (number > 35))
+            file.mux(stream.encode(frame))
+        file.mux(stream.encode())
+    video = sio.load_video(os.path.abspath(name))
+    animal = lambda x: sio.PredictedInstance.from_numpy(np.array([[x, 1.0]]), skeleton, np.ones(1), 1)
+    sio.Labels([sio.LabeledFrame(video, at, [animal(at)]) for at in range(80)]).save(name + ".slp")
+os.mkdir("model")
+copy = sio.load_video(shutil.copyfile(sys.argv[2], os.path.abspath("copy.mp4")))
+label = lambda: sio.Instance.from_numpy(np.ones((1, 2)), skeleton)
+labels = sio.Labels([sio.LabeledFrame(copy, at, [label()]) for at in range(20)])
+labels.save("model/labels_gt.train.0.slp")
+`;
+/** Prints the numbers that are predicted and shown in each suggested frame, after a jump to it. */
+const SHOWN = `
+import json, sys, numpy as np, sleap_io as sio
+def shown(frame):
+    image = sio.load_video(frame.video.filename, keep_open=False)[frame.frame_idx]
+    return int(np.packbits(image[8, 4::8, 0] > 125)[0])
+frames = sio.load_slp(sys.argv[1])
+print(json.dumps([[int(one[0].numpy()[0, 0]) for one in frames], [shown(one) for one in frames]]))
+`;
+
+Deno.test({
+  name: "a review has no frame that the model has learnt, and each prediction on its own picture",
+  ignore: lacks("sleap-nn", "sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      const videos = ["even.mp4", "a.mp4", "b.mkv", "c.avi", "d.avi"];
+      await sleapPython(WRITE_DROPPED, folder, ...videos);
+      const [even = "", ...uneven] = videos.map((name) => join(folder, `${name}.slp`));
+      const moved = await review(join(folder, "r.slp"), 160, ...uneven.map((file) => row(file)));
+      match(moved.warnings.join(), /Frames were dropped in 4 videos/);
+      const [predicted, shown] = JSON.parse(await sleapPython(SHOWN, moved.file));
+      deepEqual([shown.length, shown], [160, predicted]);
+
+      const reviewWith = async (name: string, model: Partial<RequestInfo>) => {
+        const none = { files: [] };
+        const request = {
+          ...{ submitted_at: "", sleap_rtc_version: "", worker_videos: [], options: {} },
+          ...{ inputs: none, models: none, videos: none, ...model },
+        };
+        const record = { format: 1, job_id: "job-1", request, worker: { id: "" }, results: [] };
+        await Deno.writeTextFile(provenancePathOf(even), JSON.stringify(record));
+        const { frames, warnings } = await review(join(folder, name), 100, row(even));
+        const aboutLabels = warnings.filter((text) => !text.startsWith("No frame looks wrong"));
+        return [frames.length, Math.min(...frames.map(({ frame }) => frame)), aboutLabels.length];
+      };
+      const path = join(folder, "model/best.ckpt");
+      const files = [{ path, bytes: 0, modified: null, fingerprint: "", sha256: null }];
+      deepEqual(await reviewWith("own.slp", { models: { files } }), [60, 20, 0]);
+      const id = jobIdSchema.parse("job-model0123456789abcdef");
+      deepEqual(await reviewWith("foreign.slp", { model_job: id }), [80, 0, 1]);
+      await storeOf(even).addPublication(id, [dirname(path)]);
+      deepEqual(await reviewWith("published.slp", { model_job: id }), [60, 20, 0]);
+    }),
+});

@@ -1,0 +1,144 @@
+/** Tests the copies that `review --swaps` writes. */
+
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
+import { reviewSwaps } from "../../../lib/client/review/swap_review.ts";
+import { readVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
+import type { PossibleSwap, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
+import { fixture } from "../../fixtures/fixture.ts";
+import { lacks } from "../../requirements.ts";
+import { withFolder } from "../../support/condition.ts";
+import { sleapPython } from "../../support/sleap_python.ts";
+import { edit, posesIn, savePoses, write } from "../study/study_scene.ts";
+
+function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality {
+  const rest = { figures: undefined, unmeasured: undefined, severity: 0, flags: [], videoIndex: 0 };
+  return {
+    video: "a.mp4",
+    taskId: undefined,
+    predictions,
+    ...rest,
+    ...possibleSwaps && { possibleSwaps },
+  };
+}
+
+function review(output: string, ...rows: VideoQuality[]) {
+  return withFolder((home) =>
+    reviewSwaps(
+      "job-1",
+      { output, frames: 3 },
+      () => Promise.resolve(rows),
+      new KnownPredictions(home),
+    )
+  );
+}
+
+Deno.test("a growing study gets one copy of each video, and none is replaced", () =>
+  withFolder(async (folder) => {
+    const output = join(folder, "proofread");
+    const source = (day: string) => join(folder, day, "predictions/a.predictions.slp");
+    for (const day of ["study/day1", "study/day2", "other"]) {
+      savePoses(source(day), { video: basename(day), edits: [] });
+    }
+    const copied = async (...days: string[]) =>
+      (await review(output, ...days.map((day) => row(source(day), [])))).copies
+        ?.map(({ file, kept }) => [dirname(relative(output, file)), kept]);
+    deepEqual(await copied("study/day1"), [[".", false]]);
+    edit(join(output, "a.predictions.slp"), [1]);
+    deepEqual(await copied("study/day1", "study/day2"), [[".", true], ["day2", false]]);
+    deepEqual(await copied("other"), [["other", false]]);
+    await Deno.rename(join(folder, "study"), join(folder, "moved"));
+    deepEqual(await copied("moved/day1", "moved/day2"), [[".", true], ["day2", true]]);
+    deepEqual(posesIn(join(output, "a.predictions.slp")).edits, [1]);
+  }));
+
+Deno.test("a review of swaps refuses what it cannot do, and names what it leaves out", () =>
+  withFolder(async (folder) => {
+    const [output, damaged] = [join(folder, "out"), join(folder, "damaged.slp")];
+    await Deno.writeTextFile(damaged, "text");
+    await Deno.copyFile(fixture("predictions.slp"), join(folder, "good.slp"));
+    const rows = [row(join(folder, "good.slp"), []), row(damaged, [])];
+    await rejects(review(output, row(damaged)), /not searched/);
+    await rejects(review(`${output}.slp`, ...rows), /2 predictions files.* folder/);
+    await rejects(review(damaged, ...rows), /already exists/);
+    await rejects(review(folder, ...rows), /contains the predictions themselves/);
+    await rejects(review(join(damaged, "out"), ...rows), /Cannot write/);
+    deepEqual(readdirSync(folder).sort(), ["damaged.slp", "good.slp"]);
+    const { copies, warnings } = await review(output, ...rows);
+    equal(copies?.length, 1);
+    match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);
+  }));
+
+Deno.test("a copy refers to the video of a project that has moved", () =>
+  withFolder(async (folder) => {
+    const video = write(join(folder, "new/day1/a.mp4"), "video");
+    const predictions = savePoses(join(folder, "new/tracked/a.predictions.slp"), {
+      ...{ video: "a", edits: [], path: join(folder, "old/day1/a.mp4") },
+    });
+    const { copies = [], warnings } = await review(
+      join(folder, "new/proofread"),
+      row(predictions, []),
+    );
+    deepEqual([warnings, (await readVideos(copies[0]?.file ?? ""))[0]?.files], [[], [video]]);
+  }));
+
+/** Writes the layouts of today's sleap-io, of older ones with and without suggestions, and of HDF5 2. */
+const WRITE = `
+import os, sys, h5py, numpy as np, sleap_io as sio
+labels = sio.load_slp(sys.argv[1], open_videos=False)
+os.chdir(sys.argv[2])
+open("día.mp4", "w").close()
+labels.video.filename = labels.video.backend_metadata["filename"] = "día.mp4"
+labels.suggestions = [sio.SuggestionFrame(labels.video, at, {"group": 4}) for at in (9, 2)]
+labels.save("a.slp")
+for name, version in [("b", "earliest"), ("c", "v108"), ("d", "v110")]:
+    with h5py.File("a.slp") as source, h5py.File(name + ".slp", "w", libver=(version, "v110")) as file:
+        for key in set(source) - {"suggestions_json"}:
+            source.copy(key, file)
+        file["suggestions_json"] = [] if name == "b" else source["suggestions_json"][:].astype("S")
+        file.attrs.update(lab="ours", number=3, checked=True)
+`;
+const COMPARE = `
+import os, sys, h5py, sleap_io as sio
+def contents(path):
+    with h5py.File(path, "a") as file:
+        tables = [file[key][:].tobytes() for key in ("frames", "instances", "pred_points")]
+        return sorted(file), dict(file.attrs), dict(file["metadata"].attrs), tables
+for source, copy in zip(sys.argv[1::2], sys.argv[2::2]):
+    assert contents(source) == contents(copy), copy
+    labels = sio.load_slp(copy, open_videos=False)
+    assert os.path.isabs(labels.video.filename) and os.path.exists(labels.video.filename)
+    print(*(f"{one.frame_idx}:{one.metadata['group']}" for one in labels.suggestions))
+`;
+
+Deno.test({
+  name: "a copy is whole, finds its video, and suggests the likeliest places in order of time",
+  ignore: lacks("sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      await sleapPython(WRITE, fixture("predictions.slp"), folder);
+      const ranked = [80, 80, 9, 40, 20].map((frame, at): PossibleSwap => (
+        { kind: "contact", range: [frame - 2, frame + 2], frame, rank: at + 1 }
+      )).toReversed();
+      const unranked: PossibleSwap[] = [{ kind: "crossing", range: [50, 53] }];
+      const rows = [..."abcd"].map((name) =>
+        row(join(folder, `${name}.slp`), name === "d" ? unranked : ranked)
+      );
+      const { copies = [], warnings } = await review(join(folder, "out"), ...rows);
+      deepEqual(warnings, []);
+      const again = await review(
+        join(folder, "again.slp"),
+        row(join(folder, "out/b.slp"), unranked),
+      );
+      const pairs = copies.concat(again.copies ?? []).flatMap((one) => [one.predictions, one.file]);
+      deepEqual((await sleapPython(COMPARE, ...pairs)).split("\n"), [
+        "2:4 9:4 40:0 80:0",
+        "9:0 40:0 80:0",
+        "2:4 9:4 40:0 80:0",
+        "2:4 9:4 53:0",
+        "9:0 40:0 53:0 80:0",
+      ]);
+    }),
+});

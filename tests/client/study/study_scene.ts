@@ -1,0 +1,298 @@
+/** Builds studies without a worker: small `.slp` files, and exports that list their input's edits. */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { parse } from "csv-parse/sync";
+import { Dataset, File, ready } from "h5wasm/node";
+import { plannedView } from "../../../lib/client/follow/batch_delivery.ts";
+import { readPlacedVideos } from "../../../lib/client/follow/batch_quality.ts";
+import { reportBatch } from "../../../lib/client/follow/batch_report.ts";
+import { ExportFolder } from "../../../lib/client/follow/export_folder.ts";
+import { VideoFolder } from "../../../lib/client/follow/video_folder.ts";
+import { ExportPlace } from "../../../lib/client/local/export_place.ts";
+import { LocalStore } from "../../../lib/client/local/local_store.ts";
+import { VideoPlace } from "../../../lib/client/local/video_place.ts";
+import type { ExportOptions, Review } from "../../../lib/api/contract.ts";
+import { reviewFolder } from "../../../lib/client/review/reviews.ts";
+import { StudyState, type VideoState } from "../../../lib/client/study/study_state.ts";
+import {
+  hasCurrentExports,
+  partialStudyWarnings,
+  supersededFiles,
+} from "../../../lib/client/submit/current_exports.ts";
+import type { ExportReport } from "../../../lib/client/tables/export_contract.ts";
+import { exportStudy } from "../../../lib/client/tables/study_export.ts";
+import type { JobId } from "../../../lib/base/id.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
+import { csvCell } from "../../../lib/base/text/csv.ts";
+import { saveProvenance } from "../../../lib/remote/run/provenance.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { newJobId } from "../../../lib/os/random_ids.ts";
+import { filesToExport } from "../../../lib/planning/export_files.ts";
+import { exportStems } from "../../../lib/planning/result_stems.ts";
+import { studyOf } from "../../../lib/planning/study.ts";
+import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
+import { EXPORT_REVISION } from "../../../lib/sleap/runner/prediction_export.ts";
+import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { measured } from "../../sleap/quality/sample_measures.ts";
+import { ADA } from "../../worker/core/slot/slot_scene.ts";
+
+await ready;
+
+const FRAMES = 48;
+
+/** The content of a file. An edit is a frame whose animal was given the other track. */
+export interface Poses {
+  readonly video: string;
+  readonly edits: readonly number[];
+  /** Each model finds the animal in another place. */
+  readonly model?: number;
+  /** The path that the file gives its video. */
+  readonly path?: string | undefined;
+}
+
+export function write(path: string, content: string | Uint8Array): string {
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  Deno.writeFileSync(
+    path,
+    typeof content === "string" ? new TextEncoder().encode(content) : content,
+  );
+  return path;
+}
+
+/** Like SLEAP, it never writes the same bytes twice. */
+export function savePoses(path: string, poses: Poses): string {
+  const { video, edits, model = 0 } = poses;
+  const file = new File(write(path, ""), "w");
+  const table = (name: string, rowOf: (frame: number) => Record<string, number>) => {
+    const [group, rows] = [
+      file.create_group(name),
+      Array.from({ length: FRAMES }, (_, at) => rowOf(at)),
+    ];
+    for (const name of Object.keys(rowOf(0))) {
+      group.create_dataset({ name, data: Float64Array.from(rows, (row) => row[name] ?? 0) });
+    }
+  };
+  const texts = (name: string, values: unknown[]) =>
+    file.create_dataset({
+      name,
+      data: values.map((value) => JSON.stringify(value)),
+      dtype: "S300",
+    });
+  table(
+    "frames",
+    (at) => ({ video: 0, frame_idx: at, instance_id_start: at, instance_id_end: at + 1 }),
+  );
+  table("instances", (at) => ({
+    instance_type: 1,
+    track: Number(edits.includes(at)),
+    from_predicted: -1,
+    point_id_start: at,
+    point_id_end: at + 1,
+  }));
+  table("pred_points", (at) => ({ x: at + model / 8, y: parseInt(video, 36) % 9973, visible: 1 }));
+  texts("videos_json", [{ backend: { filename: poses.path ?? `${video}.mp4` } }]);
+  texts("tracks_json", [[0, "female"], [0, "male"]]);
+  texts("scene", [poses, crypto.randomUUID()]);
+  file.close();
+  return path;
+}
+
+export function posesIn(path: string): Poses {
+  const file = new File(path, "r");
+  try {
+    const scene = file.get("scene");
+    return JSON.parse(
+      scene instanceof Dataset && Array.isArray(scene.value) ? String(scene.value[0]) : "",
+    );
+  } finally {
+    file.close();
+  }
+}
+
+export function tableIn(path: string): Poses {
+  return JSON.parse(parse(Deno.readTextFileSync(path))[0]?.[0] ?? "");
+}
+
+/** Opens a file, adds edits, and saves it as `target`. */
+export function edit(path: string, edits: readonly number[], target = path): string {
+  const poses = posesIn(path);
+  return savePoses(target, { ...poses, edits: [...poses.edits, ...edits] });
+}
+
+/** How a job differs from the usual one. */
+export interface JobFacts {
+  readonly exportRevision?: number;
+  readonly model?: number;
+  readonly ending?: string;
+  /** Where the video is. By default, it lies outside the study. */
+  readonly videoPath?: string;
+  /** Whether the job exports nothing. */
+  readonly isBare?: boolean;
+  readonly taskId?: JobId;
+}
+
+/** One person's computer. */
+export class Laptop {
+  readonly store: LocalStore;
+  readonly #home: string;
+
+  constructor(home: string) {
+    this.#home = home;
+    this.store = new LocalStore(home);
+  }
+
+  /** Saves the results of a job on `input`, by the code of a real download. */
+  async download(
+    place: VideoPlace,
+    input: string,
+    results: Readonly<Record<string, string | Uint8Array>>,
+    { exportRevision = EXPORT_REVISION, model = 0, taskId: jobId = newJobId() }: JobFacts = {},
+  ): Promise<void> {
+    const folder = place instanceof ExportPlace
+      ? new ExportFolder(place, jobId, { known: this.store.predictions })
+      : new VideoFolder(place, jobId);
+    const files = [];
+    for (const [path, content] of Object.entries(results)) {
+      files.push({ path, ...await digestFile(write(join(folder.files, path), content)) });
+    }
+    const digest = await digestFile(input);
+    const described = {
+      path: input,
+      ...digest,
+      modified: null,
+      fingerprint: await fingerprintFile(input),
+    };
+    const request_facts = {
+      submitted_at: new Date().toISOString(),
+      sleap_rtc_version: "1",
+      inputs: { files: [described] },
+      models: {
+        files: [{ ...described, path: `model${model}/best.ckpt`, sha256: `model ${model}` }],
+      },
+      videos: { files: [] },
+      worker_videos: [],
+      options: { max_tracks: 2, tracking: true },
+    };
+    const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
+    await saveProvenance(saved, { request_facts }, {
+      isShared: true,
+      log: SILENT_LOG,
+      save: folder.saveRecord,
+    });
+    await folder.finish();
+  }
+
+  /** Tracks a video with `--export csv`, and returns its predictions. */
+  async track(stem: string, video: string, facts: JobFacts = {}): Promise<string> {
+    const [place, poses] = [new VideoPlace(stem), {
+      video,
+      edits: [],
+      model: facts.model ?? 0,
+      path: facts.videoPath,
+    }];
+    const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
+    await this.download(place, write(facts.videoPath ?? join(this.#home, `${video}.mp4`), video), {
+      "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
+      ...facts.isBare ? bare : exported(poses, facts),
+    }, facts);
+    return place.predictions;
+  }
+
+  /** Exports a file or folder as `track` does. Returns the files that it has sent. */
+  async export(input: string, facts: JobFacts = {}): Promise<string[]> {
+    const { files } = await filesToExport([input]);
+    await using study = new StudyState(this.store.predictions);
+    const skipped = await supersededFiles(files, [input], study);
+    const places = files.filter((file) => !skipped.has(file)).map((file) => new ExportPlace(file));
+    const due = [];
+    for (const place of places) {
+      if (
+        !await hasCurrentExports(place, study, { exports: ["csv"], options: { max_tracks: 2 } })
+      ) due.push(place);
+    }
+    for (const place of due) {
+      await this.download(
+        place,
+        place.predictions,
+        exported(posesIn(place.predictions), facts),
+        facts,
+      );
+    }
+    await this.report(...places);
+    return due.map(({ predictions }) => predictions);
+  }
+
+  /** Runs `export`. The report also lists the files that it has sent to a worker. */
+  async tables(
+    study: string,
+    options: ExportOptions = {},
+    afterJob: () => unknown = () => {},
+  ): Promise<ExportReport & { sent: string[] }> {
+    const sent: string[] = [];
+    const report = await exportStudy({ ...options, study }, {
+      ...{ jobsFolder: this.#home, store: this.store, signal: new AbortController().signal },
+      tell() {},
+      ignoredFlags: () => Promise.resolve([]),
+      run: async ({ files, subfolders, output, formats }) => {
+        const stems = exportStems(files, output, subfolders);
+        for (const [at, file] of files.entries()) {
+          const results = formats.map((ending) => exported(posesIn(file), { ending }));
+          await this.download(
+            new ExportPlace(file, stems[at]),
+            file,
+            Object.assign({}, ...results),
+          );
+          sent.push(file);
+        }
+        await afterJob();
+        return [];
+      },
+    });
+    return { ...report, sent };
+  }
+
+  async partialWarnings(folder: string): Promise<string[]> {
+    await using study = new StudyState(this.store.predictions);
+    return await partialStudyWarnings([folder], study);
+  }
+
+  review(folder: string, output: string): Promise<Review> {
+    return reviewFolder(folder, { output, swaps: true }, this.store);
+  }
+
+  /** Ends a batch with these places or predictions, and returns its warnings. */
+  async report(...given: (VideoPlace | string)[]): Promise<string> {
+    const places = given.map((one) =>
+      typeof one === "string" ? new VideoPlace(one.replace(".predictions.slp", "")) : one
+    )
+      .filter(({ predictions }) => existsSync(predictions));
+    const videos = places.map((place, at) => (
+      {
+        ...plannedView({ file: `video ${at}`, bytes: 0, place, found: undefined }),
+        state: "succeeded",
+      } as const
+    ));
+    const [placed, logged] = [await readPlacedVideos(videos, places), new Array<string>()];
+    const end = await reportBatch(newJobId(), { videos, placed, all: placed }, {
+      log: { ...SILENT_LOG, write: (_, text) => void logged.push(text) },
+      study: studyOf(undefined),
+      known: this.store.predictions,
+    });
+    return [...logged, ...end.videos.flatMap(({ warnings = [] }) => warnings)].join("\n");
+  }
+
+  async state(file: string): Promise<VideoState> {
+    await using study = new StudyState(this.store.predictions);
+    return await study.video(file);
+  }
+}
+
+function exported(poses: Poses, { ending = "csv" }: JobFacts): Record<string, string> {
+  const places = [{ kind: "contact" as const, range: [3, 5] satisfies [number, number] }];
+  const { record } = measured(poses.video, { max_tracks: 2, possible_swaps: { count: 1, places } });
+  return {
+    [`predictions.${ending}`]: csvCell(JSON.stringify(poses)),
+    [QUALITY_NAME]: JSON.stringify({ format: 1, ...record }),
+  };
+}

@@ -1,0 +1,237 @@
+/** Tests which of a video's files counts, and which of its tables are current. */
+
+import { deepEqual, doesNotMatch, equal, match, rejects } from "node:assert/strict";
+import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { ExportPlace } from "../../../lib/client/local/export_place.ts";
+import { StudyFolders } from "../../../lib/client/study/study_folders.ts";
+import {
+  FOLDER_RECORD,
+  OLD_COPY_RECORD,
+  recordedPath,
+} from "../../../lib/client/study/study_records.ts";
+import { readPoseSignature } from "../../../lib/sleap/labels/pose_hashing.ts";
+import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { fixture } from "../../fixtures/fixture.ts";
+import { withFolder } from "../../support/condition.ts";
+import { edit, Laptop, posesIn, savePoses, write } from "./study_scene.ts";
+
+const [TRACKED, COPY] = ["tracked/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
+const SAVED_AS = "proofread/cage1.predictions copy.slp";
+const tableOf = (file: string) => file.replace(/slp$/, "csv");
+
+interface Scene {
+  readonly laptop: Laptop;
+  at(name: string): string;
+  /** Returns a video's state, the files that count or compete, and its current exports. */
+  summary(name?: string): Promise<string[]>;
+  review(): ReturnType<Laptop["review"]>;
+}
+
+/** Each starts with one video that was tracked with an export, and copied for proofreading. */
+const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "a corrected copy counts, and both quality tables say so"({ laptop, at, summary }) {
+    equal(await laptop.report(at(TRACKED)), "");
+    edit(at(COPY), [1]);
+    deepEqual(await summary(), ["corrected", COPY]);
+    match(
+      await laptop.report(at(TRACKED)),
+      /csv is older than the corrections in .*sleap-rtc export/,
+    );
+    await laptop.export(at("proofread"));
+    deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
+    const cells = (folder: string) =>
+      Deno.readTextFileSync(at(`${folder}/quality.csv`)).trim().split(",").slice(-4).join();
+    equal(
+      cells("tracked"),
+      `"corrected","../../api/${COPY}","../../api/${tableOf(COPY)}","cage1.predictions.csv"`,
+    );
+    equal(
+      cells("proofread"),
+      `"corrected","cage1.predictions.slp","cage1.predictions.csv","../../api/${tableOf(TRACKED)}"`,
+    );
+    equal(await laptop.report(at(TRACKED)), "", "a current table has replaced the stale one");
+    rmSync(at(tableOf(TRACKED)));
+    doesNotMatch(await laptop.report(at(TRACKED)), /missing|renew/);
+  },
+  async "saving without an edit corrects nothing"({ at, summary }) {
+    for (const name of [TRACKED, COPY]) edit(at(name), []);
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+  },
+  async "of two corrected versions, neither counts until they agree"(
+    { laptop, at, summary, review },
+  ) {
+    edit(at(COPY), [1]);
+    await laptop.export(at("proofread"));
+    edit(at(TRACKED), [2]);
+    deepEqual(await summary(COPY), ["conflict", TRACKED, COPY]);
+    doesNotMatch((await review()).warnings.join(), /away/);
+    match((await laptop.review(at("tracked"), at("second"))).warnings.join(), /different versions/);
+    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+    copyFileSync(at(COPY), at(TRACKED));
+    deepEqual(await summary(), ["corrected", TRACKED, tableOf(COPY)]);
+  },
+  async "a new copy starts from the corrections"({ laptop, at, summary, review }) {
+    edit(at(TRACKED), [1]);
+    match((await review()).warnings.join(), /move .*proofread.cage1\.predictions\.slp away/);
+    rmSync(at(COPY));
+    await review();
+    edit(at(COPY), [2]);
+    await laptop.review(at("tracked"), at("second"));
+    deepEqual(posesIn(edit(at("second/cage1.predictions.slp"), [3])).edits, [1, 2, 3]);
+    deepEqual(await summary(), ["corrected", "second/cage1.predictions.slp"]);
+  },
+  async "after Save As, only the new file is exported and has a row"(
+    { laptop, at, summary, review },
+  ) {
+    await laptop.export(at("proofread"));
+    edit(at(COPY), [1], at(SAVED_AS));
+    deepEqual(await laptop.export(at("proofread")), [at(SAVED_AS)]);
+    equal(Deno.readTextFileSync(at("proofread/quality.csv")).trim().split("\n").length, 2);
+    renameSync(at(SAVED_AS), at("proofread/final.slp"));
+    rmSync(at(COPY));
+    deepEqual((await summary()).slice(0, 2), ["corrected", "proofread/final.slp"]);
+    deepEqual((await review()).copies?.map(({ file, kept }) => [file, kept]), [[
+      at("proofread/final.slp"),
+      true,
+    ]]);
+  },
+  async "other poses under a similar name are no version"({ at, summary }) {
+    savePoses(at("tracked/cage1.labels.slp"), { video: "cage1", edits: [], model: 1 });
+    write(at(SAVED_AS), "damaged");
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+    savePoses(at(COPY), { video: "cage2", edits: [1] });
+    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+  },
+  async "tracking again discards no correction, and finds none in the old result"(
+    { laptop, at, summary },
+  ) {
+    renameSync(at(TRACKED), at("tracked/cage1.old.slp"));
+    rmSync(at(tableOf(TRACKED)));
+    await laptop.track(at("tracked/cage1"), "cage1", { model: 1 });
+    deepEqual(await summary(COPY), ["untouched", TRACKED, tableOf(TRACKED)]);
+    edit(at(COPY), [1]);
+    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+  },
+  async "another video of the same name gets its own copy"({ laptop, at, review }) {
+    rmSync(at("tracked"), { recursive: true });
+    await laptop.track(at("tracked/cage1"), "other");
+    deepEqual((await review()).copies?.map(({ file }) => file), [at(`proofread/${TRACKED}`)]);
+  },
+  async "an old table that was put back is replaced, and an edited one is not"(
+    { laptop, at, summary },
+  ) {
+    await laptop.export(edit(at(COPY), [1]));
+    copyFileSync(at(tableOf(TRACKED)), at(tableOf(COPY)));
+    deepEqual(await summary(), ["corrected", COPY]);
+    await laptop.export(at(COPY));
+    deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
+    write(at(tableOf(COPY)), "own");
+    await laptop.export(at(COPY));
+    equal(Deno.readTextFileSync(at(tableOf(COPY))), "own");
+    match((await summary()).slice(2).join(), /^proofread.cage1\.predictions\.job-\w+\.csv$/);
+  },
+  async "archived corrections still outdate the predictions"({ laptop, at, summary, review }) {
+    await laptop.export(edit(at(COPY), [1]));
+    rmSync(at(COPY));
+    deepEqual(await summary(), ["corrected", COPY, tableOf(COPY)]);
+    await rejects(review(), /no longer with these/);
+    rmSync(at("proofread"), { recursive: true });
+    match((await review()).warnings.join(), /no longer with these/);
+    deepEqual(await summary(), ["corrected", COPY]);
+    match(await laptop.report(at(TRACKED)), /--use .*tracked.cage1\.predictions\.slp$/);
+    await laptop.tables(at("tracked"), { use: [at(TRACKED)] });
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+  },
+  async "exports in another folder belong to the study"({ laptop, at, summary }) {
+    const place = new ExportPlace(edit(at(COPY), [1]), at("tables/cage1.export"));
+    await laptop.download(place, at(COPY), { "predictions.csv": "one" });
+    await laptop.report(place);
+    deepEqual(await summary(), ["corrected", COPY, "tables/cage1.csv"]);
+    edit(at(COPY), [2]);
+    match(await laptop.report(at(TRACKED)), /tables.cage1\.csv are older than the corrections/);
+  },
+  async "an earlier release's NWB files and corrected tables are outdated"({ laptop, at }) {
+    const old = { exportRevision: 0 };
+    equal(await laptop.report(await laptop.track(at("tracked/b"), "b", old)), "");
+    match(
+      await laptop.report(await laptop.track(at("other/c"), "c", { ...old, ending: "nwb" })),
+      /0\.3\.0.* --format nwb/,
+    );
+    await laptop.export(at(COPY), old);
+    deepEqual(await laptop.export(at(COPY)), []);
+    await laptop.export(edit(at(COPY), [1]), old);
+    deepEqual([await laptop.export(at(COPY)), await laptop.export(at(COPY))], [[at(COPY)], []]);
+  },
+  async "a study of 0.3.0 opens on a second disk"({ laptop, at, summary }) {
+    for (const folder of ["tracked", "proofread"]) rmSync(at(`${folder}/${FOLDER_RECORD}`));
+    write(
+      at(`proofread/${OLD_COPY_RECORD}`),
+      JSON.stringify({ [at(TRACKED)]: "cage1.predictions.slp" }),
+    );
+    cpSync(at("."), at("../disk"), { recursive: true });
+    edit(at(`../disk/${COPY}`), [1]);
+    for (let round = 0; round < 2; round++) {
+      deepEqual(await summary(`../disk/${TRACKED}`), ["corrected", `../disk/${COPY}`]);
+      deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+      const { copies } = await laptop.review(at("../disk"), at("../disk/proofread"));
+      deepEqual(copies?.map(({ kept }) => kept), [true]);
+    }
+  },
+  async "a damaged record is reported, and is rebuilt from the files"(
+    { laptop, at, summary, review },
+  ) {
+    edit(at(COPY), [1]);
+    const record = write(at(`proofread/${FOLDER_RECORD}`), "{");
+    match(await laptop.report(at(TRACKED)), /is damaged/);
+    await rejects(review(), /is damaged/);
+    rmSync(record);
+    await review();
+    deepEqual(await summary(), ["corrected", COPY]);
+  },
+  async "two models in one study are named"({ laptop, at }) {
+    const second = await laptop.track(at("tracked/b"), "b", { model: 1 });
+    match(await laptop.report(at(TRACKED), second), /2 different models: 1 video such as .*cage1/);
+  },
+};
+
+Deno.test("the state of a study", async (t) => {
+  await using _reader = borrowResultReader();
+  for (const [name, story] of Object.entries(STORIES)) {
+    await t.step(name, () =>
+      withFolder(async (folder) => {
+        const laptop = new Laptop(join(folder, "home"));
+        const at = (name: string) => join(folder, "study", name);
+        const review = () => laptop.review(at("tracked"), at("proofread"));
+        const summary = async (name = TRACKED) => {
+          const { state, file, versions, exports } = await laptop.state(at(name));
+          const current = exports.flatMap((one) => one.state === "current" ? one.file : []);
+          return [
+            state,
+            ...[...file ? [file] : versions, ...current].map((path) => recordedPath(at("."), path)),
+          ];
+        };
+        await laptop.track(at("tracked/cage1"), "cage1");
+        equal((await review()).animals, 2);
+        await story({ laptop, at, summary, review });
+      }));
+  }
+});
+
+Deno.test("the signature that studies have recorded stays the same", async () => {
+  const { digest, sample } = await readPoseSignature(fixture("predictions.slp"));
+  deepEqual([digest, sample[0]], ["a70d4ebc020b98e739dd2e6046e8cecd", 13189505]);
+});
+
+Deno.test("the search for a renamed folder stays out of links and the rest of the home folder", () => {
+  const at = (name: string) => join(homedir(), name);
+  for (const name of ["share", "study/tracked", "study/checked"]) {
+    Deno.mkdirSync(at(name), { recursive: true });
+  }
+  Deno.symlinkSync(at("share"), at("study/videos"), { type: "junction" });
+  deepEqual(
+    new StudyFolders().neighbours(at("study/tracked")),
+    ["study/tracked", "study", "study/checked"].map(at),
+  );
+});

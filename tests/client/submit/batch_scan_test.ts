@@ -1,0 +1,184 @@
+/** Tests that a resumed batch reads only what has changed, and notices every change. */
+
+import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
+import { basename, join } from "node:path";
+import { RoomConnection } from "../../../lib/client/connection/job_context.ts";
+import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
+import { describeJob } from "../../../lib/api/public_options.ts";
+import { lockBatch } from "../../../lib/client/submit/batch_lock.ts";
+import { scanBatch } from "../../../lib/client/submit/batch_scan.ts";
+import { addMs } from "../../../lib/base/time.ts";
+import { describeInputs } from "../../../lib/remote/run/job_request.ts";
+import { describeRequest } from "../../../lib/remote/run/request_info.ts";
+import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { systemClock } from "../../../lib/os/clock.ts";
+import { fileStampSync } from "../../../lib/os/disk/file_stamp.ts";
+import { buildRequest, planJob, prepareInput } from "../../../lib/planning/job_plan.ts";
+import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
+import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";
+import { attachOptionsOf } from "../../remote/run/job_lab.ts";
+import { SCRIPTED } from "../../remote/run/submission_scene.ts";
+import { configOf } from "../../planning/request_scene.ts";
+import { posesOf, writeTables } from "../../sleap/labels/label_tables.ts";
+import { until, withFolder } from "../../support/condition.ts";
+import { agedFiles, filesRead, spyOn } from "../../support/file_reads.ts";
+import { SignalingLab } from "../../support/signaling_lab.ts";
+
+/** A study whose videos `a` and `b` were tracked by a release without a cache. */
+async function studyIn(folder: string, signaling: SignalingLab) {
+  const at = (name: string) => join(folder, name);
+  const options = attachOptionsOf(
+    signaling,
+    { folder, packagePath: "", spec: SCRIPTED },
+    temporaryIdentity(),
+  );
+  const notes: string[] = [];
+  const context = {
+    ...{ maps: [], mounts: MountTable.none, env: () => undefined },
+    ...{ trainingModels: () => fail(), chooseModels: () => fail() },
+    tell: (note: string) => void notes.push(note),
+  };
+  const planOf = async (flags = {}) => {
+    const given = { kind: "track", files: [at("day")], models: [at("model")], resume: true };
+    const plan = await planJob(describeJob({ ...given, ...flags }), context);
+    ok(plan.isBatch);
+    return plan;
+  };
+  const predictionsOf = (name: string) => at(`day/predictions/${name}.predictions.slp`);
+  const predict = (name: string, animals: number) => {
+    const ones = Array.from({ length: animals }, () => 1);
+    return writeTables(predictionsOf(name), {
+      videos: [{ filename: at(`day/${name}.mp4`) }],
+      tables: {
+        ...posesOf(["p".repeat(animals)]),
+        instances: { instance_type: ones, frame_id: ones, track: ones },
+      },
+    });
+  };
+  for (const name of ["model", "day", "day/predictions"]) await Deno.mkdir(at(name));
+  await Deno.writeTextFile(at("model/training_config.yaml"), configOf("bottomup"));
+  await Deno.writeTextFile(at("model/best.ckpt"), "weights");
+  for (const name of "ab") {
+    const [video, path] = [at(`day/${name}.mp4`), predictionsOf(name)];
+    await Deno.writeTextFile(video, name);
+    await Deno.utime(video, 1, 1);
+    await predict(name, 1);
+    const plan = await planOf();
+    await using job = await prepareInput(plan, video);
+    const request = buildRequest(plan.description, job, { ...context, outputFolder: folder });
+    await Deno.writeTextFile(
+      `${path}.provenance.json`,
+      JSON.stringify({
+        ...{ format: 1, job_id: "job-abcdefghijkl", worker: { id: "gpu" } },
+        request: await describeRequest(request, await describeInputs(request)),
+        results: [{ path: basename(path), ...await digestFile(path) }],
+      }),
+    );
+  }
+  /** Scans as a new command does. */
+  const scan = async (flags = {}) => {
+    const plan = await planOf(flags);
+    const [opened, animals]: [unknown[], (number | undefined)[]] = [[], []];
+    using _counts = spyOn(
+      ForeignLabels.prototype,
+      "countPredictions",
+      ([path]) => opened.push(path),
+    );
+    using _lists = spyOn(ForeignLabels.prototype, "listVideos", ([paths]) => opened.push(paths));
+    notes.length = 0;
+    const read = await filesRead(/predictions\.slp$/, async () => {
+      for (const { found } of await scanBatch(plan, new RoomConnection(options))) {
+        animals.push(found?.animals);
+      }
+    });
+    return { animals, read: [...new Set([...opened.flat(), ...read])] };
+  };
+  const lock = async (flags = {}) => await lockBatch(await planOf(flags), options);
+  return { at, lock, jobsFolder: options.jobsFolder, notes, predictionsOf, predict, scan };
+}
+
+function test(what: string, body: (study: Awaited<ReturnType<typeof studyIn>>) => Promise<void>) {
+  Deno.test(
+    what,
+    () =>
+      SignalingLab.with((signaling) =>
+        withFolder(async (folder) => body(await studyIn(folder, signaling)))
+      ),
+  );
+}
+
+test("predictions are read once, and once more after an edit", async (study) => {
+  const { scan, predict, predictionsOf, notes } = study;
+  using _aged = agedFiles();
+  equal((await scan()).read.length, 2);
+  deepEqual(await scan(), { animals: [1, 1], read: [] });
+  await predict("b", 3);
+  for (const read of [[predictionsOf("b")], []]) {
+    deepEqual(await scan(), { animals: [1, 3], read });
+    match(notes.join(), /b\.predictions\.slp, which was edited/);
+  }
+});
+
+test("a download is not read again", async ({ scan, predictionsOf, jobsFolder, at }) => {
+  using _aged = agedFiles();
+  const path = predictionsOf("a");
+  const saved = {
+    folder: at("day/predictions"),
+    files: [{ path: basename(path), ...await digestFile(path) }],
+  };
+  await new KnownPredictions(jobsFolder).countDownload(path, saved, countPredictions);
+  deepEqual(await scan(), { animals: [1, 1], read: [predictionsOf("b")] });
+});
+
+test("other options, records, videos and models are noticed after a good scan", async (study) => {
+  const { scan, at, predictionsOf, notes } = study;
+  await until(
+    "the files to age",
+    () => fileStampSync(`${predictionsOf("b")}.provenance.json`) !== undefined,
+  );
+  using _aged = agedFiles();
+  await scan();
+  await rejects(scan({ peakThreshold: 0.5 }), /different options/);
+  await Deno.remove(`${predictionsOf("a")}.provenance.json`);
+  await scan();
+  match(notes.join(), /no provenance record/);
+  // Neither its size nor its modification time changes.
+  await Deno.writeTextFile(at("day/b.mp4"), "x");
+  await Deno.utime(at("day/b.mp4"), 1, 1);
+  await rejects(scan(), /different input/);
+  await Deno.writeTextFile(at("model/best.ckpt"), "others");
+  await rejects(scan(), /older than .*best\.ckpt/);
+});
+
+test("a long scan reports its progress", async ({ scan, notes }) => {
+  const { now } = systemClock;
+  let time = now();
+  using _restore = { [Symbol.dispose]: () => void (systemClock.now = now) };
+  systemClock.now = () => time = addMs(time, 6_000);
+  await scan();
+  const steps = ["Looking for predictions", "Checking existing predictions"];
+  deepEqual(notes, steps.flatMap((step) => [`${step}: 1 of 2`, `${step}: 2 of 2`]));
+});
+
+test("only videos without predictions count toward a batch's limit", async ({ scan, at }) => {
+  for (let number = 0; number < 10_000; number++) {
+    Deno.writeTextFileSync(at(`day/${number}.mp4`), "v");
+  }
+  equal((await scan()).animals.length, 10_002);
+  await rejects(scan({ resume: false }), /at most 10000 files.*--resume/);
+  await Deno.writeTextFile(at("day/c.mp4"), "v");
+  await rejects(scan(), /10001 files have no predictions/);
+});
+
+test("a second resume waits until the first has submitted its videos", async ({ lock, notes, at }) => {
+  const first = await lock();
+  const waiting = lock();
+  await until("the second command to wait", () => notes.some((note) => note.startsWith("Waiting")));
+  equal(await lock({ resume: false }), undefined);
+  using other = await lock({ output: at("other") });
+  first?.[Symbol.dispose]();
+  using second = await waiting;
+  ok(other && second);
+});

@@ -1,0 +1,58 @@
+/** Tests the table that joins those of a study. */
+
+import { deepEqual, equal } from "node:assert/strict";
+import { join } from "node:path";
+import { parse } from "csv-parse/sync";
+import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts";
+import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_index.ts";
+import { fixture } from "../../fixtures/fixture.ts";
+import { withFolder } from "../../support/condition.ts";
+
+function combine(tables: Record<string, [text: string, fps: number | null, video?: string]>) {
+  return withFolder(async (folder) => {
+    const parts = Object.entries(tables).map(([name, [text, fps, video]], at) => {
+      const table = join(folder, `${at}.csv`);
+      Deno.writeTextFileSync(table, text);
+      return { name, table, fps, video };
+    });
+    const path = join(folder, "all.csv");
+    const timeless = await writeCombinedTable(path, parts, new AbortController().signal);
+    return { timeless, rows: parse(Deno.readTextFileSync(path)) };
+  });
+}
+
+Deno.test("tables with other body parts, odd names and no rows are joined", async () => {
+  const { rows, timeless } = await combine({
+    "day1/a,b": ['track,frame_idx,nose.x\r\n"one, ""big""\nmouse",15,1.5\r\nt,30,\r\n', 30],
+    "empty": ["track,frame_idx,nose.x\n", 30],
+    "=cmd": ["track,frame_idx,ear.x,nose.x\n,2,7,8", null],
+  });
+  deepEqual(rows, [
+    ["video", "time_s", "track", "frame_idx", "nose.x", "ear.x"],
+    ["day1/a,b", "0.5", 'one, "big"\nmouse', "15", "1.5", ""],
+    ["day1/a,b", "1", "t", "30", "", ""],
+    ["'=cmd", "", "", "2", "8", "7"],
+  ]);
+  deepEqual(timeless, ["=cmd"]);
+});
+
+Deno.test("rows that span the reader's blocks stay whole", async () => {
+  const lines = Array.from({ length: 40_000 }, (_, at) => `"é\n${at}",${at}\n`);
+  const { rows } = await combine({ a: [`track,frame_idx\n${lines.join("")}`, 1] });
+  equal(rows.length, 40_001);
+  equal(
+    rows.slice(1).findIndex(([, time, track], at) => track !== `é\n${at}` || time !== `${at}`),
+    -1,
+  );
+});
+
+Deno.test("times are the video's own if it has dropped frames", async () => {
+  const video = fixture("dropped.mp4");
+  const times = await readFrameTimes(video) ?? [];
+  const last = times.length - 1;
+  const { rows } = await combine({ a: [`track,frame_idx\nt,0\nt,${last}\n`, 1, video] });
+  deepEqual(rows.slice(1).map(([, time]) => Number(time)), [
+    0,
+    Number(((times[last] ?? 0) - (times[0] ?? 0)).toFixed(6)),
+  ]);
+});

@@ -1,0 +1,353 @@
+/** Tests what `export` leaves in a study's folder after each thing that its owner does. */
+
+import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from "node:fs";
+import { join } from "node:path";
+import { parse } from "csv-parse/sync";
+import type { ExportOptions } from "../../../lib/api/contract.ts";
+import { recordedPath, TABLES_RECORD } from "../../../lib/client/study/study_records.ts";
+import { requireTables } from "../../../lib/client/tables/study_export.ts";
+import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { withFolder } from "../../support/condition.ts";
+import { edit, type JobFacts, Laptop, tableIn, write } from "../study/study_scene.ts";
+
+const [FIRST, COPY] = ["day1/predictions/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
+
+class Scene {
+  readonly laptop: Laptop;
+  root: string;
+
+  constructor(folder: string) {
+    this.laptop = new Laptop(join(folder, "home"));
+    this.root = join(folder, "project");
+  }
+
+  readonly at = (name: string) => join(this.root, name);
+
+  /** Tracks a video such as `day1/cage1`, whose content is its name. */
+  readonly track = (name: string, facts: JobFacts & { output?: string } = {}) => {
+    const [day = "", cage = ""] = name.split("/");
+    const stem = this.at(`${facts.output ?? `${day}/predictions`}/${cage}`);
+    return this.laptop.track(stem, day + cage, { videoPath: this.at(`${name}.mp4`), ...facts });
+  };
+
+  readonly review = () => this.laptop.review(this.at("day1"), this.at("proofread"));
+  readonly run = (options?: ExportOptions, folder = ".") =>
+    this.laptop.tables(this.at(folder), options);
+
+  /** Returns the model and the edits of each table. */
+  readonly tables = () => {
+    const folder = this.at("tables");
+    const names = existsSync(folder)
+      ? readdirSync(folder, { recursive: true, encoding: "utf8" })
+      : [];
+    return Object.fromEntries(
+      names.map((name) => join(folder, name)).filter((path) => statSync(path).isFile()).map(
+        (path) => {
+          const { model = 0, edits } = tableIn(path);
+          return [recordedPath(folder, path), [model, ...edits].join()];
+        },
+      ),
+    );
+  };
+
+  readonly index = () =>
+    parse<Record<string, string>>(Deno.readTextFileSync(this.at("tables-index.csv")), {
+      columns: true,
+    });
+}
+
+const PLAIN = { "day1/cage1.csv": "0", "day1/cage2.csv": "0" };
+
+/** Each starts with two videos that were tracked with an export, in a project that has models. */
+const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "tables that exist are copied, and a second export does nothing"({ run, tables, index }) {
+    const { sent, problems, warnings } = await run();
+    deepEqual([sent, problems, warnings, tables()], [[], [], [], PLAIN]);
+    const { job, ...row } = index()[0] ?? {};
+    match(job ?? "", /^job-/);
+    deepEqual(row, {
+      ...{ video: "day1/cage1", csv: "tables/day1/cage1.csv", problem: "", corrected: "false" },
+      ...{ source_file: FIRST, video_file: "day1/cage1.mp4", model: "model0" },
+      ...{ fps: "", flags: "", warnings: "" },
+    });
+    deepEqual((await run()).written, []);
+  },
+  async "a model has one name, whether or not its job has waited for the training"(
+    { at, run, track, index },
+  ) {
+    const [first = "", second = ""] = ["cage1", "cage2"].map((cage) =>
+      at(`day1/predictions/${cage}.predictions.slp.provenance.json`)
+    );
+    const [waited, later] = [first, second].map((path) => JSON.parse(Deno.readTextFileSync(path)));
+    const [job, sha256] = ["job-aaaaaaaaaaaa", "a".repeat(64)];
+    Object.assign(waited.request, { models: { files: [] }, model_job: job });
+    later.request.models.files[0].sha256 = sha256;
+    write(first, JSON.stringify(waited));
+    write(second, JSON.stringify(later));
+    await run();
+    deepEqual(index().map(({ model }) => model), [job, "model0"]);
+    const results = [{ path: "best.ckpt", bytes: 1, sha256 }];
+    write(
+      at("models/model0/provenance.json"),
+      JSON.stringify({ ...later, job_id: `${job}t1`, results }),
+    );
+    await track("day2/cage1", { model: 1 });
+    match((await run()).warnings.join(), /2 different models: 2 videos such as day1.cage1, and 1/);
+    deepEqual(index().map(({ model }) => model), ["model0", "model0", "model1"]);
+  },
+  async "a correction renews one table, and a save without an edit none"(
+    { at, run, review, tables, index },
+  ) {
+    await review();
+    await run();
+    deepEqual((await run({}, "proofread")).written, []);
+    edit(at(COPY), [1]);
+    deepEqual((await run({}, "day1")).sent, [at(COPY)]);
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
+    deepEqual(index().map(({ corrected }) => corrected), ["true", "false"]);
+    edit(at(COPY), []);
+    deepEqual((await run()).sent, []);
+  },
+  async "a file that is saved during the job is exported again"({ laptop, at, review, tables }) {
+    await review();
+    const edits = [[2], [3], [4], [5]];
+    const save = () => edits.splice(0, 1).map((frames) => edit(at(COPY), frames));
+    edit(at(COPY), [1]);
+    const { recordings } = await laptop.tables(at("."), {}, save);
+    deepEqual([recordings[0]?.problem, tables()], ["unfinished", { "day1/cage2.csv": "0" }]);
+    deepEqual((await laptop.tables(at("."), {}, save)).problems, []);
+    equal(tables()["day1/cage1.csv"], "0,1,2,3,4,5");
+  },
+  async "an interrupted job's tables are kept"({ laptop, at, review, tables }) {
+    await review();
+    edit(at(COPY), [1]);
+    const report = await laptop.tables(at("."), {}, () => Promise.reject(new Error("lost")));
+    throws(() => requireTables(report), /lost/);
+    equal(tables()["day1/cage1.csv"], "0,1");
+  },
+  async "every folder leads to the whole study, with the videos tracked after the review"(
+    { at, run, review, track, tables },
+  ) {
+    await review();
+    await track("day2/cage1", { isBare: true });
+    for (const folder of ["proofread", "day1/predictions", "day2", "models"]) {
+      rmSync(at("tables"), { recursive: true, force: true });
+      rmSync(at(TABLES_RECORD), { force: true });
+      await run({}, folder);
+      deepEqual(tables(), { ...PLAIN, "day2/cage1.csv": "0" }, folder);
+    }
+  },
+  async "track --export names the videos that a folder of copies lacks"(
+    { laptop, at, review, track },
+  ) {
+    await review();
+    deepEqual(await laptop.partialWarnings(at("proofread")), []);
+    await track("day2/cage3");
+    match(
+      (await laptop.partialWarnings(at("proofread"))).join(),
+      /no copy of 1 tracked video.*cage3/,
+    );
+  },
+  async "a second tracking is a conflict until one is chosen"(
+    { laptop, at, run, review, track, tables },
+  ) {
+    await review();
+    edit(at(COPY), [1]);
+    await run();
+    for (const name of ["day1/cage1", "day1/cage2"]) {
+      await track(name, { output: "second", model: 1 });
+    }
+    const report = await run();
+    deepEqual(tables(), {});
+    match(
+      report.problems.join("\n"),
+      /^2 recordings were tracked more than once, and 1 of them corrected.*\n.*--use \S*day1\n.*--use \S*second$/,
+    );
+    throws(() => requireTables(report), { kind: "bad_input", message: /2 of 2 recordings/ });
+    const { copies } = await laptop.review(at("second"), at("proofread"));
+    deepEqual(copies?.map(({ kept }) => kept), [true, true]);
+    match(
+      (await run({ use: [at("second")] })).warnings.join(),
+      /proofread.cage1.* no longer count/,
+    );
+    deepEqual(tables(), { "day1/cage1.csv": "1", "day1/cage2.csv": "1" });
+    await run({ use: [at("day1")] });
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
+  },
+  async "the folders of several days are offered as one choice"({ run, track }) {
+    await track("day2/cage1");
+    for (const day of ["day1", "day2"]) {
+      await track(`${day}/cage1`, { output: `second/${day}`, model: 1 });
+    }
+    match((await run()).problems.join("\n"), /--use \S*day1 --use \S*day2\n.*--use \S*second$/);
+  },
+  async "each job's results stand for themselves while nothing is corrected or chosen"(
+    { laptop, at, run, track },
+  ) {
+    const second = await track("day1/cage1", { output: "second", model: 1 });
+    for (const file of [at(FIRST), second]) equal((await laptop.state(file)).file, file);
+    await laptop.export(at("."));
+    equal(Deno.readTextFileSync(at("quality.csv")).match(/"conflict"/g)?.length, 1);
+    await run({ use: [second] });
+    equal((await laptop.state(at(FIRST))).file, second);
+  },
+  async "the same results twice are no conflict"({ at, run, review, track, tables }) {
+    await review();
+    edit(at(COPY), [1]);
+    await track("day1/cage1", { output: "second" });
+    deepEqual([(await run()).problems, tables()], [[], { ...PLAIN, "day1/cage1.csv": "0,1" }]);
+  },
+  async "Save As and more edits is settled by one choice"({ at, run, review, tables }) {
+    await review();
+    const saved = edit(edit(at(COPY), [1]), [7, 8, 20], at("proofread/cage1.predictions copy.slp"));
+    match(
+      (await run()).problems[0] ?? "",
+      /^day1\/cage1 has 2 versions, which differ in frames 7-8, 20\. /,
+    );
+    await rejects(run({ use: [saved, at(COPY)] }), /only one of them/);
+    await run({ use: [saved] });
+    edit(saved, [9]);
+    await run();
+    equal(tables()["day1/cage1.csv"], "0,1,7,8,20,9");
+    renameSync(saved, at("../archived.slp"));
+    deepEqual((await run()).recordings.map(({ problem }) => problem), ["lost", null]);
+    renameSync(at("../archived.slp"), saved);
+    edit(at(COPY), [2]);
+    deepEqual((await run()).recordings.map(({ problem }) => problem), ["conflict", null]);
+  },
+  async "a user's files are never replaced or removed"({ at, run, review }) {
+    await review();
+    await run();
+    const own = [
+      write(at("tables/day1/cage1.csv"), "edited"),
+      write(at("tables/notes.csv"), "own"),
+    ];
+    match((await run()).problems.join(), /cage1\.csv was edited/);
+    edit(at(COPY), [1]);
+    equal((await run({ formats: ["h5"] })).problems.length, 1);
+    deepEqual(own.map((path) => Deno.readTextFileSync(path)), ["edited", "own"]);
+    rmSync(at("tables/day1/cage1.csv"));
+    deepEqual((await run()).problems, []);
+    write(at("tables-index.csv"), "edited");
+    match((await run()).problems.join(), /tables-index\.csv was edited/);
+  },
+  async "formats are remembered, and others replace them"({ run, tables }) {
+    await run({ formats: ["csv", "h5"] });
+    deepEqual([(await run()).written, Object.keys(tables()).length], [[], 4]);
+    equal((await run({ formats: ["h5"] })).removed.length, 2);
+    deepEqual(Object.keys(tables()).sort(), ["day1/cage1.analysis.h5", "day1/cage2.analysis.h5"]);
+  },
+  async "the number of animals is remembered, and changes the flags"({ run, index }) {
+    await run({ maxTracks: 3 });
+    await run();
+    match(index()[0]?.["flags"] ?? "", /lost_animal/);
+  },
+  async "a recording that has vanished is missed until it is dropped"({ at, run, track, tables }) {
+    await track("day2/cage1");
+    await run();
+    rmSync(at("day2"), { recursive: true });
+    for (let round = 0; round < 2; round++) {
+      match((await run()).problems.join(), /day2\/cage1: .* no longer in .*--drop day2\/cage1/);
+    }
+    await rejects(run({ drop: ["day1"] }), /has predictions/);
+    await rejects(run({ drop: ["day3"] }), /no recording day3/);
+    deepEqual([(await run({ drop: ["day2"] })).problems, tables()], [[], PLAIN]);
+  },
+  async "a colleague learns of a failed video from the quality table"({ at, run }) {
+    write(at("day1/cage3.mp4"), "damaged");
+    write(
+      at("day1/predictions/quality.csv"),
+      'video,flag_names\r\n"day1/cage3.mp4","no_predictions"\r\n',
+    );
+    const report = await run();
+    deepEqual(report.recordings.map(({ problem }) => problem), [null, null, "failed"]);
+    throws(() => requireTables(report), { kind: "job_failed", message: /day1\/cage3/ });
+  },
+  async "a moved or copied study needs no worker, and a renamed day renames its tables"(scene) {
+    const { at, run, review, tables } = scene;
+    await review();
+    edit(at(COPY), [1]);
+    await run();
+    cpSync(at("."), scene.root = at("../disk"), { recursive: true });
+    deepEqual((await run()).written, []);
+    renameSync(at("day1"), at("monday"));
+    const { sent, problems } = await run();
+    deepEqual([sent, problems, tables()], [[], [], {
+      "monday/cage1.csv": "0,1",
+      "monday/cage2.csv": "0",
+    }]);
+    rmSync(at("monday/cage1.mp4"));
+    deepEqual((await run()).written, [], "an archived video keeps its table's name");
+  },
+  async "tables are recognized after their record was lost"({ at, run, review }) {
+    await review();
+    edit(at(COPY), [1]);
+    await run();
+    write(at(TABLES_RECORD), "{");
+    await rejects(run(), /is damaged/);
+    rmSync(at(TABLES_RECORD));
+    deepEqual((await run()).problems, []);
+  },
+  async "two copies of one video are two recordings"({ laptop, at, run, tables }) {
+    copyFileSync(at("day1/cage1.mp4"), write(at("day2/cage1.mp4"), ""));
+    await laptop.track(at("day2/predictions/cage1"), "day1cage1", {
+      videoPath: at("day2/cage1.mp4"),
+    });
+    await run();
+    deepEqual(tables(), { ...PLAIN, "day2/cage1.csv": "0" });
+  },
+  async "a subfolder with its own tables is a study"({ at, run, track }) {
+    await track("day2/cage1");
+    Deno.mkdirSync(at("day2/tables"));
+    const { folder, recordings } = await run({}, "day2");
+    deepEqual([folder, recordings.map(({ name }) => name)], [at("day2/tables"), ["cage1"]]);
+    await rejects(run({}, "../home"), /has no results/);
+  },
+  async "the combined table is renewed until it is deleted, and never covers a part"(
+    { at, run, track },
+  ) {
+    equal((await run({ combined: true })).combined, at("tables-combined.csv"));
+    equal((await run()).hasCombined, false);
+    await track("day1/cage1", { output: "second", model: 1 });
+    await run();
+    equal(existsSync(at("tables-combined.csv")), false);
+    equal((await run({ use: [at("second")] })).hasCombined, true);
+    rmSync(at("tables-combined.csv"));
+    equal((await run()).combined, null);
+  },
+  async "a second download does not make a corrected recording untouched"(
+    { laptop, at, run, review },
+  ) {
+    await review();
+    edit(at(COPY), [1]);
+    await run();
+    cpSync(at("day1/predictions"), at("../far/away/again"), {
+      recursive: true,
+      filter: (path) => !/corrected\.json$|study\.json$/.test(path),
+    });
+    const { state, versions } = await laptop.state(at("../far/away/again/cage1.predictions.slp"));
+    deepEqual([state, versions], ["corrected", [at(COPY)]]);
+  },
+};
+
+Deno.test("the tables of a study", async (t) => {
+  await using _reader = borrowResultReader();
+  for (const [name, story] of Object.entries(STORIES)) {
+    await t.step(name, () =>
+      withFolder(async (folder) => {
+        const scene = new Scene(folder);
+        Deno.mkdirSync(scene.at("models"), { recursive: true });
+        for (const name of ["day1/cage1", "day1/cage2"]) await scene.track(name);
+        await story(scene);
+      }));
+  }
+});
