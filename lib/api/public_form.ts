@@ -4,12 +4,12 @@ import { basename, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { Failure } from "../base/failure.ts";
 import type { Log } from "../base/log.ts";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import type { SubmissionEvent } from "../remote/run/event.ts";
 import { recordedOutcomes } from "../remote/run/provenance.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { isOver } from "../protocol/link/job_message.ts";
-import { decodeNames } from "../protocol/name/name_encoding.ts";
+import { decodeNames } from "../text/name_encoding.ts";
 import type {
   Accuracy,
   ModelFigures,

@@ -8,7 +8,7 @@ import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { quote } from "../base/text.ts";
-import { formatBytes } from "../base/text/amount.ts";
+import { formatBytes } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import {
   clientUsage,
@@ -19,7 +19,7 @@ import {
 import type { UsageKind } from "../keeper/retention_pass.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import {
   type Config,
   ConfigError,

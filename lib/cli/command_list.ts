@@ -298,37 +298,38 @@ export const COMMANDS: readonly CommandEntry[] = [
     entry(
       "demo-trainer",
       "Train a small linear model for the demo",
-      async () => (await import("./subprocess/demo_trainer.ts")).demoTrainerCommand,
+      async () => (await import("./hidden_commands/demo_trainer.ts")).demoTrainerCommand,
     ),
     entry(
       "trainer-supervisor",
       "Start a job's trainer and record its exit status (used by workers)",
-      async () => (await import("./subprocess/trainer_supervisor.ts")).trainerSupervisorCommand,
+      async () =>
+        (await import("./hidden_commands/trainer_supervisor.ts")).trainerSupervisorCommand,
     ),
     entry(
       "demo-tracker",
       "Predict keypoints with a model from the demo trainer",
-      async () => (await import("./subprocess/demo_tracker.ts")).demoTrackerCommand,
+      async () => (await import("./hidden_commands/demo_tracker.ts")).demoTrackerCommand,
     ),
     entry(
       "notifier",
       "Send a notification read from standard input (used by --notify)",
-      async () => (await import("./subprocess/notifier.ts")).notifierCommand,
+      async () => (await import("./hidden_commands/notifier.ts")).notifierCommand,
     ),
     entry(
       "background",
       "Download the results of detached jobs (used by --detach)",
-      async () => (await import("./subprocess/background.ts")).backgroundCommand,
+      async () => (await import("./hidden_commands/background.ts")).backgroundCommand,
     ),
     entry(
       "job-stages",
       "Run the stages of a job in order",
-      async () => (await import("./subprocess/job_stages.ts")).jobStagesCommand,
+      async () => (await import("./hidden_commands/job_stages.ts")).jobStagesCommand,
     ),
     entry(
       "service-host",
       "Run a command without a window and log its output (used by Windows services)",
-      async () => (await import("./subprocess/service_host.ts")).serviceHostCommand,
+      async () => (await import("./hidden_commands/service_host.ts")).serviceHostCommand,
     ),
   ].map((one) => ({ ...one, isHidden: true })),
 ];

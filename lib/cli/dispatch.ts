@@ -1,7 +1,7 @@
 /** Dispatches a command line to its command, loading only that one. */
 
 import { hideSecrets } from "../base/text.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import type { CommandEntry } from "./command/command.ts";
 import { printUsageErrorJson } from "./command/error_object.ts";
 import {
@@ -83,7 +83,7 @@ async function start(entry: CommandEntry, args: readonly string[], io: Io): Prom
   if (Deno.build.standalone) {
     (await import("../os/platform/open_file_limit.ts")).raiseOpenFileLimit();
   }
-  const { prepareUserFiles } = await import("./option/user_files.ts");
+  const { prepareUserFiles } = await import("./setup/user_files.ts");
   // Hidden commands run in jobs, which do not inherit SLEAP_RTC_HOME.
   if (!entry.isHidden && !await prepareUserFiles(io)) return EXIT.usage;
   const command = await entry.load();

@@ -5,7 +5,7 @@ import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
 import type { Finding } from "../doctor/finding.ts";
-import { cleanText, jsonText, paint, wrapText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText, paint, wrapText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { withJobs } from "./job/job_session.ts";
 import { logOptions } from "./option/log_option.ts";

@@ -11,7 +11,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { systemClock } from "../os/clock.ts";
 import { asOwnerOf } from "../os/folder_owner.ts";
 import { pause } from "../os/pause.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import {
   HANDED_OVER,
   HandoverFile,

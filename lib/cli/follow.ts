@@ -20,7 +20,7 @@ import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
+import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
 const parser = merge(
   object("Job", {
@@ -59,7 +59,7 @@ export const followCommand = defineCommand({
       if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, flags, io);
       await requireFreeResultsFolder(job, output, io);
       if (detacher !== undefined) {
-        const { detachJob } = await import("./unattended/detached_job.ts");
+        const { detachJob } = await import("./detach/detached_job.ts");
         const follow = { output: output && resolve(output), from_start: isFromStart };
         return await detachJob(job, { room, detacher, follow }, flags, io);
       }

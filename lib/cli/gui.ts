@@ -10,7 +10,7 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { explainStartError } from "../os/executable.ts";
 import { signalChild } from "../os/platform/process_group.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { findSleapPython, writeGuiProgram } from "../drop_in/gui_launcher.ts";
 import { exitCodeOfInterruption } from "./terminal/exit_code.ts";

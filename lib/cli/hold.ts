@@ -10,7 +10,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { LONGEST_HOLD_MS } from "../mesh/ledger/hold_rule.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { workerArgument, workerName } from "../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import { defineCommand } from "./command/command.ts";
 import { requireDuration } from "./option/duration_value.ts";

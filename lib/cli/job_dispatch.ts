@@ -26,7 +26,7 @@ export async function sendJob(
     const job = room.newJob(prepared);
     const { detacher } = io;
     if (detacher !== undefined) {
-      const { detachJob } = await import("./unattended/detached_job.ts");
+      const { detachJob } = await import("./detach/detached_job.ts");
       const isOutputShown = shown.verbose;
       return await detachJob(job, { room, detacher, isOutputShown }, shown, io);
     }

@@ -8,7 +8,7 @@ import { integer, string } from "@optique/core/valueparser";
 import type { JobRow } from "../client/view/job_row.ts";
 import { type JobView, VIEW_STATES } from "../client/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";

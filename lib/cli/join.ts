@@ -7,7 +7,7 @@ import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { roleOf } from "../protocol/member/invite_role.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import type { Sourced } from "../settings/config.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions, openLog } from "./option/log_option.ts";

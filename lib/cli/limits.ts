@@ -11,7 +11,7 @@ import { allowanceOf, limitsIn, spentBy } from "../mesh/ledger/allowance.ts";
 import { spansByPerson } from "../mesh/ledger/usage.ts";
 import { parseMemberName } from "../protocol/given_name.ts";
 import { EVERYONE, personSchema } from "../protocol/member/person.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import {
   type Allowance,
   EXCEPTIONS_MAX,

@@ -6,7 +6,7 @@ import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
 import type { LogLine } from "../client/tasks/job_log.ts";
 import { ProgressBars } from "../client/view/progress_bars.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";

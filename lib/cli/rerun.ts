@@ -15,7 +15,7 @@ import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
+import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
 const { mounts, dryRun, reattach, rtc, json } = submissionOptions;
 

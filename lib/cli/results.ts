@@ -2,11 +2,11 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import type { FinishedRun } from "../remote/run/following.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { foundJson, foundText, type PredictionCount } from "../sleap/labels/prediction_summary.ts";
 import { qualityJson } from "../sleap/quality/quality_table.ts";
 import { listedFiles } from "../sleap/runner/result_files.ts";

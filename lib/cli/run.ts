@@ -12,7 +12,7 @@ import { sendJob } from "./job_dispatch.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
-import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
+import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
 const parser = merge(
   object("Program", {

@@ -10,7 +10,7 @@ import { extractOptionNames } from "@optique/core/usage";
 import { string } from "@optique/core/valueparser";
 import { planWatch } from "../client/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
 import { planContext } from "./job/job_submission.ts";
 import { wordValue } from "./option/typed_value.ts";

@@ -17,7 +17,7 @@ import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
 import { clusterOf, clusterOptions } from "./option/cluster_option.ts";
 import { linkHelpOf, linkHelpOptions } from "./option/link_help_option.ts";
-import { listeningHost } from "./option/listening_host.ts";
+import { listeningHost } from "./setup/listening_host.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import {
   addressOf,

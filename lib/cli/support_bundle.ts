@@ -6,7 +6,7 @@ import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { recordOptions } from "./record/ledger_access.ts";
 import { EXIT } from "./terminal/exit_code.ts";

@@ -7,7 +7,7 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { mergeTimelines } from "../mesh/timeline/merge.ts";
-import { jsonText } from "../protocol/name/terminal_text.ts";
+import { jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { parseTimeOrDuration } from "./option/time_value.ts";
 import { requireValue } from "./option/typed_value.ts";

@@ -28,7 +28,7 @@ import { checkWatchFlags, watchOptions } from "./option/watch_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
+import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
 /** The options of `track`. */
 export const trackParser = merge(

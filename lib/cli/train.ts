@@ -11,7 +11,7 @@ import { resolve } from "node:path";
 import { SLOTS_MAX } from "../base/limits.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { shellWord } from "../os/shell_word.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { defineCommand } from "./command/command.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
@@ -24,7 +24,7 @@ import { batchSizeValue, wordValue } from "./option/typed_value.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
-import { unattended, unattendedOptions } from "./unattended/unattended_option.ts";
+import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
 /** Has its own error message, because the parser's would round the minimum to 0. */
 const LEARNING_RATE = {

@@ -9,7 +9,7 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { loadConfig } from "../settings/config.ts";
 import { TORCH_BUILDS } from "../worker/core/torch_build.ts";
 import { isTrainerInUse, TrainerStore } from "../worker/install/trainer_store.ts";

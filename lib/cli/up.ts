@@ -6,7 +6,7 @@ import { optional } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import type { Log } from "../base/log.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions } from "./option/log_option.ts";
 import { rtcLayer } from "./option/rtc_option.ts";

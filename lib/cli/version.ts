@@ -6,7 +6,7 @@ import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
 import { UsageError } from "../base/usage_error.ts";
 import { sourceCommit } from "../os/source_commit.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -83,7 +83,7 @@ interface Trainer {
 /** Finds the trainer as `worker` does, without running it. */
 async function findTrainer(io: Io): Promise<Trainer> {
   const { ConfigError, loadConfig } = await import("../settings/config.ts");
-  const { runnerSetup } = await import("./option/worker_setup.ts");
+  const { runnerSetup } = await import("./setup/worker_setup.ts");
   try {
     const setup = await runnerSetup(["sleap-nn"], await loadConfig({}, io.env), io.env);
     const found = setup.executables.programs["sleap-nn"];

@@ -1,7 +1,7 @@
 /** The `why` command: explains why a job is queued or has failed. */
 
 import { merge, object } from "@optique/core/constructs";
-import { jsonText } from "../protocol/name/terminal_text.ts";
+import { jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";

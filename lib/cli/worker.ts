@@ -17,7 +17,7 @@ import { openMounts } from "../files/mounts/configured_mounts.ts";
 import { guardAgainstBrokenConnections } from "../os/broken_connection.ts";
 import { systemClock } from "../os/clock.ts";
 import { USER_CANNOT_WORK } from "../protocol/member/invite_role.ts";
-import { cleanText, jsonText } from "../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../text/terminal_text.ts";
 import type { Config, RoomAccess } from "../settings/config.ts";
 import type { ShutdownPolicy } from "../worker/jobs/shutdown_policy.ts";
 import type { AtExit } from "../worker/shutdown_waits.ts";
@@ -35,7 +35,7 @@ import { openSandbox, sandboxOption, secretFiles } from "./option/sandbox_option
 import { installTrainerOption, offerTrainer } from "./option/trainer_offer.ts";
 import { diskSizeValue, gpuMemoryValue } from "./option/typed_value.ts";
 import { workerLayer } from "./option/worker_layer.ts";
-import { runnerSetup } from "./option/worker_setup.ts";
+import { runnerSetup } from "./setup/worker_setup.ts";
 import { EXIT, exitCodeOf } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
@@ -172,8 +172,8 @@ export async function serveRoom(
   const mounts = await openMounts(config);
   const { logPermissions } = await import("../os/permissions.ts");
   const { selfPlaces } = await import("../os/self_command.ts");
-  const { claimPlace } = await import("./option/worker_place.ts");
-  const { gpuSetup } = await import("./option/gpu_setup.ts");
+  const { claimPlace } = await import("./setup/worker_place.ts");
+  const { gpuSetup } = await import("./setup/gpu_setup.ts");
   const { LifetimeWatch } = await import("../pool/slurm/lifetime_watch.ts");
   const { smallAllocationWarning } = await import("../pool/slurm/resource_request.ts");
   const { enableWakeLock } = await import("../os/wake_lock.ts");

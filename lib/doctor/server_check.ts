@@ -14,7 +14,7 @@ import {
 import { connectionCodes, connectTcp } from "../net/paths/tcp_connection.ts";
 import { healthSchema, skewText } from "../net/room/server_clock.ts";
 import { systemClock } from "../os/clock.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import type { Finding } from "./finding.ts";

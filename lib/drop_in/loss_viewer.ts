@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { Log } from "../base/log.ts";
 import type { LiveEvent } from "../remote/run/live_event.ts";
 import { isOver } from "../protocol/link/job_message.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { ZmqSocket } from "./zmq_socket.ts";
 
 const portSchema = z.int().min(1).max(65_535).nullish();

@@ -11,7 +11,7 @@ import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import { runNameOf } from "../protocol/given_name.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
-import { decode } from "../protocol/name/decode.ts";
+import { decode } from "../protocol/decoding/decode.ts";
 import { type ClickLine, readClickLine } from "../planning/click_line.ts";
 import { readConfig } from "../planning/config_option.ts";
 import { asUsageError, type PreparedJob } from "../planning/input_option.ts";

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
-import { decode } from "../protocol/name/decode.ts";
+import { decode } from "../protocol/decoding/decode.ts";
 import { editSettings } from "../sleap/config/legacy_config.ts";
 import { localSettings, type TrainerSettings, yamlValue } from "./train_call.ts";
 

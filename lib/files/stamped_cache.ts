@@ -8,7 +8,7 @@
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { writeWholeSync } from "../os/disk/whole_file.ts";
-import { compiledForMany, decodeJson } from "../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../protocol/decoding/decode.ts";
 
 /** The folder of the caches, within the folder of the jobs. */
 export const CACHE_FOLDER = "cache";

@@ -15,7 +15,7 @@ import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
-import { Claims } from "../os/claims.ts";
+import { Claims } from "../os/resource_locks.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { pause } from "../os/pause.ts";

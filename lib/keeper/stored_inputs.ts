@@ -1,7 +1,7 @@
 /** Shares a worker's disk quota between the inputs that it stores and the runs that need the space. */
 
 import type { JobId, PeerId } from "../base/id.ts";
-import type { Claims } from "../os/claims.ts";
+import type { Claims } from "../os/resource_locks.ts";
 import { infoIfPresent } from "../os/folder_content.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";

@@ -13,7 +13,7 @@ import type { FileCache } from "../files/transfer/file_cache.ts";
 import { FileReceiver } from "../files/transfer/file_receiver.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
-import { Claims } from "../os/claims.ts";
+import { Claims } from "../os/resource_locks.ts";
 import { within } from "../os/deadline.ts";
 import { SPARE_BYTES } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";

@@ -10,7 +10,7 @@ import { isPublicationId, publicationId, publicationSchema } from "../protocol/j
 import { type RunOrder, RUNS_MAX, runSuffixes, type TaskTerms } from "../protocol/job/run.ts";
 import type { RunOutcome } from "../protocol/job/task.ts";
 import { shownPass } from "../protocol/member/pass.ts";
-import { boundedParse } from "../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../protocol/decoding/bounded_parse.ts";
 import type { TaskHeader } from "./task_store.ts";
 
 /** A job specification with the mandate that lets keepers run it. */

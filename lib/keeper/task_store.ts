@@ -18,7 +18,7 @@ import { tryLockFile } from "../os/platform/file_lock.ts";
 import { appendFlushedSync } from "../os/platform/flushing.ts";
 import { runIdFrom } from "../protocol/job/run.ts";
 import { parentJobId, type Run, taskInfoSchema, taskRecordSchema } from "../protocol/job/task.ts";
-import { compiledForMany, decodeJson } from "../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../protocol/decoding/decode.ts";
 import { jobIdSchema, roomIdSchema } from "../protocol/name/name.ts";
 import { CopyQuota } from "./copy_quota.ts";
 import { DEFERRED_FLUSH_MS } from "./core/deferred_flush.ts";

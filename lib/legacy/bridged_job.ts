@@ -8,7 +8,7 @@ import type { PeerId } from "../base/id.ts";
 import { withVariables } from "../os/platform/environment.ts";
 import { signalGroup, startGroup } from "../os/platform/process_group.ts";
 import { selfCommand } from "../os/self_command.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { CLIENT_PACKAGE_VARIABLE } from "./client_package.ts";
 
 const eventSchema = z.discriminatedUnion("event", [

@@ -6,7 +6,7 @@ import { SECOND_MS } from "../base/time.ts";
 import type { IceServer } from "../net/link/lifecycle/link.ts";
 import { iceServersOf } from "../net/paths/ice_servers.ts";
 import { openServerSocket, type ServerSocket } from "../net/paths/server_socket.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { peerIdSchema } from "../protocol/name/name.ts";
 import { linkHelpSchema } from "../protocol/signal/ice_server.ts";
 import type { RoomAccess } from "../settings/config.ts";

@@ -10,7 +10,7 @@ import { instant, msBetween, SECOND_MS } from "../base/time.ts";
 import type { RoomCredentials } from "../net/room/server_api_call.ts";
 import { SignalClient } from "../net/room/signal_client.ts";
 import { systemClock } from "../os/clock.ts";
-import { decode } from "../protocol/name/decode.ts";
+import { decode } from "../protocol/decoding/decode.ts";
 import type { FromServer } from "../protocol/signal/signal_message.ts";
 import { temporaryIdentity } from "../settings/credentials.ts";
 import type { LoadTally } from "./load_tally.ts";

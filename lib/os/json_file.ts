@@ -1,7 +1,7 @@
 /** Reads and validates a small JSON file that may not exist. */
 
 import type { z } from "zod";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 
 /**
  * Returns the decoded file, or `undefined` if it does not exist.

@@ -1,6 +1,6 @@
 /** Quotes the words of commands that are printed for the user to paste. */
 
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 
 /** Quotes `text` as one shell word, if needed. */
 export function shellWord(text: string): string {

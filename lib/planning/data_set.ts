@@ -1,7 +1,7 @@
 /** Makes one data set of a training's labels files, in which each picture has one label and one use. */
 
 import { basename, join, resolve } from "node:path";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { SplitInfo } from "../remote/run/provenance.ts";
 import { HELD_OUT_FOLDER } from "../sleap/config/saved_training.ts";

@@ -1,7 +1,7 @@
 /** Interprets a folder given to `track`, and lists the recordings in it that are skipped. */
 
 import { basename, win32 } from "node:path";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { pathKey } from "../os/platform/paths.ts";

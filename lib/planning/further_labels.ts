@@ -1,7 +1,7 @@
 /** Validates a training's additional labels files, for training or for validation. */
 
 import { basename } from "node:path";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { halfCorrectedFrames } from "../sleap/labels/review/corrected_review.ts";

@@ -8,7 +8,7 @@ import type { SeenFrames } from "../remote/run/provenance.ts";
 import { type JobSpec, jobSpecSchema } from "../protocol/job/job_spec.ts";
 import type { Publication } from "../protocol/job/publication.ts";
 import type { Dependency } from "../protocol/job/run.ts";
-import { decode } from "../protocol/name/decode.ts";
+import { decode } from "../protocol/decoding/decode.ts";
 import { ArchiveRefused } from "../sleap/labels/archive/refusal.ts";
 import {
   InputBundle,

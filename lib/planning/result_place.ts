@@ -9,7 +9,7 @@ import { type ResultLayout, withSeparateModels } from "../remote/run/result_layo
 import { diskAmount, freeBytes } from "../os/disk_space.ts";
 import { startFolder } from "../os/start_folder.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
-import { decodeFileName } from "../protocol/name/name_encoding.ts";
+import { decodeFileName } from "../text/name_encoding.ts";
 import { runnerJobOf } from "../sleap/runner/registry.ts";
 import { WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { areSameStage, modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { findCheckpoints } from "../sleap/labels/model_folder.ts";

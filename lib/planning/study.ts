@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { commonFolder } from "../os/platform/paths.ts";
 import { type PredictionCount, weightedMedian } from "../sleap/labels/prediction_summary.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../sleap/quality/video_quality.ts";

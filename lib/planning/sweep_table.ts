@@ -1,7 +1,7 @@
 /** Ranks the runs of a sweep by their validation metrics, and writes the table for a spreadsheet. */
 
 import { join } from "node:path";
-import { csvCell } from "../base/text/csv.ts";
+import { csvCell } from "../text/csv.ts";
 import type { SweepRow } from "../remote/run/sweep_row.ts";
 import { readText, TextFileError, type TextKind } from "../os/disk/text_file.ts";
 import { splitSettings } from "../sleap/config/saved_training.ts";

@@ -4,7 +4,7 @@ import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { frameRanges } from "../base/frames.ts";
 import { detail, notice } from "../base/note.ts";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { SeenFrames } from "../remote/run/provenance.ts";
 import { shownPath } from "../os/shown_path.ts";

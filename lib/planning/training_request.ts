@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { detail, notice, type UserNote } from "../base/note.ts";
-import { count, formatBytes } from "../base/text/amount.ts";
+import { count, formatBytes } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";

@@ -4,7 +4,7 @@
  * model's figures are shown with a warning.
  */
 
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import type { SplitInfo } from "../remote/run/provenance.ts";
 import { sha256OfBytes } from "../files/transfer/file_digest.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { NoteListener } from "../base/note.ts";
-import { count, formatBytes } from "../base/text/amount.ts";
+import { count, formatBytes } from "../text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { userPathOf } from "../remote/run/job_request.ts";

@@ -5,7 +5,7 @@ import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { CsvError, parse } from "csv-parse/sync";
 import { quote, unquote } from "../base/text.ts";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../os/misnamed_file.ts";

@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import type { z } from "zod";
-import { encodeName, isReadableName } from "./name/name_encoding.ts";
+import { encodeName, isReadableName } from "../text/name_encoding.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
 import { runNameSchema } from "./job/job_spec.ts";
 import { memberNameSchema } from "./member/pass.ts";

@@ -1,7 +1,7 @@
 /** Loads settings from flags, the environment and one TOML file, in that order of precedence. */
 
 import { unquote } from "../base/text.ts";
-import { schemaProblem } from "../protocol/name/schema_problem.ts";
+import { schemaProblem } from "../protocol/decoding/schema_problem.ts";
 import { looksLikeInvite } from "../protocol/signal/invite.ts";
 import { fileLayer } from "./config_file.ts";
 import { SavedRooms } from "./saved_rooms.ts";

@@ -16,7 +16,7 @@ import type { PeerId } from "../base/id.ts";
 import { createWhole } from "../os/disk/whole_file.ts";
 import { isFullDisk } from "../os/disk_space.ts";
 import { chmodAdvice, modeForOthers, MOVE_DATA_FOLDER } from "../os/private_file.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { peerIdOf, type PublicKey } from "../protocol/name/identity.ts";
 import { loadSignIns, type SavedSignIn, signInAt } from "./sign_in.ts";
 

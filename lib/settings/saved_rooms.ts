@@ -11,7 +11,7 @@ import { z } from "zod";
 import { isRoomId, type RoomId } from "../base/id.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { removeIfPresent } from "../os/file_removal.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 import { decodeInvite, encodeInvite, type Invite } from "../protocol/signal/invite.ts";
 import { ConfigError } from "./setting.ts";
 

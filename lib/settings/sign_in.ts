@@ -8,7 +8,7 @@ import { z } from "zod";
 import { SECOND_MS } from "../base/time.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { chmodAdvice, modeForOthers, MOVE_DATA_FOLDER } from "../os/private_file.ts";
-import { decodeJson } from "../protocol/name/decode.ts";
+import { decodeJson } from "../protocol/decoding/decode.ts";
 
 const FILE_NAME = "sign_ins.json";
 /** Servers with a saved sign-in. Beyond this, the oldest is dropped. */

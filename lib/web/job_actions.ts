@@ -2,7 +2,7 @@
 
 import type { Room } from "../api/room.ts";
 import type { JobId } from "../base/id.ts";
-import { count } from "../base/text/amount.ts";
+import { count } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { PageAction, PageOutcome } from "./page/job_model.ts";
 

@@ -6,7 +6,7 @@ import type { JobId } from "../base/id.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { parseJobOptions } from "../planning/job_description.ts";
 import { isTraining } from "./model_progress.ts";
 import type { PageAction, PageDetail, ResultSource } from "./page/job_model.ts";

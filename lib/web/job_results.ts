@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { videoTitle } from "../client/view/job_names.ts";
 import { errorMessage } from "../base/error_message.ts";
-import { count } from "../base/text/amount.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { count } from "../text/amount.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { readModelQuality } from "../planning/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";

@@ -6,7 +6,7 @@ import type { JobId } from "../base/id.ts";
 import { FAR_FUTURE, msBetween, SECOND_MS } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import { randomName } from "../os/random_ids.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { LOG_LINES_MAX, type PageLog } from "./page/job_model.ts";
 
 /** Logs that are followed at once. Each needs a link to a worker. */

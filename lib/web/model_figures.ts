@@ -1,7 +1,7 @@
 /** Formats a model's metrics for the page. */
 
-import { formatPixels, formatRate } from "../base/text/amount.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { formatPixels, formatRate } from "../text/amount.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import {
   distinctSets,
   overallFigures,

@@ -2,10 +2,10 @@
 
 import type { JobModel } from "../client/view/job_models.ts";
 import type { JobView } from "../client/view/task_view.ts";
-import { share } from "../base/text/amount.ts";
+import { share } from "../text/amount.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import type { PageJobModel } from "./page/model.ts";
 import { type ShownJob, type ShownRoom, summaryOf } from "./shown_job.ts";
 

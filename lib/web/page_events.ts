@@ -4,7 +4,7 @@ import { isPeerId, type PeerId } from "../base/id.ts";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
 import { type MergedEntry, mergeTimelines } from "../mesh/timeline/merge.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import type { RunRecord } from "../protocol/record/ledger_record.ts";
 import type { PageEvent } from "./page/model.ts";
 import type { ShownRoom } from "./shown_job.ts";

@@ -9,13 +9,13 @@ import {
   stateLabel,
 } from "../client/view/task_view.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import { share } from "../base/text/amount.ts";
+import { share } from "../text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
 import type { WantedRun } from "../remote/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { freeAtMsOf } from "../protocol/worker/free_time.ts";
 import { slotsOf } from "../protocol/worker/slots.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";

@@ -11,7 +11,7 @@ import type { MonitoredRoom } from "../remote/monitor/room_monitor.ts";
 import { usageByPerson } from "../mesh/ledger/usage.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { ownerOf } from "../protocol/worker/queue_message.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import type { PageModel, PageRequest, PageUsage } from "./page/model.ts";

@@ -1,6 +1,6 @@
 /** Streams the model to open pages as server-sent events: the whole model first, then patches. */
 
-import { jsonText } from "../protocol/name/terminal_text.ts";
+import { jsonText } from "../text/terminal_text.ts";
 import { BLANK_PAGE, type PageModel } from "./page/model.ts";
 import { patchBetween } from "./page/patch.ts";
 

@@ -4,7 +4,7 @@ import type { PeerId } from "../base/id.ts";
 import type { LinkRates } from "../remote/room/link_rates.ts";
 import type { MonitoredRoom, ProbedWorker } from "../remote/monitor/room_monitor.ts";
 import { personOf } from "../protocol/member/person.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { maintenanceReason } from "../protocol/worker/fitness.ts";
 import { isUsedByOthers } from "../protocol/worker/gpu_fit.ts";

@@ -3,9 +3,9 @@
 import type { Job } from "../api/job.ts";
 import type { Room } from "../api/room.ts";
 import type { JobId } from "../base/id.ts";
-import { formatRate, formatShare } from "../base/text/amount.ts";
+import { formatRate, formatShare } from "../text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import { type Proofreading, staleExports } from "../sleap/quality/proofreading.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";

@@ -8,7 +8,7 @@ import type { JobId } from "../base/id.ts";
 import { readTextStream, TextFileError } from "../os/disk/text_file.ts";
 import type { PreviewId } from "../protocol/job/live_folder.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
-import { cleanText } from "../protocol/name/terminal_text.ts";
+import { cleanText } from "../text/terminal_text.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PagePreviews } from "./page/job_model.ts";
 

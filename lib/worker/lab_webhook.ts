@@ -14,16 +14,16 @@ import { lastEventMs } from "../keeper/core/task_expiry.ts";
 import type { Task } from "../keeper/core/task_record.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
-import { Claims } from "../os/claims.ts";
+import { Claims } from "../os/resource_locks.ts";
 import { systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { datedEntries, infoIfPresent, removeTree } from "../os/folder_content.ts";
 import { pause } from "../os/pause.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
-import { type JobNotification, postWebhook } from "../os/webhook.ts";
+import { type JobNotification, postWebhook } from "../net/notification/webhook.ts";
 import type { Hello } from "../protocol/link/hello.ts";
 import type { JobNotice, JobShare, TaskMessage } from "../protocol/link/task_message.ts";
-import { decodeNames } from "../protocol/name/name_encoding.ts";
+import { decodeNames } from "../text/name_encoding.ts";
 import { propertyOf } from "../protocol/worker/property.ts";
 
 /** How long a notice is resent to a worker that was offline. */

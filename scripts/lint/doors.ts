@@ -26,7 +26,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["smol-toml", "lib/settings/config_file.ts"],
   ["smol-toml", "lib/worker/install/package_index.ts"],
   ["socks", "lib/net/paths/socks_handshake.ts"],
-  ["string-width", "lib/protocol/name/unicode_width.cjs"],
+  ["string-width", "lib/text/unicode_width.cjs"],
   ["uplot", "lib/web/page/line_chart.tsx"],
   ["uqr", "lib/cli/view/qr_code.ts"],
   ["werift", "lib/net/link/webrtc/werift_library.ts"],

@@ -10,6 +10,7 @@ import { isRelative, onMention, targetOf } from "./specifier.ts";
 /** Pure folders besides those named `core`. */
 const PURE_FOLDERS = [
   "lib/base/",
+  "lib/text/",
   "lib/mesh/",
   "lib/sleap/config/",
   "lib/sleap/runner/",

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { decodeJson, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
+import { decodeJson, lazilyCompiled } from "../../lib/protocol/decoding/decode.ts";
 import { type BusCommand, type BusEvent, busEventSchema, type ServerId } from "../ownership/bus.ts";
 import { RedisConnection } from "../store/redis_connection.ts";
 import { BUS_SCRIPT, INBOX_PREFIX, scriptArguments } from "./bus_script.ts";

@@ -2,7 +2,7 @@
 
 import type { Context } from "hono";
 import type { z } from "zod";
-import { decode, type Decoded, decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decode, type Decoded, decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { readAuthorization } from "../../lib/protocol/member/room_key.ts";
 import type { Credentials } from "../guard/authority.ts";
 import type { Caller } from "../guard/caller.ts";

@@ -7,7 +7,7 @@ import { z } from "zod";
 import { modeAdvice, sharedMode } from "../../lib/base/file_mode.ts";
 import { writeWhole } from "../../lib/os/disk/whole_file.ts";
 import { PLATFORM } from "../../lib/os/platform/platform.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { SetupError } from "../store/setup_error.ts";
 import { newSigningKey, signingKeySchema } from "./id_token.ts";
 

@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { bindingIn } from "../../lib/protocol/name/identity.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
-import { isNestedTooDeeply } from "../../lib/protocol/name/nesting.ts";
+import { isNestedTooDeeply } from "../../lib/protocol/decoding/nesting.ts";
 import { filtersSchema } from "../../lib/protocol/worker/query.ts";
 import { metadataSchema } from "../../lib/protocol/worker/worker.ts";
 import { sentTokenSchema } from "../guard/invite_as_token.ts";

@@ -7,7 +7,7 @@ import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { CLIENTS_MAX } from "../../lib/base/limits.ts";
 import { type Instant, msBetween, SECOND_MS } from "../../lib/base/time.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
-import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decode, decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { isLegacyRoom } from "../../lib/protocol/signal/legacy_room.ts";
 import type { RefusalCode } from "../../lib/protocol/signal/refusal_code.ts";
 import { matches } from "../../lib/protocol/worker/match.ts";

@@ -6,7 +6,7 @@
 import type { Context, Hono } from "hono";
 import { z } from "zod";
 import { msBetween, SECOND_MS } from "../../lib/base/time.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { peerIdSchema, roomIdSchema } from "../../lib/protocol/name/name.ts";
 import {
   isLegacyRoom,

@@ -7,7 +7,7 @@ import type { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import { type Instant, instant } from "../../lib/base/time.ts";
 import { utf8Length } from "../../lib/base/utf8.ts";
-import { decode, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
+import { decode, lazilyCompiled } from "../../lib/protocol/decoding/decode.ts";
 import type { Rooms } from "../rooms/rooms.ts";
 import {
   handOverSchema,

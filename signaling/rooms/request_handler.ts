@@ -6,7 +6,7 @@
 import type { PeerId } from "../../lib/base/id.ts";
 import { type Instant, msBetween } from "../../lib/base/time.ts";
 import { utf8Length } from "../../lib/base/utf8.ts";
-import { decode } from "../../lib/protocol/name/decode.ts";
+import { decode } from "../../lib/protocol/decoding/decode.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { type Metadata, metadataSchema } from "../../lib/protocol/worker/worker.ts";
 import { matchesPeer } from "./match.ts";

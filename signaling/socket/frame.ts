@@ -1,7 +1,7 @@
 /** Decodes a peer's frame into a message, or into an error that explains why it is invalid. */
 
-import { decode, decodeJson, lazilyCompiled } from "../../lib/protocol/name/decode.ts";
-import { isNestedTooDeeply, NESTING_FAULT } from "../../lib/protocol/name/nesting.ts";
+import { decode, decodeJson, lazilyCompiled } from "../../lib/protocol/decoding/decode.ts";
+import { isNestedTooDeeply, NESTING_FAULT } from "../../lib/protocol/decoding/nesting.ts";
 import { requestIdSchema } from "../../lib/protocol/name/name.ts";
 import { type ToServer, toServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { z } from "zod";

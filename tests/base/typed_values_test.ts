@@ -6,7 +6,7 @@ import { parseAddress } from "../../lib/base/address.ts";
 import { formatFrames, frameRanges, framesNote, parseFrames } from "../../lib/base/frames.ts";
 import type { Parsed } from "../../lib/base/parsed.ts";
 import { GIGABYTE, parseDuration, parseGpuMemory, parseSize } from "../../lib/base/quantity.ts";
-import { formatBytes, formatMemory } from "../../lib/base/text/amount.ts";
+import { formatBytes, formatMemory } from "../../lib/text/amount.ts";
 import { DAY_MS, formatDuration, HOUR_MS, MINUTE_MS } from "../../lib/base/time.ts";
 import { parseTime, parseTimeOrDuration } from "../../lib/cli/option/time_value.ts";
 import { requireValue } from "../../lib/cli/option/typed_value.ts";

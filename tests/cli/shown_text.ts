@@ -27,7 +27,7 @@ import { topJson } from "../../lib/cli/watch/top_view.ts";
 import { watchUpdateJson, watchUpdateLine } from "../../lib/cli/watch/watch_display.ts";
 import type { SubmissionEvent } from "../../lib/remote/run/event.ts";
 import type { QueueStatus } from "../../lib/remote/run/queue_status.ts";
-import { jsonText } from "../../lib/protocol/name/terminal_text.ts";
+import { jsonText } from "../../lib/text/terminal_text.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
 import { list, waiting } from "../remote/run/waiting_room.ts";
 import { fakeIo } from "./fake_io.ts";

@@ -14,7 +14,7 @@ import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
 import type { JobCopy } from "../../lib/keeper/job_copy.ts";
 import { TaskIntake } from "../../lib/keeper/task_intake.ts";
 import { TaskStore } from "../../lib/keeper/task_store.ts";
-import { Claims } from "../../lib/os/claims.ts";
+import { Claims } from "../../lib/os/resource_locks.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { noise, write } from "../files/transfer/transfer_scene.ts";

@@ -4,7 +4,7 @@ import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { runNameOf } from "../../lib/protocol/given_name.ts";
-import { decodeNames } from "../../lib/protocol/name/name_encoding.ts";
+import { decodeNames } from "../../lib/text/name_encoding.ts";
 import { prepareTraining, type TrainingOptions } from "../../lib/planning/training_request.ts";
 import { makeZip } from "../sleap/labels/archive/zip_maker.ts";
 import { withFolder } from "../support/condition.ts";

@@ -24,7 +24,7 @@ import {
   watchFromClientSchema,
   watchFromWorkerSchema,
 } from "../../lib/protocol/link/watch_message.ts";
-import { decode, decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decode, decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import {
   recordBetweenWorkersSchema,
   recordFromClientSchema,

@@ -7,14 +7,14 @@ import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
 import { parseMemberName, parseRunName } from "../../lib/protocol/given_name.ts";
 import { relativePathSchema } from "../../lib/protocol/job/manifest.ts";
 import { labelOf, peerIdOf } from "../../lib/protocol/name/identity.ts";
-import { decodeNames, encodeName, matchNames } from "../../lib/protocol/name/name_encoding.ts";
+import { decodeNames, encodeName, matchNames } from "../../lib/text/name_encoding.ts";
 import {
   clientName,
   workerArgument,
   workerName,
   workersNamed,
 } from "../../lib/protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../lib/protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../lib/text/terminal_text.ts";
 
 const KEY = "A".repeat(43);
 const NAMES = [

@@ -9,6 +9,7 @@ export const ROOT = join(import.meta.dirname ?? ".", "..", "..");
 /** The folders whose doc comments have examples that run with the quick tests. */
 export const EXAMPLES = [
   "lib/base",
+  "lib/text",
   "lib/mesh",
   "lib/worker/core",
   "lib/sleap/config",

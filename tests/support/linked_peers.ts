@@ -4,7 +4,7 @@ import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { PeerLink } from "../../lib/net/link/peer_link.ts";
 import { systemTimers } from "../../lib/net/link/system_timers.ts";
 import { type LinkMessage, linkMessageSchema } from "../../lib/protocol/link/link_message.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { linkOf, selfOf } from "../net/link/hello_self.ts";
 import { MemoryBackend, settled } from "../net/link/memory_backend.ts";
 

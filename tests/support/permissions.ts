@@ -10,6 +10,7 @@ const PURE_FOLDERS = [
   "mesh",
   "protocol",
   "signaling/rooms",
+  "text",
   "worker/core",
 ];
 /** The files in those folders that need a permission, such as for a transcript or a socket. */

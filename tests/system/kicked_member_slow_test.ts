@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import type { Program } from "../../lib/demo/lab/program.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { workerListSchema } from "../../lib/protocol/worker/query.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer.ts";

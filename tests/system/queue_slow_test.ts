@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { Program } from "../../lib/demo/lab/program.ts";
 import { parentJobId } from "../../lib/protocol/job/task.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { waitingSchema } from "../../lib/protocol/worker/queue_message.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { trackerScene } from "./harness/slow_tracker.ts";

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { LoadTally } from "../../lib/load/load_tally.ts";
 import { LoadWorker } from "../../lib/load/load_worker.ts";
-import { decodeJson } from "../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { slowTrainer, slowTraining } from "./harness/slow_trainer.ts";
 import { endsWith, onStage } from "./harness/stage.ts";

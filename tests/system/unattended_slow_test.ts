@@ -6,7 +6,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync, globSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { LabWorker } from "../../lib/demo/lab/lab.ts";
-import { type JobNotification, notificationSchema } from "../../lib/os/webhook.ts";
+import { type JobNotification, notificationSchema } from "../../lib/net/notification/webhook.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { configFor } from "./harness/models.ts";
 import { processesOf } from "./harness/process_table.ts";

@@ -8,7 +8,7 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { namesIn } from "../../lib/os/folder_content.ts";
 import { newJobId } from "../../lib/os/random_ids.ts";
-import type { JobNotification } from "../../lib/os/webhook.ts";
+import type { JobNotification } from "../../lib/net/notification/webhook.ts";
 import { CORRECT_AFTER_MS, LabWebhook } from "../../lib/worker/lab_webhook.ts";
 import { until, withFolder } from "../support/condition.ts";
 import { holdTimers } from "../support/held_timers.ts";

@@ -2,11 +2,11 @@
 
 import type { VideoEvent } from "../../client/view/job_event.ts";
 import type { PeerId } from "../../base/id.ts";
-import { bar, count, formatEta, formatFrameRate } from "../../base/text/amount.ts";
+import { bar, count, formatEta, formatFrameRate } from "../../text/amount.ts";
 import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { TaskState } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, fitText, paint, widthOf } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText, paint, widthOf } from "../../text/terminal_text.ts";
 import type { LiveScreen } from "../view/job_display.ts";
 import type { JobProgress } from "../view/job_progress.ts";
 import { framesText, NOTHING_FETCHED, NOTHING_SENT, transferText } from "../view/progress_text.ts";

@@ -6,7 +6,7 @@ import {
   type ObservedEvent,
   type VideoEvent,
 } from "../../client/view/job_event.ts";
-import { share } from "../../base/text/amount.ts";
+import { share } from "../../text/amount.ts";
 import type { Instant } from "../../base/time.ts";
 import { advance, EMPTY_JOB_PROGRESS, type JobProgress } from "../view/job_progress.ts";
 

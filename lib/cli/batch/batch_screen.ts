@@ -4,7 +4,7 @@ import { isProgress, type ObservedEvent } from "../../client/view/job_event.ts";
 import type { JobId } from "../../base/id.ts";
 import type { NoteKind } from "../../base/note.ts";
 import type { Clock } from "../../base/time.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { isNotice } from "../../sleap/runner/stage_title.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";

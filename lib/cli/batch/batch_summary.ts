@@ -5,9 +5,9 @@ import type { BatchVideoView } from "../../client/view/job_event.ts";
 import type { BatchQuality, BatchResult } from "../../client/view/follow_result.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import {
   foundJson,
   foundText,

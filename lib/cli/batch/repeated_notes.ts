@@ -1,7 +1,7 @@
 /** Keeps a note that many videos of a batch share from being printed for each of them. */
 
 import type { InputNoteKind, NoteKind } from "../../base/note.ts";
-import { someNames } from "../../base/text/name_list.ts";
+import { someNames } from "../../text/name_list.ts";
 
 /** Replaces the texts that name one input. */
 const SUMMARIES: Readonly<Record<InputNoteKind, string>> = {

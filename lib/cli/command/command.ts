@@ -7,7 +7,7 @@ import { formatUsage, type Usage, type UsageTerm } from "@optique/core/usage";
 import { containsInvite, safeMessage } from "../../base/text.ts";
 import { journalPrefix } from "../../os/journal.ts";
 import { expandPath } from "../../os/platform/wildcards.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { expandPathArguments, resolvePathArguments } from "../option/path_arguments.ts";
 import {
   EXIT,

@@ -1,6 +1,6 @@
 /** Formats an error for `--json`: one object, on the last line of the output. */
 
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Writers } from "../terminal/io.ts";
 import type { FailureReport } from "./failure_report.ts";

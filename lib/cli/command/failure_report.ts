@@ -7,7 +7,7 @@ import { TextFileError } from "../../os/disk/text_file.ts";
 import { shortageOf } from "../../os/disk_space.ts";
 import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 
 export interface FailureReport {

@@ -3,7 +3,7 @@
 import type { DocEntry, DocPage } from "@optique/core/doc";
 import { formatMessage, type Message } from "@optique/core/message";
 import { formatUsageTerm } from "@optique/core/usage";
-import { paint, wrapText } from "../../protocol/name/terminal_text.ts";
+import { paint, wrapText } from "../../text/terminal_text.ts";
 
 const WORKER_OPTIONS = ["--name", "--gpu", "--mount", "--sleap-nn"];
 const JOB_OPTIONS = ["--output", "--detach", "--worker", "--dry-run"];

@@ -2,7 +2,7 @@
 
 import { basename, join } from "node:path";
 import { SILENT_LOG } from "../../base/log.ts";
-import { count, formatBytes, formatLoss } from "../../base/text/amount.ts";
+import { count, formatBytes, formatLoss } from "../../text/amount.ts";
 import { addMs, msBetween } from "../../base/time.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { discoverWorkers } from "../../remote/room/discovery.ts";

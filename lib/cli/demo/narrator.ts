@@ -1,7 +1,7 @@
 /** Prints the demo's numbered steps with the elapsed time. */
 
 import { type Clock, type Instant, msBetween } from "../../base/time.ts";
-import { paint, wrapText } from "../../protocol/name/terminal_text.ts";
+import { paint, wrapText } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 
 /** Narrates a demo of `stepCount` steps. */

@@ -4,9 +4,9 @@
  * lib/sleap/python/sleap_rtc_gui_jobs.py, so later releases must keep these messages.
  */
 
-import { formatBytes, share } from "../../base/text/amount.ts";
+import { formatBytes, share } from "../../text/amount.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import type { Io, Writers } from "../terminal/io.ts";
 import { finishingStatus, type JobProgress, type Progress } from "../view/job_progress.ts";
 import { stallText } from "../view/link_text.ts";

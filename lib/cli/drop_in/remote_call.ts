@@ -16,7 +16,7 @@ import { sleapTrackCall } from "../../drop_in/sleap_track_call.ts";
 import { sleapTrainCall } from "../../drop_in/sleap_train_call.ts";
 import { trainCall } from "../../drop_in/train_call.ts";
 import type { TrainerCall } from "../../drop_in/trainer_call.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import { parseJobOptions } from "../../planning/job_description.ts";
 import { planSingle } from "../../planning/job_plan.ts";
 import { shellWords } from "../../sleap/runner/exported_prediction.ts";
@@ -31,7 +31,7 @@ import {
 import { logOptions } from "../option/log_option.ts";
 import { mapsOf } from "../option/mount_option.ts";
 import { roomOptions } from "../option/room_option.ts";
-import { prepareUserFiles } from "../option/user_files.ts";
+import { prepareUserFiles } from "../setup/user_files.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { SignalTrap } from "../terminal/signal_trap.ts";

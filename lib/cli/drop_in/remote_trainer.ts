@@ -26,7 +26,7 @@ import { systemClock } from "../../os/clock.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { ResultPlace } from "../../planning/result_place.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import { printable } from "../../worker/core/output/output_lines.ts";

@@ -4,7 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import type { JobMilestone, Writers } from "../terminal/io.ts";
 
 /** One job's state, as seen by the command that follows it. */

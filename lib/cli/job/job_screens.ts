@@ -6,7 +6,7 @@ import type { JobId } from "../../base/id.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { RefusedByWorkers } from "../../remote/run/refusal.ts";
 import { systemClock } from "../../os/clock.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import { BatchScreen } from "../batch/batch_screen.ts";
 import { printBatchDetached } from "../batch/batch_summary.ts";
 import { roomHints } from "../command/room_hint.ts";

@@ -3,7 +3,7 @@
 import type { RoomOptions } from "../../client/connection/job_context.ts";
 import type { PlanSettings, Room } from "../../api/room.ts";
 import type { Config } from "../../settings/config.ts";
-import { linkSettings } from "../option/link_setting.ts";
+import { linkSettings } from "../setup/link_setting.ts";
 import { openLog } from "../option/log_option.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import { rtcLayer } from "../option/rtc_option.ts";

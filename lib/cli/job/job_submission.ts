@@ -12,7 +12,7 @@ import type { NoteListener } from "../../base/note.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
 import { parseRunName } from "../../protocol/given_name.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { type JobDescription, parseDescription } from "../../planning/job_description.ts";
 import type { JobPlan, PlanContext } from "../../planning/job_plan.ts";
 import { failoverOptions } from "../option/failover_option.ts";

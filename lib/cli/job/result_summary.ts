@@ -10,7 +10,7 @@ import type { FinishedRun } from "../../remote/run/following.ts";
 import { recordedOutcomes } from "../../remote/run/provenance.ts";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { shellWord } from "../../os/shell_word.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { type Study, studyOf, trackAdvice } from "../../planning/study.ts";
 import { SWEEP_TABLE } from "../../planning/sweep_table.ts";
 import { foundWarnings, type PredictionCount } from "../../sleap/labels/prediction_summary.ts";

@@ -5,7 +5,7 @@ import type { Job } from "../../api/job.ts";
 import { requireBatchExports } from "../../client/view/export_failure.ts";
 import type { FollowResult } from "../../client/view/follow_result.ts";
 import type { JobId } from "../../base/id.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import {
   batchFailure,

@@ -12,7 +12,7 @@ import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { pause } from "../../os/pause.ts";
 import { dropPermissions } from "../../os/permissions.ts";
 import { enableWakeLock, stayAwake } from "../../os/wake_lock.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import type { PreparedJob } from "../../planning/input_option.ts";
 import { namedFiles } from "../../planning/named_files.ts";
 import { resultPlaceFor } from "../../planning/result_place.ts";

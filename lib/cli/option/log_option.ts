@@ -7,7 +7,7 @@ import { flag, option } from "@optique/core/primitives";
 import type { Log, LogLevel } from "../../base/log.ts";
 import { journalPrefix } from "../../os/journal.ts";
 import type { Notice } from "../../os/logging.ts";
-import { cleanText, escapeHarmful, paint, type Style } from "../../protocol/name/terminal_text.ts";
+import { cleanText, escapeHarmful, paint, type Style } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { wordValue } from "./typed_value.ts";
 

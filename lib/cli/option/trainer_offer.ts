@@ -1,7 +1,7 @@
 /** Defines `--install-trainer`, and installs sleap-nn for a worker or pool that finds none. */
 
 import { message } from "@optique/core/message";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { Config, Environment } from "../../settings/config.ts";
 import type { InstallResult } from "../../worker/install/trainer_installation.ts";
 import type { TrainerPlan, TrainerRequest } from "../../worker/install/trainer_plan.ts";

@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
 import type { LedgerReading } from "../../remote/record/room_ledger.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { logOptions } from "../option/log_option.ts";
 import { roomOptions } from "../option/room_option.ts";
 import { rtcOption } from "../option/rtc_option.ts";

@@ -3,7 +3,7 @@
 import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import type { MergedEntry } from "../../mesh/timeline/merge.ts";
 import { namesAmong } from "../../protocol/name/peer_name.ts";
-import { cleanText, paint } from "../../protocol/name/terminal_text.ts";
+import { cleanText, paint } from "../../text/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 
 /** The key digest at the end of a peer ID. It is removed for readability. */

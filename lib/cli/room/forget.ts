@@ -3,7 +3,7 @@
 import { UsageError } from "../../base/usage_error.ts";
 import type { Forgotten } from "../../remote/room/gone_workers.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { withRoomFlags } from "../command/room_hint.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";

@@ -2,14 +2,14 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
-import { InviteFile } from "../option/invite_file.ts";
+import { InviteFile } from "./invite_file.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { RoomActionFlags } from "./action_flags.ts";

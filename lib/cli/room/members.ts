@@ -1,7 +1,7 @@
 /** Implements `room members`: lists a room's invites and who is online. */
 
 import { SILENT_LOG } from "../../base/log.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { ConnectedPeer, PresentMembers } from "../../remote/room/linked_clients.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
@@ -9,7 +9,7 @@ import { MACHINES_MAX } from "../../protocol/member/pass.ts";
 import { isRevoked } from "../../protocol/member/removal.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { clientName, workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { tableLines } from "../view/table.ts";

@@ -4,7 +4,7 @@ import type { PresentMembers } from "../../remote/room/linked_clients.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import type { RoomAccess } from "../../settings/config.ts";
-import { linkSettings } from "../option/link_setting.ts";
+import { linkSettings } from "../setup/link_setting.ts";
 import { openLog } from "../option/log_option.ts";
 import { rtcLayer } from "../option/rtc_option.ts";
 import type { Io } from "../terminal/io.ts";

@@ -3,10 +3,10 @@
 import { Failure } from "../../base/failure.ts";
 import type { RoomId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { deleteRoom } from "../../remote/room/room_api.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { decodeInvite } from "../../protocol/signal/invite.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";
 import { roomSetting } from "../../settings/room_access.ts";

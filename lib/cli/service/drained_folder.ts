@@ -9,7 +9,7 @@ import { installationFolder, loadConfig } from "../../settings/config.ts";
 import { loadIdentity, type PeerIdentity } from "../../settings/credentials.ts";
 import { MaintenanceNote } from "../../worker/maintenance_note.ts";
 import { isWorkerRunning } from "../../worker/worker_folder.ts";
-import { findPlace } from "../option/worker_place.ts";
+import { findPlace } from "../setup/worker_place.ts";
 import { NATIVE_MANAGER } from "./this_host.ts";
 
 /** The options of `drain` that select a worker. */

@@ -16,7 +16,7 @@ import { expandPathArguments } from "../option/path_arguments.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import { lacksTrainer, offerTrainer, type TrainerFlags } from "../option/trainer_offer.ts";
 import { workerLayer } from "../option/worker_layer.ts";
-import { runnerSetup } from "../option/worker_setup.ts";
+import { runnerSetup } from "../setup/worker_setup.ts";
 import type { Io } from "../terminal/io.ts";
 import {
   drainProblem,

@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { isMountPoint } from "../../os/mount_point.ts";
 import { journalPrefix } from "../../os/journal.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import {
   readServiceStatus,
   type StatusChange,

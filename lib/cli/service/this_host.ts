@@ -3,7 +3,7 @@
 import { homedir, userInfo } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { windowsAccount } from "../../os/platform/windows_session.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { ServiceId } from "../../service/service_file.ts";
 import type { Host, ServiceFolders } from "../../service/service_manager.ts";
 import type { Io } from "../terminal/io.ts";

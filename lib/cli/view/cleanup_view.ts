@@ -1,8 +1,8 @@
 /** Formats the progress and results of `cleanup-cognito` as text and JSON. */
 
-import { bar, count, share } from "../../base/text/amount.ts";
+import { bar, count, share } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
-import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText } from "../../text/terminal_text.ts";
 
 /** The counts of a cleanup. */
 export interface CleanupInfo {

@@ -3,7 +3,7 @@
 import type { DryRun } from "../../remote/run/dry_run.ts";
 import { groupRemarks, joinWorkerNames } from "../../remote/run/message_groups.ts";
 import type { QueueStatus } from "../../remote/run/queue_status.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";
 import { placeText, waitingJson } from "./queue_text.ts";

@@ -1,6 +1,6 @@
 /** Formats this computer's GPUs as text and JSON. */
 
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { GpuReading } from "../../worker/gpu/gpu.ts";
 import type { Inventory } from "../../worker/gpu/inventory.ts";
 

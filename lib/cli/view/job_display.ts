@@ -4,14 +4,14 @@
  */
 
 import type { JobId } from "../../base/id.ts";
-import { bar, count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
+import { bar, count, formatBytes, formatLoss, formatMemory } from "../../text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { resumptionText } from "../../keeper/core/resumption_text.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText, paint } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { gpuMemoryMb } from "../../protocol/worker/worker.ts";
 import { isNotice, stageOf } from "../../sleap/runner/stage_title.ts";

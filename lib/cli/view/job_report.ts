@@ -1,10 +1,10 @@
 /** Formats a successful job's summary as text or JSON. */
 
 import type { MissingModels } from "../../client/view/job_models.ts";
-import { count, formatLoss } from "../../base/text/amount.ts";
+import { count, formatLoss } from "../../text/amount.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { modelTypeIn } from "../../sleap/config/model_pipeline.ts";
 import type { ModelMetrics, PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import {

@@ -6,7 +6,7 @@ import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
 import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
-import { cleanText, jsonText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";
 import { pathStyle, showsDetails } from "../terminal/output_style.ts";

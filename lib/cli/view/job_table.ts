@@ -3,10 +3,10 @@
 import { missingText } from "../../client/view/job_models.ts";
 import type { JobRow } from "../../client/view/job_row.ts";
 import { countsText, stateLabel } from "../../client/view/task_view.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
-import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText } from "../../text/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { missingJson } from "./job_report.ts";
 import { obstacleJson, waitingText } from "./queue_text.ts";

@@ -4,7 +4,7 @@ import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { LinkedEvent } from "../../remote/run/event.ts";
 import { workerArgument, workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 
 const PATH_NAMES: Readonly<Record<LinkedEvent["path"], string>> = {
   machine: "same computer",

@@ -1,6 +1,6 @@
 /** Renders the quality of trained models for the terminal. */
 
-import { count, formatPixels, formatRate } from "../../base/text/amount.ts";
+import { count, formatPixels, formatRate } from "../../text/amount.ts";
 import {
   distinctSets,
   setName,

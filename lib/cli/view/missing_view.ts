@@ -2,7 +2,7 @@
 
 import { joinWorkerNames } from "../../remote/run/message_groups.ts";
 import type { WorkerMissing } from "../../remote/run/refusal.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { tableLines } from "./table.ts";
 

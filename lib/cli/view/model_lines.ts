@@ -1,10 +1,10 @@
 /** Shows each model of a pair or sweep with its own worker, total and curve. */
 
 import { stateLabel } from "../../client/view/task_view.ts";
-import { bar, count, formatLoss } from "../../base/text/amount.ts";
+import { bar, count, formatLoss } from "../../text/amount.ts";
 import type { ModelProgress } from "../../remote/run/event.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText, fitText, paint, widthOf } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText, paint, widthOf } from "../../text/terminal_text.ts";
 import type { ModelCurve } from "./model_curve.ts";
 import { plotLines, resampleCurve } from "./plot.ts";
 import { joined } from "./progress_text.ts";

@@ -2,8 +2,8 @@
 
 import { dirname, relative } from "node:path";
 import type { PublicModel } from "../../api/contract.ts";
-import { count, formatPixels } from "../../base/text/amount.ts";
-import { cleanText, fitText } from "../../protocol/name/terminal_text.ts";
+import { count, formatPixels } from "../../text/amount.ts";
+import { cleanText, fitText } from "../../text/terminal_text.ts";
 import {
   unmatchedPartsWarnings,
   validationText,

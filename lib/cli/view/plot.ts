@@ -2,8 +2,8 @@
 
 import { stripVTControlCharacters } from "node:util";
 import asciichart from "asciichart";
-import { formatLoss } from "../../base/text/amount.ts";
-import { paint } from "../../protocol/name/terminal_text.ts";
+import { formatLoss } from "../../text/amount.ts";
+import { paint } from "../../text/terminal_text.ts";
 
 /** Width of the axis labels. */
 const SCALE_COLUMNS = 12;

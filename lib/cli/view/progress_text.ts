@@ -1,13 +1,6 @@
 /** Formats progress: bars and rates for a terminal, and one line per quarter for plain output. */
 
-import {
-  bar,
-  count,
-  formatBytes,
-  formatEta,
-  formatFrameRate,
-  share,
-} from "../../base/text/amount.ts";
+import { bar, count, formatBytes, formatEta, formatFrameRate, share } from "../../text/amount.ts";
 import { formatDuration, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { finishingStatus, type JobProgress, type Progress } from "./job_progress.ts";
 

@@ -1,11 +1,11 @@
 /** Names the videos that the quality table flags, and those that it lacks. */
 
 import { dirname } from "node:path";
-import { count, formatShare } from "../../base/text/amount.ts";
-import { someNames } from "../../base/text/name_list.ts";
+import { count, formatShare } from "../../text/amount.ts";
+import { someNames } from "../../text/name_list.ts";
 import { commonFolder } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { flagsText } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";

@@ -1,11 +1,11 @@
 /** Formats a job's queue status as text and JSON. */
 
-import { ordinal } from "../../base/text/amount.ts";
+import { ordinal } from "../../text/amount.ts";
 import { groupedSentences } from "../../remote/run/message_groups.ts";
 import type { Obstacle, QueueStatus } from "../../remote/run/queue_status.ts";
 import { freeTimeText } from "../../remote/room/free_time_text.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 
 /** Returns the job's place in the queue and why each worker cannot take it, in one line. */
 export function waitingText(queueStatus: QueueStatus, nowMs = Date.now()): string {

@@ -1,7 +1,7 @@
 /** Shows the versions of sleap-nn in a room, if it has more than one. */
 
 import type { PeerId } from "../../base/id.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
 import { hasTrainer, trainerInfoOf } from "../../sleap/runner/trainer_info.ts";

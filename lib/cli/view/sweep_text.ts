@@ -1,9 +1,9 @@
 /** Renders the ranking of a sweep for the terminal. */
 
 import { basename } from "node:path";
-import { count, formatLoss, formatPixels, formatRate } from "../../base/text/amount.ts";
+import { count, formatLoss, formatPixels, formatRate } from "../../text/amount.ts";
 import type { SweepRow } from "../../remote/run/sweep_row.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { FILE_SEPARATOR, withoutSeed } from "../../planning/sweep_cells.ts";
 import { validationText } from "../../sleap/labels/core/metrics_overview.ts";
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";

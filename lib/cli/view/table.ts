@@ -1,6 +1,6 @@
 /** Formats text tables that adapt to the screen's width. */
 
-import { cleanText, fitText, paint, widthOf } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText, paint, widthOf } from "../../text/terminal_text.ts";
 
 /** A column's heading, priority and cells. */
 export interface Column<Row> {

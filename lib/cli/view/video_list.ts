@@ -2,8 +2,8 @@
 
 import type { BatchVideoView } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import { someNames } from "../../base/text/name_list.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { someNames } from "../../text/name_list.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 
 /** Returns the first names, and the number of the others. */
 export function namesOf(videos: readonly BatchVideoView[]): string {

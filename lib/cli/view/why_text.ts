@@ -10,12 +10,12 @@ import {
   type TaskView,
 } from "../../client/view/task_view.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import type { NextStep } from "../../keeper/core/next_step.ts";
 import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { taskJson } from "./job_table.ts";
 import { obstacleText, placeText, waitingJson, waitingText } from "./queue_text.ts";

@@ -2,10 +2,10 @@
 
 import { isAvailable } from "../../client/view/room_gpus.ts";
 import type { PeerId } from "../../base/id.ts";
-import { count, formatMemory } from "../../base/text/amount.ts";
+import { count, formatMemory } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
-import { cleanText, paint, wrapText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, paint, wrapText } from "../../text/terminal_text.ts";
 import { awaitsRestart, isTryingTrainer } from "../../protocol/worker/fitness.ts";
 import { isLockedByOthers, isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import { holdOn } from "../../protocol/worker/hold.ts";

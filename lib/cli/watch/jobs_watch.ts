@@ -8,7 +8,7 @@ import type { Room } from "../../api/room.ts";
 import type { JobQuery } from "../../client/tasks/job_listing.ts";
 import { type JobView, stateLabel } from "../../client/view/task_view.ts";
 import { systemClock } from "../../os/clock.ts";
-import { cleanText, wrapText } from "../../protocol/name/terminal_text.ts";
+import { cleanText, wrapText } from "../../text/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";

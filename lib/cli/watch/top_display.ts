@@ -3,11 +3,11 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { count, formatBytes, formatLoss, formatMemory } from "../../base/text/amount.ts";
+import { count, formatBytes, formatLoss, formatMemory } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import type { LinkRates } from "../../remote/room/link_rates.ts";
 import { clientName, namesAmong, ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
-import { cleanText, fitText, paint } from "../../protocol/name/terminal_text.ts";
+import { cleanText, fitText, paint } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { ownerOf, type Waiting } from "../../protocol/worker/queue_message.ts";
 import { jobsOf, slotsOf } from "../../protocol/worker/slots.ts";

@@ -12,7 +12,7 @@ import { RoomWatch, type WatchEvent } from "../../remote/room/room_watch.ts";
 import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { pause } from "../../os/pause.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";

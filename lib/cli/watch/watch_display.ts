@@ -5,7 +5,7 @@ import { formatDuration } from "../../base/time.ts";
 import type { RoomChange } from "../../remote/room/room_change.ts";
 import type { WatchEvent } from "../../remote/room/room_watch.ts";
 import { ownerName, shownOwner } from "../../protocol/name/peer_name.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import { slotsOf } from "../../protocol/worker/slots.ts";
 import type { CurrentJob, WorkerView } from "../../protocol/worker/worker.ts";

@@ -6,7 +6,7 @@ import { BLANK_LIST, roomChanges } from "../../remote/room/room_change.ts";
 import type { WatchEvent } from "../../remote/room/room_watch.ts";
 import { listWorkers } from "../../mesh/view/directory.ts";
 import { namesAmong } from "../../protocol/name/peer_name.ts";
-import { fitText, jsonText, paint } from "../../protocol/name/terminal_text.ts";
+import { fitText, jsonText, paint } from "../../text/terminal_text.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";

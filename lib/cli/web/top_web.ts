@@ -2,7 +2,7 @@
 
 import type { Room } from "../../api/room.ts";
 import { dropPermissions, logPermissions } from "../../os/permissions.ts";
-import { jsonText } from "../../protocol/name/terminal_text.ts";
+import { jsonText } from "../../text/terminal_text.ts";
 import { JobRoutes, type RouteOptions } from "../../web/job_routes.ts";
 import { loadPageFiles } from "../../web/page_files.ts";
 import { PageServer } from "../../web/page_server.ts";

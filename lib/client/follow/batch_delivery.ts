@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { eligibleWorkers } from "../../remote/run/queue_status.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";

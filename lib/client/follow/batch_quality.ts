@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { csvCell } from "../../base/text/csv.ts";
+import { csvCell } from "../../text/csv.ts";
 import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
 import { removeStagingFiles, replaceText } from "../../remote/run/staging_file.ts";
 import { mapInGroups } from "../../os/in_groups.ts";

@@ -13,7 +13,7 @@ import type { SweepRow } from "../../remote/run/sweep_row.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
-import { decodeFileName } from "../../protocol/name/name_encoding.ts";
+import { decodeFileName } from "../../text/name_encoding.ts";
 import type { SweepRun } from "../../planning/sweep_table.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 

@@ -13,7 +13,7 @@ import { replaceText } from "../../remote/run/staging_file.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { withSlashes } from "../../os/platform/paths.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";

@@ -17,7 +17,7 @@ import { mapInGroups } from "../../os/in_groups.ts";
 import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
 import {
   type Submission,
   type SubmissionHeader,

@@ -18,7 +18,7 @@ import { isFullDisk } from "../../os/disk_space.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { startFolder } from "../../os/start_folder.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { sharedTail } from "../../sleap/runner/foreign_path.ts";
 import { SeenResults } from "./seen_results.ts";
 

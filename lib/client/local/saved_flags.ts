@@ -9,7 +9,7 @@ import type { JobId } from "../../base/id.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { jobFileStamps, type JobStamps } from "../../files/job_file_index.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 

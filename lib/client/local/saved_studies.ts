@@ -8,7 +8,7 @@ import { z } from "zod";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn } from "../../os/folder_content.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { MovedFolders } from "./moved_folders.ts";
 

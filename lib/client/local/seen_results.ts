@@ -8,7 +8,7 @@ import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 
 const sightingSchema = z.object({
   predictions: z.string(),

@@ -8,7 +8,7 @@ import type { JobId } from "../../base/id.ts";
 import { modelTypes, PROVENANCE_NAME } from "../../remote/run/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
-import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { decodeNames } from "../../text/name_encoding.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";

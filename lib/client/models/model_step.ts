@@ -8,7 +8,7 @@ import { namesIn } from "../../os/folder_content.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { decodeNames } from "../../text/name_encoding.ts";
 import { readModelQuality } from "../../planning/model_quality.ts";
 import { overallFigures } from "../../sleap/labels/core/metrics_overview.ts";
 import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";

@@ -5,7 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
-import { formatBytes } from "../../base/text/amount.ts";
+import { formatBytes } from "../../text/amount.ts";
 import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TaskRefused } from "../../remote/room/worker_client.ts";

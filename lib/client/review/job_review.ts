@@ -1,7 +1,7 @@
 /** Turns the worst predictions of a job into a SLEAP project, for a person to correct. */
 
 import { dirname } from "node:path";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { withStagingFile } from "../../remote/run/staging_file.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts";
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";

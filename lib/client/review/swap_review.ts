@@ -2,7 +2,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";

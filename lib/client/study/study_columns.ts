@@ -5,7 +5,7 @@
  */
 
 import { dirname, join, resolve } from "node:path";
-import { csvCell } from "../../base/text/csv.ts";
+import { csvCell } from "../../text/csv.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";

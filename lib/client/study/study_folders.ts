@@ -18,7 +18,7 @@ import { isPublicMode } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { isStorageFolder } from "../../os/storage_folder.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { MODEL_LOG_NAME } from "../../sleap/labels/model_log.ts";
 import {
   CORRECTION_ENDING,

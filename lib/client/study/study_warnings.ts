@@ -1,10 +1,10 @@
 /** Says which of a recording's files and exports must not be used, and what to do instead. */
 
 import { basename, dirname, relative } from "node:path";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import type { Provenance } from "../../remote/run/provenance.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { VideoExport } from "../../sleap/quality/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";

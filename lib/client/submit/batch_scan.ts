@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import { isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";

@@ -3,7 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { detail, notice, type UserNote } from "../../base/note.ts";
-import { count, formatBytes } from "../../base/text/amount.ts";
+import { count, formatBytes } from "../../text/amount.ts";
 import { constraintsOf, type JobRequest } from "../../remote/run/job_request.ts";
 import { needsOf } from "../../remote/run/worker_choice.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";

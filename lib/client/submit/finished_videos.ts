@@ -1,7 +1,7 @@
 /** Checks the existing predictions of a batch, and repeats a check only if one of its files has changed. */
 
 import { dirname, join, resolve } from "node:path";
-import { someNames } from "../../base/text/name_list.ts";
+import { someNames } from "../../text/name_list.ts";
 import { PROVENANCE_NAME, provenancePathOf } from "../../remote/run/provenance.ts";
 import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";

@@ -5,7 +5,7 @@
 
 import { basename } from "node:path";
 import { type NoteListener, tellAll } from "../../base/note.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { inputFiles, type JobRequest } from "../../remote/run/job_request.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";

@@ -3,7 +3,7 @@
 import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { parse } from "csv-parse/sync";
-import { csvCell } from "../../base/text/csv.ts";
+import { csvCell } from "../../text/csv.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 
 const FRAME_COLUMN = "frame_idx";

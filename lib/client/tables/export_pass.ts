@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { count } from "../../base/text/amount.ts";
-import { someNames } from "../../base/text/name_list.ts";
+import { count } from "../../text/amount.ts";
+import { someNames } from "../../text/name_list.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { removeIfEmpty } from "../../os/file_removal.ts";

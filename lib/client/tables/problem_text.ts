@@ -1,8 +1,8 @@
 /** Tells the user why recordings have no table, once for all that have the same reason. */
 
 import { dirname } from "node:path";
-import { count } from "../../base/text/amount.ts";
-import { someNames } from "../../base/text/name_list.ts";
+import { count } from "../../text/amount.ts";
+import { someNames } from "../../text/name_list.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";

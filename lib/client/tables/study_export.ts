@@ -9,7 +9,7 @@
 import { dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";

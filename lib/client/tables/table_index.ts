@@ -1,7 +1,7 @@
 /** Describes each recording of an exported study, for programs and as the rows of its index. */
 
 import { join } from "node:path";
-import { csvCell } from "../../base/text/csv.ts";
+import { csvCell } from "../../text/csv.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";

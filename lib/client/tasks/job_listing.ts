@@ -8,7 +8,7 @@ import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { decodeNames } from "../../text/name_encoding.ts";
 import { seatsOf } from "../../protocol/worker/pool.ts";
 import { followedRuns, isOldJob } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";

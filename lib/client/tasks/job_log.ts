@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { msBetween, SECOND_MS } from "../../base/time.ts";
 import { expectedTasks } from "../../keeper/core/job_summary.ts";
 import { newestRun, taskState } from "../../keeper/core/task_record.ts";

@@ -1,7 +1,7 @@
 /** Finds the body parts that a model never found in downloaded predictions. No quality rule flags them. */
 
 import { errorMessage } from "../../base/error_message.ts";
-import { someNames } from "../../base/text/name_list.ts";
+import { someNames } from "../../text/name_list.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";

@@ -2,7 +2,7 @@
 
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 
 /** Returns the command that exports the study of a folder, in these formats if CSV is not the only one. */
 export function exportCommand(folder: string, formats: readonly string[] = []): string {

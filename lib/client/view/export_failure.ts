@@ -1,8 +1,8 @@
 /** Turns an export that failed into the error of a job whose predictions have arrived. */
 
 import { Failure } from "../../base/failure.ts";
-import { count } from "../../base/text/amount.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { count } from "../../text/amount.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { failedExports, type ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 import type { BatchVideoView } from "./job_event.ts";
 

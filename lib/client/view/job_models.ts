@@ -4,7 +4,7 @@ import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { modelTypes, type RequestInfo } from "../../remote/run/provenance.ts";
 import { type Task, taskState } from "../../keeper/core/task_record.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 
 /** One model of a job. */
 export interface JobModel {

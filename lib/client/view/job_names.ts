@@ -1,7 +1,7 @@
 /** Names studies, videos and models as their users know them, for every front end. */
 
 import { isJobId, type JobId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { runNameOf } from "../../protocol/given_name.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";

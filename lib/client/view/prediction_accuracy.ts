@@ -2,11 +2,11 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { recordedRequest, type SeenFrames } from "../../remote/run/provenance.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
 import { figuresOf, metricsSchema } from "../../sleap/labels/core/saved_metrics.ts";
 import { METRICS_TEXT } from "../../sleap/labels/model_metrics.ts";

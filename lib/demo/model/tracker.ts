@@ -5,7 +5,7 @@
 
 import { base64 } from "@scure/base";
 import { z } from "zod";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { readSamples, type Sample } from "../../sleap/labels/package_samples.ts";
 import { PackageRefused } from "../../sleap/labels/training_package.ts";
 import {

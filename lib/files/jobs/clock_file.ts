@@ -7,7 +7,7 @@ import type { Log } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { modifiedMs } from "../../os/folder_content.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { advanced, type ClockRecord, clockRecordSchema, GAP_MS_MIN } from "../core/clock_gaps.ts";
 
 const FILE_NAME = "clock.json";

@@ -13,7 +13,7 @@ import { readAtSync } from "../../os/file_bytes.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
 import { flushFileSync, flushPathSync } from "../../os/platform/flushing.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import {
   isVerdict,
   type LogPosition,

@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 
 /** The files kept in memory. Lower: a worker with many GPUs reads its own records again. */
 const REMEMBERED_MAX = 128;

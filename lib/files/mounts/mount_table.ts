@@ -10,7 +10,7 @@ import { systemClock } from "../../os/clock.ts";
 import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { type SharedPlace, sharedPlaceSchema } from "../../protocol/job/manifest.ts";
-import { decode } from "../../protocol/name/decode.ts";
+import { decode } from "../../protocol/decoding/decode.ts";
 import type { MountSetting } from "../../settings/setting.ts";
 
 /** Entries that a search visits. Higher: searching a large disk takes longer. */

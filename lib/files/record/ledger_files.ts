@@ -12,7 +12,7 @@ import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { pause } from "../../os/pause.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import {
   digestOfRecords,
   type SignedRecord,

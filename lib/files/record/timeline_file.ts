@@ -7,7 +7,7 @@ import type { Log } from "../../base/log.ts";
 import { DAY_MS } from "../../base/time.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
 import { type ClockRecord, hasExpired } from "../core/clock_gaps.ts";
 import { namesMatching, recordedRooms, recordFolder, unlessMissing } from "./record_folder.ts";

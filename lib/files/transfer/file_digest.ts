@@ -14,7 +14,7 @@ import {
   relativePathSchema,
   TRANSFER_BYTES_MAX,
 } from "../../protocol/job/manifest.ts";
-import { decode } from "../../protocol/name/decode.ts";
+import { decode } from "../../protocol/decoding/decode.ts";
 import { nameFault, nameKey } from "../../protocol/name/file_name.ts";
 import { type FileDigest, ThreadedDigest } from "./threaded_digest.ts";
 

@@ -1,7 +1,7 @@
 /** Says what a task waits for, until when, and what its owner can do about it. */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";

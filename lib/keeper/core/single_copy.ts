@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { isFinished, type Task, taskState } from "./task_record.ts";

@@ -10,7 +10,7 @@
 
 import type { RoomId } from "../../base/id.ts";
 import { DAY_MS } from "../../base/time.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { isSignedBy, type PublicKey } from "../../protocol/name/identity.ts";
 import {
   digestOfRecords,

@@ -4,7 +4,7 @@
  */
 
 import { SLOTS_MAX } from "../../base/limits.ts";
-import { decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
+import { decodeJson, lazilyCompiled } from "../../protocol/decoding/decode.ts";
 import { type SlotEntry, slotEntrySchema } from "../../protocol/worker/worker.ts";
 
 const slotSchema = lazilyCompiled(slotEntrySchema);

@@ -5,7 +5,12 @@
 
 import { z } from "zod";
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import { decode, type Decoded, decodeJson, lazilyCompiled } from "../../protocol/name/decode.ts";
+import {
+  decode,
+  type Decoded,
+  decodeJson,
+  lazilyCompiled,
+} from "../../protocol/decoding/decode.ts";
 import { fitsRow, type QueueRow, queueRowSchema } from "../../protocol/worker/queue_message.ts";
 import {
   type Metadata,

@@ -11,7 +11,7 @@
  */
 
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { type LinkSignal, linkSignalSchema } from "../../protocol/signal/link_signal.ts";
 
 const MESSAGE = 1;

@@ -5,7 +5,7 @@ import type { PeerId, RoomId } from "../../base/id.ts";
 import { type Hello, helloSchema } from "../../protocol/link/hello.ts";
 import { roleOf } from "../../protocol/member/invite_role.ts";
 import type { Pass } from "../../protocol/member/pass.ts";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { isSignedBy, ownsPeerId, type PublicKey } from "../../protocol/name/identity.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { Certificates, LinkOptions } from "./lifecycle/link.ts";

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { isPythonServerRoom, REPLACE_PYTHON_SERVER } from "../../protocol/signal/python_server.ts";
 import { requestServer, type ServerAddress } from "../paths/server_connection.ts";
 

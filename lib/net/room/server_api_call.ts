@@ -9,7 +9,7 @@ import { formatDuration, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { authorizationOf, type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { TOKEN_PROOF_HEADER, tokenProof } from "../../protocol/member/token_proof.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { requestServer } from "../paths/server_connection.ts";
 import { throughProxy } from "../paths/server_proxy.ts";
 import { explainConnectionError, NEW_ADDRESS_ADVICE } from "../paths/connection_error.ts";

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { formatDuration, HOUR_MS, SECOND_MS } from "../../base/time.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { requestServer, type ServerAddress } from "../paths/server_connection.ts";
 
 /** Higher: data expires earlier by as much. Lower: a drifting clock stops the cleanup sooner. */

@@ -12,7 +12,7 @@ import type { Log } from "../../base/log.ts";
 import { addMs, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { MOVE_CODE, MOVE_MS } from "../../protocol/signal/move.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import {

@@ -6,7 +6,7 @@
  */
 
 import { z } from "zod";
-import { decodeJson } from "../name/decode.ts";
+import { decodeJson } from "../decoding/decode.ts";
 
 /** The stage that a line of a job's log announces. */
 export const stageCodeSchema = z.discriminatedUnion("code", [

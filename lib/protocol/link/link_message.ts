@@ -7,9 +7,9 @@ import { z } from "zod";
 import type { RequestId } from "../../base/id.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { memberMessageSchema } from "../member/member_message.ts";
-import { decode, decodeJson, lazilyCompiled } from "../name/decode.ts";
+import { decode, decodeJson, lazilyCompiled } from "../decoding/decode.ts";
 import { requestIdSchema } from "../name/name.ts";
-import { isNestedTooDeeply, NESTING_FAULT } from "../name/nesting.ts";
+import { isNestedTooDeeply, NESTING_FAULT } from "../decoding/nesting.ts";
 import {
   recordBetweenWorkersSchema,
   recordFromClientSchema,

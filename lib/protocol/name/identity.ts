@@ -6,7 +6,7 @@
 import { createHash, createPublicKey, type KeyObject, verify } from "node:crypto";
 import { base32nopad, base64urlnopad } from "@scure/base";
 import { isPeerId, type PeerId } from "../../base/id.ts";
-import { encodeName } from "./name_encoding.ts";
+import { encodeName } from "../../text/name_encoding.ts";
 
 /** An Ed25519 public key: 32 bytes, base64url without padding. */
 export type PublicKey = string;

@@ -5,7 +5,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { bindingIn, labelOf, PEER_NAME_LENGTH_MAX } from "./identity.ts";
-import { decodeNames, isReadableName, matchNames } from "./name_encoding.ts";
+import { decodeNames, isReadableName, matchNames } from "../../text/name_encoding.ts";
 
 /**
  * The suffix that each client session adds to its machine's name, so that concurrent commands are

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { type Decoded, decodeJson } from "../name/decode.ts";
+import { type Decoded, decodeJson } from "../decoding/decode.ts";
 import { roomIdSchema } from "../name/name.ts";
 import { publicKeySchema } from "../member/pass.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the slots and jobs of a worker's entry, the same way for one GPU as for several. */
 
-import { decodeJson } from "../name/decode.ts";
+import { decodeJson } from "../decoding/decode.ts";
 import { declaredProperties, propertyOf } from "./property.ts";
 import {
   type CurrentJob,

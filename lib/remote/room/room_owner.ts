@@ -23,7 +23,7 @@ import {
 } from "../../protocol/member/removal.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { ownsPeerId } from "../../protocol/name/identity.ts";
-import { decodeNames } from "../../protocol/name/name_encoding.ts";
+import { decodeNames } from "../../text/name_encoding.ts";
 import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";

@@ -21,7 +21,7 @@ import { systemClock } from "../../os/clock.ts";
 import { newJobId } from "../../os/random_ids.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
-import { decode } from "../../protocol/name/decode.ts";
+import { decode } from "../../protocol/decoding/decode.ts";
 import { unfitReason } from "../../protocol/worker/fitness.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX, type Needs } from "../../protocol/worker/queue_message.ts";

@@ -8,7 +8,7 @@ import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { type StageOutcome, stageOutcomesSchema } from "../../protocol/job/stage_outcome.ts";
-import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
+import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";

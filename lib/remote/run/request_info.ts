@@ -8,7 +8,7 @@ import { fileStampSync, STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import { evenSample } from "../../sleap/labels/videos/resolver.ts";

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { nameKey } from "../../protocol/name/file_name.ts";
-import { decodeFileName } from "../../protocol/name/name_encoding.ts";
+import { decodeFileName } from "../../text/name_encoding.ts";
 
 /** Rules that replace a path prefix. The first match applies. */
 export const resultLayoutSchema = z.array(

@@ -2,7 +2,7 @@
 
 import { dirname, join } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../../sleap/labels/model_metrics.ts";
 import { trackingSchema, trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import type { OriginalJob } from "./job_request.ts";

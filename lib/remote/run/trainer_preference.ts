@@ -1,7 +1,7 @@
 /** Steers a job to workers that have the version of sleap-nn that wrote its inputs. */
 
 import { trainerVersionSchema } from "../../protocol/job/run.ts";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { isUsedByOthers } from "../../protocol/worker/gpu_fit.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";

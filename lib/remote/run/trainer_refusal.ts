@@ -5,7 +5,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
 import { poolOf } from "../../protocol/worker/pool.ts";
 import { NAMED_WORKERS_MAX } from "../../protocol/worker/queue_message.ts";

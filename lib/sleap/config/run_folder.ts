@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
-import { decodeFileName } from "../../protocol/name/name_encoding.ts";
+import { decodeFileName } from "../../text/name_encoding.ts";
 import { editYaml, readYaml } from "./yaml_text.ts";
 
 /** SLEAP lists only the models in this folder of the project. */

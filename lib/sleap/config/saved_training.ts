@@ -1,7 +1,7 @@
 /** Reads what a configuration says about a training's labels, its split and its starting weights. */
 
 import { z } from "zod";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { settingsIn } from "./legacy_config.ts";
 import { writerVersion } from "./writer_version.ts";
 import { editYaml, valueAt } from "./yaml_text.ts";

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { pasteProblem, quote } from "../../base/text.ts";
-import { schemaProblem } from "../../protocol/name/schema_problem.ts";
+import { schemaProblem } from "../../protocol/decoding/schema_problem.ts";
 import { choiceFault, type ConfigFault, describe } from "./config_fault.ts";
 import { fileFault, type UploadedKey } from "./config_files.ts";
 import { type ConfigSettings, readSettings } from "./legacy_config.ts";

@@ -7,7 +7,7 @@
 import { Worker } from "node:worker_threads";
 import { z } from "zod";
 import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
-import type { PathPair } from "../../base/text/path_translation.ts";
+import type { PathPair } from "../../text/path_translation.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
 import {

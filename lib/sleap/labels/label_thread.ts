@@ -2,7 +2,7 @@
 
 import { parentPort } from "node:worker_threads";
 import { errorMessage } from "../../base/error_message.ts";
-import { type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
+import { type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { TextFileError, type TextKind } from "../../os/disk/text_file.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining, type SavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";

@@ -1,6 +1,6 @@
 /** Summarises predictions as figures and text, with warnings about likely mistakes. */
 
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 
 /** Maximum body parts named in a message. */
 const NAMED_MAX = 12;

@@ -1,7 +1,7 @@
 /** Writes the labels that a trainer opens: the uploaded ones, with this worker's paths of the videos. */
 
 import { basename, dirname, join } from "node:path";
-import { padPathFor, type PathPair } from "../../base/text/path_translation.ts";
+import { padPathFor, type PathPair } from "../../text/path_translation.ts";
 import { nameOf, parentOf } from "../runner/foreign_path.ts";
 import type { ForeignLabels, IndexedVideo } from "./foreign_labels.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";

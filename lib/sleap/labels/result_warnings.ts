@@ -1,7 +1,7 @@
 /** Reads the warnings of a job that succeeded, such as a missing file or a smaller batch. */
 
 import { TextFileError } from "../../os/disk/text_file.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { isWarningsFile } from "../runner/result_files.ts";
 import { readResultText, type ResultFiles } from "./result_text.ts";
 

@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import { TextFileError } from "../../os/disk/text_file.ts";
-import { compiledForMany, decodeJson } from "../../protocol/name/decode.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import { readResultText, type ResultFiles } from "../labels/result_text.ts";
 import { isQualityFile } from "../runner/result_files.ts";
 

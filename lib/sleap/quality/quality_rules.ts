@@ -3,7 +3,7 @@
  * many planted faults they find, and how many clean videos they flag.
  */
 
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { weightedMedian } from "../labels/prediction_summary.ts";
 import type { QualityRecord, Stretches, VideoMeasures } from "./quality_record.ts";
 import {

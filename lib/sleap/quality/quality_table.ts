@@ -1,6 +1,6 @@
 /** Formats the quality table as CSV, as JSON and as sentences. */
 
-import { csvCell } from "../../base/text/csv.ts";
+import { csvCell } from "../../text/csv.ts";
 import type { QualityFigures, QualityFlag, VideoQuality } from "./video_quality.ts";
 
 /** The table's name beside a batch's predictions. */

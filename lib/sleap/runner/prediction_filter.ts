@@ -1,7 +1,7 @@
 /** Recognizes the jobs that filter existing predictions, which `sleap-nn predict` does not do itself. */
 
 import { z } from "zod";
-import { boundedParse } from "../../protocol/name/bounded_parse.ts";
+import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { enabledAmong } from "./option_group.ts";
 import { predictionProgramOf } from "./sleap_nn_version.ts";
 

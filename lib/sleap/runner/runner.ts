@@ -6,7 +6,7 @@
 import type { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { StageCode } from "../../protocol/job/stage_outcome.ts";
-import { decode } from "../../protocol/name/decode.ts";
+import { decode } from "../../protocol/decoding/decode.ts";
 import type { BatchRetry } from "./out_of_memory.ts";
 import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.ts";
 

@@ -1,7 +1,7 @@
 /** Parses prediction progress from a tracker's output. */
 
 import { z } from "zod";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 
 /** Frames predicted, and the total. */
 export interface TrackingProgress {

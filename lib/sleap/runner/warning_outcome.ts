@@ -2,7 +2,7 @@
 
 import { outcomeInSentence } from "../../protocol/compat/sentences.ts";
 import type { StageOutcome } from "../../protocol/job/stage_outcome.ts";
-import { cleanText } from "../../protocol/name/terminal_text.ts";
+import { cleanText } from "../../text/terminal_text.ts";
 import type { BatchReduction } from "./out_of_memory.ts";
 
 /** The run's outcomes. Absent if an earlier release has made or saved the results. */

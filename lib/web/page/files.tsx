@@ -1,7 +1,7 @@
 /** Offers a job's results for download to the browser. */
 
 import type { VNode } from "preact";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { jobUrl } from "./api.ts";
 import type { PageQuality } from "./job_model.ts";
 import { Panel, usePaging } from "./panel.tsx";

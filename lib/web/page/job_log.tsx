@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { fetchJson, jobUrl, poll } from "./api.ts";
 import { LOG_LINES_MAX, type PageLog } from "./job_model.ts";
 import { Panel } from "./panel.tsx";

@@ -1,6 +1,6 @@
 /** Describes links in text, for both the diagram and the table. */
 
-import { formatBytes } from "../../base/text/amount.ts";
+import { formatBytes } from "../../text/amount.ts";
 import type { PageLink, PagePath } from "./model.ts";
 
 /** The display name of each path. */

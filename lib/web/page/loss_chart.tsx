@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { formatLoss } from "../../base/text/amount.ts";
+import { formatLoss } from "../../text/amount.ts";
 import { type LossScale, lossScale } from "./loss_scale.ts";
 import type { PagePoint } from "./model.ts";
 

@@ -4,8 +4,8 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { count } from "../../base/text/amount.ts";
-import { fitText } from "../../protocol/name/terminal_text.ts";
+import { count } from "../../text/amount.ts";
+import { fitText } from "../../text/terminal_text.ts";
 import { linkFigures } from "./link_labels.ts";
 import { isTransferring, layOutMesh, LINK_LABEL, type PlacedLink } from "./mesh_layout.ts";
 import type { PageModel, PageWorker } from "./model.ts";

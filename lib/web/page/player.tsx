@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { locateAnimals, typicalBuild } from "./animals.ts";
 import { readBookmark } from "./bookmark.ts";
 import { useCamera } from "./camera.ts";

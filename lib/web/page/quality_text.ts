@@ -1,6 +1,6 @@
 /** Formats what the server and the page both say about quality. Pure. */
 
-import { count, formatShare } from "../../base/text/amount.ts";
+import { count, formatShare } from "../../text/amount.ts";
 import type { PageQuality } from "./job_model.ts";
 import type { PageJob } from "./model.ts";
 

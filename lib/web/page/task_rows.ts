@@ -1,6 +1,6 @@
 /** Joins a job's tasks with its study's quality table, and searches and sorts them. Pure. */
 
-import { formatRate, formatShare } from "../../base/text/amount.ts";
+import { formatRate, formatShare } from "../../text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { stateText } from "./quality_text.ts";
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { type Animal, trackColour } from "./animals.ts";
 import type { Camera } from "./camera.ts";
 import { useSize } from "./element_size.ts";

@@ -1,7 +1,7 @@
 /** Shows a training's models, their metrics and their loss curves. */
 
 import type { VNode } from "preact";
-import { formatLoss } from "../../base/text/amount.ts";
+import { formatLoss } from "../../text/amount.ts";
 import type { PageMetrics } from "./job_model.ts";
 import { LineChart } from "./line_chart.tsx";
 import { Facts, JobLink, Panel, Table } from "./panel.tsx";

@@ -1,7 +1,7 @@
 /** Shows each person's GPU time. */
 
 import type { VNode } from "preact";
-import { share } from "../../base/text/amount.ts";
+import { share } from "../../text/amount.ts";
 import { formatDuration, HOUR_MS } from "../../base/time.ts";
 import type { PageUsage } from "./model.ts";
 import { Bar, Panel, usePaging } from "./panel.tsx";

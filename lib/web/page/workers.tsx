@@ -1,7 +1,7 @@
 /** Shows the workers, with the memory and state of each GPU. */
 
 import type { VNode } from "preact";
-import { formatMemory, share } from "../../base/text/amount.ts";
+import { formatMemory, share } from "../../text/amount.ts";
 import type { PageGpu, PageWorker } from "./model.ts";
 import { Bar, Panel, usePaging } from "./panel.tsx";
 

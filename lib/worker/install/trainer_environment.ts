@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { diskState, shortageIn } from "../../base/disk_shortage.ts";
 import { Failure } from "../../base/failure.ts";
-import { formatBytes } from "../../base/text/amount.ts";
+import { formatBytes } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { freeBytes } from "../../os/disk_space.ts";
 import { namesIn } from "../../os/folder_content.ts";

@@ -2,7 +2,7 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import { quote } from "../../base/text.ts";
-import { formatBytes } from "../../base/text/amount.ts";
+import { formatBytes } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { LISTED_VERSIONS } from "../../sleap/config/config_keys.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";

@@ -15,7 +15,7 @@ import { FileSender } from "../../files/transfer/file_sender.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
-import { Claims } from "../../os/claims.ts";
+import { Claims } from "../../os/resource_locks.ts";
 import { within } from "../../os/deadline.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";

@@ -8,7 +8,7 @@ import type { LinkId } from "../../base/id.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 
 /** Size of one read. */
 const CHUNK_BYTES = 64 * 1024;

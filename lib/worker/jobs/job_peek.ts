@@ -12,7 +12,7 @@ import {
 } from "../../protocol/job/live_folder.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { type JobPeek, type JobPeeked, PEEK_BYTES_MAX } from "../../protocol/link/job_message.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { openTrainerFile } from "../trainer/trainer_file.ts";
 
 /**

@@ -6,7 +6,7 @@
 import { statfs } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
-import type { PathPair } from "../../base/text/path_translation.ts";
+import type { PathPair } from "../../text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import { MapMemory } from "../../files/mounts/map_memory.ts";

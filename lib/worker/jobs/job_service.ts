@@ -18,7 +18,7 @@ import type { ClockCheck, KeptTasks } from "../../keeper/retention_pass.ts";
 import type { StoredInputs } from "../../keeper/stored_inputs.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
-import type { Claims } from "../../os/claims.ts";
+import type { Claims } from "../../os/resource_locks.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";

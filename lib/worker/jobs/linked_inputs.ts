@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";

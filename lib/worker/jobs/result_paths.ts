@@ -7,7 +7,7 @@ import { constants, existsSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
-import { padPathFor, type PathPair, pathTranslator } from "../../base/text/path_translation.ts";
+import { padPathFor, type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { recordText } from "../../files/jobs/record_file.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type DiskShortage, QUOTA_ADVICE, shortageIn } from "../../base/disk_shortage.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { count } from "../../base/text/amount.ts";
+import { count } from "../../text/amount.ts";
 import {
   type Clock,
   FAR_PAST,

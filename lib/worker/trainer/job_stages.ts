@@ -14,7 +14,7 @@ import { PLATFORM } from "../../os/platform/platform.ts";
 import { signalTree } from "../../os/platform/process_group.ts";
 import { AT_SMALLEST_BATCH } from "../../protocol/compat/sentences.ts";
 import { announcement } from "../../protocol/job/stage_outcome.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { ALONE_VARIABLE } from "../../sleap/runner/memory_request.ts";
 import { BATCH_SIZE_SLOT, retryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";

@@ -1,7 +1,7 @@
 /** Tails a supervisor's journal from a given offset. */
 
 import { type PrintedLine, printedLineSchema } from "../../files/jobs/run_folder.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 
 /** Size of one read. */
 const CHUNK_BYTES = 64 * 1024;

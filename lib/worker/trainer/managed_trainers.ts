@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { namesIn, pathKind } from "../../os/folder_content.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { userFolders } from "../../settings/user_folders.ts";
 import { compareVersions } from "../../sleap/runner/sleap_nn_version.ts";
 

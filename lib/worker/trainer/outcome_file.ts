@@ -8,7 +8,7 @@ import {
   type StageOutcome,
   stageOutcomeSchema,
 } from "../../protocol/job/stage_outcome.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { OUTCOMES_NAME } from "../../sleap/runner/result_files.ts";
 
 const BYTES_MAX = 64 * 1024;

@@ -14,7 +14,7 @@ import {
   isExecutable,
   readShebang,
 } from "../../os/executable.ts";
-import { decodeJson } from "../../protocol/name/decode.ts";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import INSTALLATION_FOLDERS from "../../sleap/python/installation_folders.py" with { type: "text" };
 import type { ProcessVariables } from "../core/sandbox_view.ts";
 

@@ -13,7 +13,7 @@ import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { JobRecords } from "../../../lib/remote/run/job_records.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { shownPath } from "../../../lib/os/shown_path.ts";
-import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
+import { widthOf } from "../../../lib/text/terminal_text.ts";
 import {
   encodeInvite,
   roomSecretSchema,

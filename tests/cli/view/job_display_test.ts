@@ -6,7 +6,7 @@ import { liveLines } from "../../../lib/cli/view/job_display.ts";
 import { advance, EMPTY_JOB_PROGRESS } from "../../../lib/cli/view/job_progress.ts";
 import { JobScreen } from "../../../lib/cli/view/job_screen.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
-import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
+import { widthOf } from "../../../lib/text/terminal_text.ts";
 import { fakeIo } from "../fake_io.ts";
 import { JOB, show, STORY, viewAfter } from "./job_story.ts";
 

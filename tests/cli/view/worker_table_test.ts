@@ -2,8 +2,8 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { adminLines, workerLines } from "../../../lib/cli/view/worker_table.ts";
-import { decode } from "../../../lib/protocol/name/decode.ts";
-import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
+import { decode } from "../../../lib/protocol/decoding/decode.ts";
+import { widthOf } from "../../../lib/text/terminal_text.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
 import { type WorkerList, workerListSchema } from "../../../lib/protocol/worker/query.ts";
 

@@ -3,7 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { topLines } from "../../../lib/cli/watch/top_display.ts";
 import { topChangeKey, topJson } from "../../../lib/cli/watch/top_view.ts";
-import { widthOf } from "../../../lib/protocol/name/terminal_text.ts";
+import { widthOf } from "../../../lib/text/terminal_text.ts";
 import { SOFTWARE_VERSION } from "../../../lib/protocol/name/version.ts";
 import { fullRoom, worker } from "./top_stage.ts";
 

@@ -45,11 +45,11 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       Deno.readTextFileSync(at(`${folder}/quality.csv`)).trim().split(",").slice(-4).join();
     equal(
       cells("tracked"),
-      `"corrected","../../api/${COPY}","../../api/${tableOf(COPY)}","cage1.predictions.csv"`,
+      `"corrected","../${COPY}","../../api/${tableOf(COPY)}","cage1.predictions.csv"`,
     );
     equal(
       cells("proofread"),
-      `"corrected","cage1.predictions.slp","cage1.predictions.csv","../../api/${tableOf(TRACKED)}"`,
+      `"corrected","cage1.predictions.slp","cage1.predictions.csv","../${tableOf(TRACKED)}"`,
     );
     equal(await laptop.report(at(TRACKED)), "", "a current table has replaced the stale one");
     rmSync(at(tableOf(TRACKED)));

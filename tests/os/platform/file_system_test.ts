@@ -4,7 +4,7 @@ import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Log } from "../../../lib/base/log.ts";
-import { inviteReaders } from "../../../lib/cli/option/invite_file.ts";
+import { inviteReaders } from "../../../lib/cli/room/invite_file.ts";
 import { FileDestination } from "../../../lib/files/transfer/file_destination.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { createWhole } from "../../../lib/os/disk/whole_file.ts";

@@ -6,7 +6,7 @@
 import { equal, ok } from "node:assert/strict";
 import { jobSpecSchema } from "../../../lib/protocol/job/job_spec.ts";
 import { manifestSchema, relativePathSchema } from "../../../lib/protocol/job/manifest.ts";
-import { decode } from "../../../lib/protocol/name/decode.ts";
+import { decode } from "../../../lib/protocol/decoding/decode.ts";
 import { nameFault, nameKey } from "../../../lib/protocol/name/file_name.ts";
 import { GOOD_NAMES, HOSTILE_NAMES, TWIN_NAMES } from "./hostile_names.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the answers to an invite that is sent in place of a token. */
 
 import assert from "node:assert/strict";
-import { decode } from "../../../lib/protocol/name/decode.ts";
+import { decode } from "../../../lib/protocol/decoding/decode.ts";
 import { encodeInvite } from "../../../lib/protocol/signal/invite.ts";
 import { legacyRegistrationSchema } from "../../../signaling/legacy/frames.ts";
 import { AppWorld } from "../app_world.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
-import { decodeJson } from "../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../lib/protocol/decoding/decode.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { fromServerSchema } from "../../../lib/protocol/signal/signal_message.ts";
 import { AuthThrottle } from "../../../signaling/guard/auth_throttle.ts";

@@ -4,7 +4,7 @@ import { deepEqual, match } from "node:assert/strict";
 import { runnerCalled } from "../../../lib/sleap/runner/registry.ts";
 import { CONFIG_BYTES_MAX } from "../../../lib/sleap/runner/sleap_nn_job.ts";
 import { jobSpecSchema } from "../../../lib/protocol/job/job_spec.ts";
-import { decode } from "../../../lib/protocol/name/decode.ts";
+import { decode } from "../../../lib/protocol/decoding/decode.ts";
 
 const DEMO = { kind: "train", runner: "demo", package: "fly.pkg.slp", run_name: "fly-1" };
 const SLEAP_NN = { ...DEMO, runner: "sleap-nn", config_content: "trainer_config: {}\n" };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { manifestSchema } from "../../../lib/protocol/job/manifest.ts";
-import { decodeJson } from "../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../lib/protocol/decoding/decode.ts";
 import { workerListSchema } from "../../../lib/protocol/worker/query.ts";
 import { endsWith, type Stage } from "./stage.ts";
 

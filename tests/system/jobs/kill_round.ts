@@ -8,7 +8,7 @@ import { z } from "zod";
 import { below, pick, type Random } from "../../../lib/base/random.ts";
 import type { LabWorker } from "../../../lib/demo/lab/lab.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
-import { decodeJson } from "../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../lib/protocol/decoding/decode.ts";
 import { HANG_MS } from "../harness/condition.ts";
 import { copyTraining, EPOCHS, noisyPackage, whyWrong } from "../harness/copy_trainer.ts";
 import type { JobRoom } from "./job_room.ts";

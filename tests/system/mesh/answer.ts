@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import type { Program } from "../../../lib/demo/lab/program.ts";
-import { decodeJson } from "../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../lib/protocol/decoding/decode.ts";
 import { type WorkerList, workerListSchema } from "../../../lib/protocol/worker/query.ts";
 
 const viaSchema = z.enum(["admin", "server", "worker"]);

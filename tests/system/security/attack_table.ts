@@ -332,18 +332,18 @@ export const ATTACKS: readonly Attack[] = [
     defense: "At most 64 items are checked after the first fault",
     tests: [
       [
-        "tests/protocol/name/bounded_parse_test.ts",
+        "tests/protocol/decoding/bounded_parse_test.ts",
         "checking stops soon after a fault of any kind",
       ],
-      ["tests/protocol/name/bounded_parse_test.ts", "every list and record of the protocol"],
+      ["tests/protocol/decoding/bounded_parse_test.ts", "every list and record of the protocol"],
     ],
   },
   {
     attack: "Stall a worker with a huge file name, or a deeply nested job",
     defense: "Names over 512 characters are not normalized, and a job may have 32 levels",
     tests: [
-      ["tests/protocol/name/bounded_parse_test.ts", "file names over the length limit"],
-      ["tests/protocol/name/bounded_parse_test.ts", "may be nested 32 levels deep"],
+      ["tests/protocol/decoding/bounded_parse_test.ts", "file names over the length limit"],
+      ["tests/protocol/decoding/bounded_parse_test.ts", "may be nested 32 levels deep"],
     ],
   },
   {

@@ -8,7 +8,7 @@ import { type LogFields, type LogLevel, SILENT_LOG } from "../../../lib/base/log
 import { pick, SeededRandom } from "../../../lib/base/random.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
-import { decodeJson } from "../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../lib/protocol/decoding/decode.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { PROTOCOL_VERSION } from "../../../lib/protocol/name/version.ts";
 import { legacyRelaySchema } from "../../../lib/protocol/signal/legacy_relay.ts";

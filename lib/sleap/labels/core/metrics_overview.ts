@@ -1,7 +1,7 @@
 /** Combines a model's validation sets, and words the frames and files that its figures rest on. */
 
-import { count } from "../../../base/text/amount.ts";
-import { someNames } from "../../../base/text/name_list.ts";
+import { count } from "../../../text/amount.ts";
+import { someNames } from "../../../text/name_list.ts";
 import { nameOf } from "../../runner/foreign_path.ts";
 import type { ModelFigures, ModelMetrics, TotalFigures } from "./metrics_row.ts";
 

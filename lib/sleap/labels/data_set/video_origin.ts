@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
-import { decodeJson } from "../../../protocol/name/decode.ts";
+import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
 import { type ListedVideo, listedVideo, videoEntries } from "../training_package/video_list.ts";
 

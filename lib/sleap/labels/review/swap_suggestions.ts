@@ -8,7 +8,7 @@
 
 import { Dataset, type File } from "h5wasm/node";
 import { z } from "zod";
-import { decodeJson } from "../../../protocol/name/decode.ts";
+import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { textsIn } from "../training_package/label_texts.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { replaceLists } from "../training_package/list_replacement.ts";

@@ -2,7 +2,7 @@
 
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
-import { decodeJson } from "../../../protocol/name/decode.ts";
+import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { stringAttribute, TEXTS_MAX, textsIn } from "./label_texts.ts";
 
 const graphSchema = z.looseObject({

@@ -24,7 +24,7 @@ import { RoomMembership } from "../../../../lib/net/room/room_membership.ts";
 import { systemClock } from "../../../../lib/os/clock.ts";
 import type { Manifest } from "../../../../lib/protocol/job/manifest.ts";
 import { linkMessageSchema } from "../../../../lib/protocol/link/link_message.ts";
-import { decodeJson } from "../../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../../lib/protocol/decoding/decode.ts";
 import { jobIdSchema, linkIdSchema } from "../../../../lib/protocol/name/name.ts";
 import { type LinkSignal, linkSignalSchema } from "../../../../lib/protocol/signal/link_signal.ts";
 import { rtcChoiceSchema } from "../../../../lib/settings/config.ts";

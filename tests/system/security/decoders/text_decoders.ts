@@ -21,7 +21,7 @@ import {
   readAuthorization,
   roomKeyOf,
 } from "../../../../lib/protocol/member/room_key.ts";
-import { decodeJson } from "../../../../lib/protocol/name/decode.ts";
+import { decodeJson } from "../../../../lib/protocol/decoding/decode.ts";
 import { decodeInvite, encodeInvite } from "../../../../lib/protocol/signal/invite.ts";
 import { legacyRelaySchema } from "../../../../lib/protocol/signal/legacy_relay.ts";
 import { linkSignalSchema } from "../../../../lib/protocol/signal/link_signal.ts";
