@@ -48,7 +48,7 @@ async function runTests(
   profiles: ProfileFolder,
 ): Promise<number> {
   const runner = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "tests/runner/main.ts", ...args],
+    args: ["run", "-A", "tests/support/runner/main.ts", ...args],
     env: { SLEAP_RTC_E2E_BIN: program.command },
   }).spawn();
   const interrupt = () => runner.kill("SIGTERM");

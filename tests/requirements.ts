@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import process from "node:process";
 import { hostAddresses } from "../lib/net/link/webrtc/host_address.ts";
-import { installed } from "./system/harness/daemon.ts";
+import { installed } from "./suites/system/harness/daemon.ts";
 
 interface Requirement {
   readonly advice: string;

@@ -1,8 +1,8 @@
 /** Compares short videos on one idle worker with a loop that runs sleap-nn's `predict` on each. */
 
 import { z } from "zod";
-import { awaitStandby, compareBatch } from "../../tests/system/harness/batch_comparison.ts";
-import { PIPELINES } from "../../tests/system/harness/sleap_nn_lab.ts";
+import { awaitStandby, compareBatch } from "../../tests/suites/system/harness/batch_comparison.ts";
+import { PIPELINES } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
 import { installBundle } from "./lab/bundles.ts";
 import { openSleapNnLab, pipelinesOf, SLEAP_NN_OPTIONS } from "./lab/sleap_nn_options.ts";

@@ -5,8 +5,8 @@
 
 import { z } from "zod";
 import { WORKERS_MAX } from "../../lib/base/limits.ts";
-import { automergeReady } from "../../tests/sim/base/automerge.ts";
-import { Churn, type ChurnHour } from "../../tests/sim/story/churn.ts";
+import { automergeReady } from "../../tests/suites/sim/base/automerge.ts";
+import { Churn, type ChurnHour } from "../../tests/suites/sim/story/churn.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
 import type { Bench } from "./bench.ts";
 

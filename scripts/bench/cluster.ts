@@ -3,9 +3,9 @@
  */
 
 import { median, p99, rounded } from "../../tests/support/statistics.ts";
-import { Chatter } from "../../tests/system/harness/chatter.ts";
-import { ClusterLab } from "../../tests/system/harness/cluster_lab.ts";
-import { waitFor } from "../../tests/system/harness/condition.ts";
+import { Chatter } from "../../tests/suites/system/harness/chatter.ts";
+import { ClusterLab } from "../../tests/suites/system/harness/cluster_lab.ts";
+import { waitFor } from "../../tests/suites/system/harness/condition.ts";
 import type { Bench } from "./bench.ts";
 import { processorMs } from "./lab/processor_time.ts";
 

@@ -7,7 +7,7 @@ import { Session, type SessionOptions } from "../../lib/remote/room/session.ts";
 import { KnownRoomFile } from "../../lib/net/room/known_room.ts";
 import { loadIdentity } from "../../lib/settings/credentials.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import { Stage } from "../../tests/system/harness/stage.ts";
+import { Stage } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench } from "./bench.ts";
 
 const ROUTES = ["server", "known_worker", "stale_address"] as const;

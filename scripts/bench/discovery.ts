@@ -11,7 +11,7 @@ import type { Lab } from "../../lib/demo/lab/lab.ts";
 import { selectBackend } from "../../lib/net/link/webrtc/backend.ts";
 import { rtcChoiceSchema } from "../../lib/settings/config.ts";
 import { median, p95, p99, rounded } from "../../tests/support/statistics.ts";
-import { Stage } from "../../tests/system/harness/stage.ts";
+import { Stage } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench, Measurement } from "./bench.ts";
 
 const MESH_MS_MAX = 60_000;

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { resultStages } from "../../lib/sleap/runner/result_stages.ts";
 import { rounded } from "../../tests/support/statistics.ts";
-import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
 import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_POSES from "./write_poses.py" with { type: "text" };

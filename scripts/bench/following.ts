@@ -3,10 +3,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { SECOND_MS } from "../../lib/base/time.ts";
 import { rounded } from "../../tests/support/statistics.ts";
-import { HANG_MS } from "../../tests/system/harness/condition.ts";
-import { onLaptop } from "../../tests/system/harness/failover_scene.ts";
-import { endsWith, Stage } from "../../tests/system/harness/stage.ts";
-import { Workload } from "../../tests/system/harness/workload.ts";
+import { HANG_MS } from "../../tests/suites/system/harness/condition.ts";
+import { onLaptop } from "../../tests/suites/system/harness/failover_scene.ts";
+import { endsWith, Stage } from "../../tests/suites/system/harness/stage.ts";
+import { Workload } from "../../tests/suites/system/harness/workload.ts";
 import type { Bench } from "./bench.ts";
 import { COMPARED_OPTIONS, comparedPrograms } from "./lab/bundles.ts";
 import { processorMs } from "./lab/processor_time.ts";

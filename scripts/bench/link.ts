@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { Line } from "../../lib/demo/lab/program.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import { TransferLab } from "../../tests/system/harness/transfer/transfer_lab.ts";
+import { TransferLab } from "../../tests/suites/system/harness/transfer/transfer_lab.ts";
 import type { Bench, Measurement } from "./bench.ts";
 
 const LIMIT_MS = 600_000;

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { shardParts } from "../../lib/planning/video_shards.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
 import { rounded } from "../../tests/support/statistics.ts";
-import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
 import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_SHARDS from "./write_shards.py" with { type: "text" };

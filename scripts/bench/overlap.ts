@@ -4,8 +4,8 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { rounded } from "../../tests/support/statistics.ts";
-import { paceTracking } from "../../tests/system/harness/paced_sleap_nn.ts";
-import { SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
+import { paceTracking } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
+import { SleapNnLab } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
 import { COMPARED_OPTIONS, comparedPrograms } from "./lab/bundles.ts";
 

@@ -30,7 +30,7 @@ export const bench: Bench = {
     jobs: { value: "N", summary: "Jobs, of which each worker runs one (1000 if left out)" },
   },
   async *run({ rounds, options }) {
-    const { DrivenBrowser } = await import("../../tests/system/harness/driven_browser.ts");
+    const { DrivenBrowser } = await import("../../tests/suites/system/harness/driven_browser.ts");
     const size = z.coerce.number().int().min(1);
     const workers = size.parse(options.get("workers") ?? 100);
     const jobs = size.parse(options.get("jobs") ?? 1_000);

@@ -5,9 +5,9 @@ import process from "node:process";
 import type { Line } from "../../lib/demo/lab/program.ts";
 import type { RtcChoice } from "../../lib/settings/config.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import type { OnlyPath } from "../../tests/system/harness/transfer/only_path.ts";
-import { RelayHost } from "../../tests/system/harness/transfer/relay_host.ts";
-import { TransferLab } from "../../tests/system/harness/transfer/transfer_lab.ts";
+import type { OnlyPath } from "../../tests/suites/system/harness/transfer/only_path.ts";
+import { RelayHost } from "../../tests/suites/system/harness/transfer/relay_host.ts";
+import { TransferLab } from "../../tests/suites/system/harness/transfer/transfer_lab.ts";
 import type { Measurement } from "./bench.ts";
 
 const LIMIT_MS = 1_800_000;

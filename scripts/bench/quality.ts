@@ -8,7 +8,7 @@ import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
 import { flagsText } from "../../lib/sleap/quality/quality_table.ts";
 import { isPictureFault, type QualityFlagKind } from "../../lib/sleap/quality/video_quality.ts";
 import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
-import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
 import type { Bench } from "./bench.ts";
 
 const STUDIES = join(import.meta.dirname ?? ".", "quality_studies.py");

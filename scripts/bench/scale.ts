@@ -15,10 +15,10 @@ import { SILENT_METER } from "../../signaling/metrics/metric_event.ts";
 import type { Admitted } from "../../signaling/ownership/body.ts";
 import { RedisStore } from "../../signaling/store/redis.ts";
 import { rounded } from "../../tests/support/statistics.ts";
-import { Chatter } from "../../tests/system/harness/chatter.ts";
-import { ClusterLab } from "../../tests/system/harness/cluster_lab.ts";
-import { waitFor } from "../../tests/system/harness/condition.ts";
-import { RedisLab } from "../../tests/system/harness/redis_lab.ts";
+import { Chatter } from "../../tests/suites/system/harness/chatter.ts";
+import { ClusterLab } from "../../tests/suites/system/harness/cluster_lab.ts";
+import { waitFor } from "../../tests/suites/system/harness/condition.ts";
+import { RedisLab } from "../../tests/suites/system/harness/redis_lab.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { processorMs } from "./lab/processor_time.ts";
 

@@ -4,8 +4,8 @@ import { deepEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { z } from "zod";
 import { rounded } from "../../tests/support/statistics.ts";
-import { dropFrames } from "../../tests/system/harness/paced_sleap_nn.ts";
-import { PIPELINES } from "../../tests/system/harness/sleap_nn_lab.ts";
+import { dropFrames } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
+import { PIPELINES } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
 import { openSleapNnLab, pipelinesOf, SLEAP_NN_OPTIONS } from "./lab/sleap_nn_options.ts";
 

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { MINUTE_MS } from "../../lib/base/time.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import { Stage } from "../../tests/system/harness/stage.ts";
+import { Stage } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench } from "./bench.ts";
 
 /** Each round is a new user with only an invite to a room of three workers. */
@@ -12,7 +12,7 @@ export const bench: Bench = {
   rounds: 5,
   options: { bin: { value: "PATH", summary: "A compiled program (the sources if left out)" } },
   async *run({ rounds, options }) {
-    const { DrivenBrowser } = await import("../../tests/system/harness/driven_browser.ts");
+    const { DrivenBrowser } = await import("../../tests/suites/system/harness/driven_browser.ts");
     await using browser = await DrivenBrowser.launch();
     const bin = options.get("bin");
     await using stage = await Stage.open({ bin });

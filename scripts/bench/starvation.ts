@@ -1,8 +1,8 @@
 /** Counts false failure detections while live workers are paused at random. */
 
 import { z } from "zod";
-import { automergeReady } from "../../tests/sim/base/automerge.ts";
-import { type Starvation, starve } from "../../tests/sim/story/starvation.ts";
+import { automergeReady } from "../../tests/suites/sim/base/automerge.ts";
+import { type Starvation, starve } from "../../tests/suites/sim/story/starvation.ts";
 import { median, p99, rounded } from "../../tests/support/statistics.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { MESH_OPTIONS, MeshLab, meshOptions } from "./lab/mesh_lab.ts";

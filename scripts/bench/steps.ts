@@ -1,8 +1,8 @@
 /** Compares the steps of a training on an H.264 video with those in an earlier release. */
 
 import { z } from "zod";
-import { compareCaching } from "../../tests/system/harness/cache_comparison.ts";
-import { SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
+import { compareCaching } from "../../tests/suites/system/harness/cache_comparison.ts";
+import { SleapNnLab } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench } from "./bench.ts";
 import { COMPARED_OPTIONS, comparedPrograms } from "./lab/bundles.ts";
 

@@ -8,7 +8,7 @@ import type { Lab } from "../../lib/demo/lab/lab.ts";
 import { rtcChoiceSchema } from "../../lib/settings/config.ts";
 import { SAMPLE_CONFIG } from "../../tests/sleap/config/sample_config.ts";
 import { median, p95, rounded } from "../../tests/support/statistics.ts";
-import { Stage } from "../../tests/system/harness/stage.ts";
+import { Stage } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench } from "./bench.ts";
 
 const PACKAGE = "labels.pkg.slp";

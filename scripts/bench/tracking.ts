@@ -8,14 +8,17 @@ import { RunFolder } from "../../lib/files/jobs/run_folder.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { QUALITY_NAME } from "../../lib/sleap/runner/result_files.ts";
 import { rounded } from "../../tests/support/statistics.ts";
-import { awaitStandby } from "../../tests/system/harness/batch_comparison.ts";
-import EQUAL_PREDICTIONS from "../../tests/system/harness/equal_predictions.py" with {
+import { awaitStandby } from "../../tests/suites/system/harness/batch_comparison.ts";
+import EQUAL_PREDICTIONS from "../../tests/suites/system/harness/equal_predictions.py" with {
   type: "text",
 };
-import { generatedModel, predictionEnd } from "../../tests/system/harness/generated_poses.ts";
-import { pythonOutput } from "../../tests/system/harness/paced_sleap_nn.ts";
-import type { SleapNnLab } from "../../tests/system/harness/sleap_nn_lab.ts";
-import { jobFolders } from "../../tests/system/harness/supervised_run.ts";
+import {
+  generatedModel,
+  predictionEnd,
+} from "../../tests/suites/system/harness/generated_poses.ts";
+import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
+import type { SleapNnLab } from "../../tests/suites/system/harness/sleap_nn_lab.ts";
+import { jobFolders } from "../../tests/suites/system/harness/supervised_run.ts";
 import type { Bench } from "./bench.ts";
 import { installBundle } from "./lab/bundles.ts";
 import { MemoryMeter } from "./lab/memory_meter.ts";

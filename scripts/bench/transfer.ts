@@ -6,11 +6,11 @@ import type { Line } from "../../lib/demo/lab/program.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { rtcChoiceSchema } from "../../lib/settings/config.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import { onlyPathSchema } from "../../tests/system/harness/transfer/only_path.ts";
+import { onlyPathSchema } from "../../tests/suites/system/harness/transfer/only_path.ts";
 import {
   TransferLab,
   type TransferRole,
-} from "../../tests/system/harness/transfer/transfer_lab.ts";
+} from "../../tests/suites/system/harness/transfer/transfer_lab.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { pathRounds } from "./path_rounds.ts";
 

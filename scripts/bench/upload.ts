@@ -9,15 +9,15 @@ import { MINUTE_MS } from "../../lib/base/time.ts";
 import { Lab } from "../../lib/demo/lab/lab.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { median, rounded } from "../../tests/support/statistics.ts";
-import { eventually } from "../../tests/system/harness/condition.ts";
+import { eventually } from "../../tests/suites/system/harness/condition.ts";
 import {
   LAPTOP_PLACE,
   Topology,
   topologyNameSchema,
   whyNoTopology,
-} from "../../tests/system/harness/network/topology.ts";
-import { endsWith, Stage } from "../../tests/system/harness/stage.ts";
-import { Workload } from "../../tests/system/harness/workload.ts";
+} from "../../tests/suites/system/harness/network/topology.ts";
+import { endsWith, Stage } from "../../tests/suites/system/harness/stage.ts";
+import { Workload } from "../../tests/suites/system/harness/workload.ts";
 import type { Bench, Measurement } from "./bench.ts";
 import { sendByCroc, type UploadCost } from "./lab/croc.ts";
 import { processorMs } from "./lab/processor_time.ts";

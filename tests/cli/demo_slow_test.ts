@@ -1,4 +1,4 @@
-/** Tests `demo --sample`. The demo itself is tested in `tests/system/demo_slow_test.ts`. */
+/** Tests `demo --sample`. The demo itself is tested in `tests/suites/system/demo_slow_test.ts`. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";

@@ -12,7 +12,7 @@ import type { RoomAccess } from "../../lib/settings/config.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
 import { Process } from "../net/room/worker_process.ts";
 import { enter, PeerKey } from "../signaling/lab_peer.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
 import { until, withFolder } from "../support/condition.ts";
 import { SignalingLab } from "../support/signaling_lab.ts";
 import { InProcessWorker } from "../remote/run/job_lab.ts";

@@ -16,7 +16,7 @@ import { HISTORY_MAX } from "../../lib/mesh/replica/room_state.ts";
 import { HISTORY_LIMITS } from "../../lib/mesh/replica/state_limits.ts";
 import { MESH_TIMING } from "../../lib/mesh/step/timing.ts";
 import type { QueueRow } from "../../lib/protocol/worker/queue_message.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
 import { peer } from "./peers.ts";
 import { jobOf, row } from "./queued.ts";
 import { replica } from "./replica/replicas.ts";

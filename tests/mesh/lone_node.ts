@@ -10,7 +10,7 @@ import type { Input } from "../../lib/mesh/step/input.ts";
 import type { MeshView } from "../../lib/mesh/view/view.ts";
 import { type Heartbeat, NO_REPORT } from "../../lib/protocol/link/heartbeat.ts";
 import type { MeshMessage, SignedChange } from "../../lib/protocol/link/mesh_message.ts";
-import { createStandInSigner } from "../sim/base/stand_in_signer.ts";
+import { createStandInSigner } from "../suites/sim/base/stand_in_signer.ts";
 import { link, metadataOf, peer, room } from "./peers.ts";
 
 /** The node w1, driven directly by a test. */

@@ -5,8 +5,8 @@ import type { PeerId } from "../../lib/base/id.ts";
 import { instant, MINUTE_MS } from "../../lib/base/time.ts";
 import { MeshTally } from "../../lib/mesh/mesh_tally.ts";
 import { Outbox } from "../../lib/mesh/step/outbox.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
-import { World } from "../sim/world/world.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
+import { World } from "../suites/sim/world/world.ts";
 import { peer } from "./peers.ts";
 
 await automergeReady();

@@ -5,9 +5,9 @@ import { RoomState } from "../../lib/mesh/replica/room_state.ts";
 import type { Effect } from "../../lib/mesh/step/effect.ts";
 import type { SignedChange } from "../../lib/protocol/link/mesh_message.ts";
 import { requestIdSchema } from "../../lib/protocol/name/name.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
-import { createStandInSigner } from "../sim/base/stand_in_signer.ts";
-import { WireCheck } from "../sim/network/wire_check.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
+import { createStandInSigner } from "../suites/sim/base/stand_in_signer.ts";
+import { WireCheck } from "../suites/sim/network/wire_check.ts";
 import { link, metadataOf, peer, room } from "./peers.ts";
 import { LoneNode } from "./lone_node.ts";
 

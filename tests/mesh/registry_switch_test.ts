@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Effect } from "../../lib/mesh/step/effect.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
 import { link, metadataOf, peer } from "./peers.ts";
 import { LoneNode } from "./lone_node.ts";
 

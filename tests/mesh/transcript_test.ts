@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { isRequestId, type LinkId } from "../../lib/base/id.ts";
 import type { Effect } from "../../lib/mesh/step/effect.ts";
 import type { MeshView } from "../../lib/mesh/view/view.ts";
-import { automergeReady } from "../sim/base/automerge.ts";
-import { pending } from "../sim/referee/convergence.ts";
-import { checkTranscript, Transcript } from "../sim/story/transcript.ts";
-import { World } from "../sim/world/world.ts";
+import { automergeReady } from "../suites/sim/base/automerge.ts";
+import { pending } from "../suites/sim/referee/convergence.ts";
+import { checkTranscript, Transcript } from "../suites/sim/story/transcript.ts";
+import { World } from "../suites/sim/world/world.ts";
 import { peer } from "./peers.ts";
 
 await automergeReady();

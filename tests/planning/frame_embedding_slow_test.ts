@@ -7,10 +7,10 @@ import { embedFrames, InexactPackage } from "../../lib/planning/frame_embedding.
 import { hasSignedPixels } from "../../lib/sleap/labels/videos/pixel_type.ts";
 import { withFolder } from "../support/condition.ts";
 import { hasSleapPython, sleapPython } from "../support/sleap_python.ts";
-import { LONG_HANG_MS } from "../system/harness/condition.ts";
+import { LONG_HANG_MS } from "../suites/system/harness/condition.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../lib/sleap/python/embed_frames.py", import.meta.url));
-const GENERATORS = fileURLToPath(new URL("../system/differential", import.meta.url));
+const GENERATORS = fileURLToPath(new URL("../suites/system/differential", import.meta.url));
 
 /** Runs `program` in `folder`, where it can import the generators. */
 function generate(folder: string, program: string): Promise<string> {

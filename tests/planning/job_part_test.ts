@@ -7,7 +7,7 @@ import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
 import { modelParts, sweepParts, sweptRuns } from "../../lib/planning/model_parts.ts";
 import { projectLayout } from "../../lib/planning/result_place.ts";
 import { shardCount } from "../../lib/planning/video_shards.ts";
-import { configFor } from "../system/harness/models.ts";
+import { configFor } from "../suites/system/harness/models.ts";
 
 const config = (head: string) => configFor(head, { epochs: 1, steps: 1 });
 const ONE = {

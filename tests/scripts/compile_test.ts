@@ -1,4 +1,4 @@
-/** Tests the binary's targets and output paths. `tests/system` tests the binary itself. */
+/** Tests the binary's targets and output paths. `tests/suites/system` tests the binary itself. */
 
 import { equal, match, throws } from "node:assert/strict";
 import { V8_FLAGS } from "../../lib/base/v8_flags.ts";

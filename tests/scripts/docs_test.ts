@@ -8,7 +8,7 @@ import { listChoices } from "../../lib/cli/command/help_page.ts";
 import { COMMAND_ALIASES } from "../../lib/cli/command_list.ts";
 import { STAND_IN_NAMES } from "../../lib/cli/dispatch.ts";
 import { referencePages } from "../../scripts/docs.ts";
-import { ROOT } from "../docs/pages.ts";
+import { ROOT } from "../suites/docs/pages.ts";
 
 /** Variables that the program sets for its own child processes, and that users do not set. */
 const CHILD_VARIABLES = [

@@ -96,8 +96,11 @@ testRule("layers", {
     caseOf("signaling/app.ts", 'import { a } from "../scripts/demo.ts";'),
     caseOf("scripts/demo.ts", 'import { a } from "../tests/system/harness/a.ts";'),
     caseOf("scripts/compile/a.ts", 'const a = await import("../../tests/support/a.ts");'),
-    caseOf("tests/system/a_test.ts", 'import { a } from "../../scripts/demo.ts";'),
-    caseOf("tests/system/harness/a.ts", 'import type { A } from "../../../scripts/bench/a.ts";'),
+    caseOf("tests/suites/system/a_test.ts", 'import { a } from "../../scripts/demo.ts";'),
+    caseOf(
+      "tests/suites/system/harness/a.ts",
+      'import type { A } from "../../../scripts/bench/a.ts";',
+    ),
   ],
 });
 
@@ -117,7 +120,7 @@ testRule("circles", {
   kept: [
     caseOf("lib/worker/core/slot/slot.ts", 'import { a } from "./slot_state.ts";'),
     caseOf("lib/worker/core/slot/new.ts", 'import { a } from "./slot.ts";'),
-    caseOf("tests/sim/a.ts", 'import { a } from "./a.ts";'),
+    caseOf("tests/suites/sim/a.ts", 'import { a } from "./a.ts";'),
   ],
   breaks: [
     caseOf("lib/worker/core/slot/slot_state.ts", 'import { a } from "./slot.ts";'),

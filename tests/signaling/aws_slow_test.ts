@@ -6,7 +6,7 @@ import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { Program } from "../../lib/demo/lab/program.ts";
 import { startSignaling } from "../../signaling/server.ts";
-import { HANG_MS } from "../system/harness/condition.ts";
+import { HANG_MS } from "../suites/system/harness/condition.ts";
 import { startCognito } from "./identity/cognito_stand_in.ts";
 import { createRoom, enter, eventually, LabSocket, PeerKey, registration } from "./lab_peer.ts";
 import { startDynalite, startWeather } from "./store/dynamo_stand_in.ts";

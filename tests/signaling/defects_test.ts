@@ -9,7 +9,7 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { fetchWorkers } from "../../lib/remote/room/room_api.ts";
 import { startSignaling } from "../../signaling/server.ts";
 import { CONFIG_OPTION } from "../support/deno_config.ts";
-import { HANG_MS } from "../system/harness/condition.ts";
+import { HANG_MS } from "../suites/system/harness/condition.ts";
 import { createRoom, enter, LabSocket, type OpenRoom, PeerKey, registration } from "./lab_peer.ts";
 
 async function withServer(body: (url: string, room: OpenRoom) => Promise<void>): Promise<void> {

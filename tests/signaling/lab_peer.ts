@@ -13,7 +13,7 @@ import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
 import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
 import { type FromServer, fromServerSchema } from "../../lib/protocol/signal/signal_message.ts";
 import { roomKeyOf } from "../../lib/protocol/member/room_key.ts";
-import { HANG_MS } from "../system/harness/condition.ts";
+import { HANG_MS } from "../suites/system/harness/condition.ts";
 
 const roomSchema = z.object({ room_id: roomIdSchema, token: z.string() });
 /** A room's ID and token. */

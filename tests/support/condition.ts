@@ -1,6 +1,6 @@
 /** Polls conditions with a deadline, and provides temporary folders for tests. */
 
-import { HANG_MS } from "../system/harness/condition.ts";
+import { HANG_MS } from "../suites/system/harness/condition.ts";
 
 /** Polls `look` until it returns a value other than `undefined`. */
 export async function eventually<T>(

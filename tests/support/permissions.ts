@@ -4,7 +4,7 @@
 const PURE_FOLDERS = [
   "base",
   "remote/core",
-  "conformance",
+  "suites/conformance",
   "files/core",
   "keeper/core",
   "mesh",
@@ -16,7 +16,7 @@ const PURE_FOLDERS = [
 /** The files in those folders that need a permission, such as for a transcript or a socket. */
 const IMPURE_FILES = [
   "transcript_test.ts",
-  "conformance/signaling_test.ts",
+  "suites/conformance/signaling_test.ts",
   "mesh/view/subscribers_test.ts",
   "worker/core/jobs/eligibility_test.ts",
   "worker/core/slot/slot_pace_test.ts",

@@ -1,7 +1,7 @@
 /** Tests that `deno test` passes without a flag. */
 
 import { doesNotMatch, match, ok } from "node:assert/strict";
-import { ROOT } from "../runner/division.ts";
+import { ROOT } from "./runner/division.ts";
 
 async function denoTest(...args: readonly string[]): Promise<string> {
   const options = { args: ["test", "--no-check", ...args], cwd: ROOT };
@@ -14,7 +14,13 @@ async function denoTest(...args: readonly string[]): Promise<string> {
 Deno.test("without permissions, the pure tests pass and the others name the flag", async () => {
   const output = await denoTest();
   for (
-    const folder of ["conformance", "mesh/election", "mesh/replica", "mesh/queue", "keeper/core"]
+    const folder of [
+      "suites/conformance",
+      "mesh/election",
+      "mesh/replica",
+      "mesh/queue",
+      "keeper/core",
+    ]
   ) {
     match(output, new RegExp(`^running [1-9]\\d* tests from \\./tests/${folder}/`, "m"));
   }

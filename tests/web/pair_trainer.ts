@@ -1,8 +1,8 @@
 /** A stand-in for sleap-nn that trains either model of a top-down pair, and pauses where a test says. */
 
 import { join } from "node:path";
-import { poseTrainer } from "../system/harness/pose_trainer.ts";
-import type { Stage } from "../system/harness/stage.ts";
+import { poseTrainer } from "../suites/system/harness/pose_trainer.ts";
+import type { Stage } from "../suites/system/harness/stage.ts";
 
 /** The models of a pair, and their epochs. */
 const EPOCHS = { centroid: 4, centered_instance: 6 } as const;

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { type Place, SERVER_PLACE, type Site } from "../../../lib/demo/lab/site.ts";
-import { LAPTOP_PLACE } from "../../../tests/system/harness/network/topology.ts";
+import { LAPTOP_PLACE } from "../../../tests/suites/system/harness/network/topology.ts";
 import { childrenProcessorMs, processorMs } from "./processor_time.ts";
 
 const LIMIT_MS = 30 * MINUTE_MS;

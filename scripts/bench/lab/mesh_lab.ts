@@ -6,7 +6,7 @@ import { WORKERS_MAX } from "../../../lib/base/limits.ts";
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
 import { type Line, Program } from "../../../lib/demo/lab/program.ts";
 import { type RoomAccess, rtcChoiceSchema } from "../../../lib/settings/config.ts";
-import { Stage } from "../../../tests/system/harness/stage.ts";
+import { Stage } from "../../../tests/suites/system/harness/stage.ts";
 import type { BenchOption } from "../bench.ts";
 
 /** Timeout for a process to start and for a mesh to form. */

@@ -1,6 +1,6 @@
 /** Measures the peak memory of a Python program. Linux only. */
 
-import { pythonOutput } from "../../../tests/system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../../tests/suites/system/harness/paced_sleap_nn.ts";
 
 /** `ru_maxrss` would include the memory of the process that started Python. */
 const REPORT_PEAK = `\nprint(open("/proc/self/status").read().split("VmHWM:")[1].split()[0])`;

@@ -1,7 +1,7 @@
 /** The options of the benchmarks that use a real sleap-nn. */
 
 import { z } from "zod";
-import { type PIPELINES, SleapNnLab } from "../../../tests/system/harness/sleap_nn_lab.ts";
+import { type PIPELINES, SleapNnLab } from "../../../tests/suites/system/harness/sleap_nn_lab.ts";
 import type { Bench, BenchRun } from "../bench.ts";
 
 /** The options that {@linkcode openSleapNnLab} reads. */

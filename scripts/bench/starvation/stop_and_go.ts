@@ -3,7 +3,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { SeededRandom } from "../../../lib/base/random.ts";
 import { HOUR_MS } from "../../../lib/base/time.ts";
-import type { Starvation } from "../../../tests/sim/story/starvation.ts";
+import type { Starvation } from "../../../tests/suites/sim/story/starvation.ts";
 import type { MeshLab } from "../lab/mesh_lab.ts";
 
 /** Time for the room to settle after forming, and after the last pause. */

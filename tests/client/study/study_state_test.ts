@@ -45,7 +45,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       Deno.readTextFileSync(at(`${folder}/quality.csv`)).trim().split(",").slice(-4).join();
     equal(
       cells("tracked"),
-      `"corrected","../${COPY}","../../api/${tableOf(COPY)}","cage1.predictions.csv"`,
+      `"corrected","../${COPY}","../${tableOf(COPY)}","cage1.predictions.csv"`,
     );
     equal(
       cells("proofread"),

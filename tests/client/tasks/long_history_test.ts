@@ -27,7 +27,7 @@ import { run, task } from "../../keeper/core/tasks.ts";
 import { withFolder } from "../../support/condition.ts";
 import { agedFiles, filesRead } from "../../support/file_reads.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
-import { HANG_MS } from "../../system/harness/condition.ts";
+import { HANG_MS } from "../../suites/system/harness/condition.ts";
 
 const FETCHED = { runs: [run(1, "succeeded", { is_fetched: true })] };
 const idOf = (number: number) => jobIdSchema.parse(`job-${String(number).padStart(12, "0")}`);

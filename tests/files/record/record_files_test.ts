@@ -9,7 +9,7 @@ import { LedgerFiles } from "../../../lib/files/record/ledger_files.ts";
 import { TimelineFile } from "../../../lib/files/record/timeline_file.ts";
 import { emptyLedger, genuine, MONDAY, runRecord } from "../../mesh/ledger/records.ts";
 import { peer } from "../../mesh/peers.ts";
-import { eventually, HANG_MS } from "../../system/harness/condition.ts";
+import { eventually, HANG_MS } from "../../suites/system/harness/condition.ts";
 import { inRecordFolder, recordedEntry } from "./record_scene.ts";
 
 async function opened(folder: string, wallMs = MONDAY) {

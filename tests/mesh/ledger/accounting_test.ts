@@ -10,7 +10,7 @@ import { usageByPerson } from "../../../lib/mesh/ledger/usage.ts";
 import { runIdFrom } from "../../../lib/protocol/job/run.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { link, peer, room } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import {

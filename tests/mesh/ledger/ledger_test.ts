@@ -8,7 +8,7 @@ import { usageByPerson } from "../../../lib/mesh/ledger/usage.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { signRecord } from "../../../lib/protocol/record/ledger_record.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { peer, room } from "../peers.ts";
 import { jobOf } from "../queued.ts";
 import { ANY_REQUEST, emptyLedger, genuine, MONDAY, runRecord } from "./records.ts";

@@ -12,7 +12,7 @@ import {
   signRecord,
 } from "../../../lib/protocol/record/ledger_record.ts";
 import type { Waiting } from "../../../lib/protocol/worker/queue_message.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { peer, room } from "../peers.ts";
 import { jobOf } from "../queued.ts";
 

@@ -2,7 +2,7 @@
 
 import { deepEqual, ok } from "node:assert/strict";
 import { type Needs, needsSchema } from "../../../lib/protocol/worker/queue_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { LoneNode } from "../lone_node.ts";
 import { link, peer } from "../peers.ts";
 import { ANY, jobOf } from "../queued.ts";

@@ -8,9 +8,9 @@ import { queueKey } from "../../../lib/mesh/replica/row_key.ts";
 import { ROW_LENGTH_MAX } from "../../../lib/protocol/worker/queue_message.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { atBirth } from "../../sim/base/birth.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { peer, room } from "../peers.ts";
 import { ANY, jobOf, row } from "../queued.ts";
 

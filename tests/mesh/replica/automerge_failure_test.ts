@@ -2,8 +2,8 @@
 
 import * as automerge from "@automerge/automerge/slim";
 import assert from "node:assert/strict";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { atBirth } from "../../sim/base/birth.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
 import { peer } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import { actorOf, EMPTY, forge, infoOf, ownEntry, replica } from "./replicas.ts";

@@ -6,8 +6,8 @@ import { readChange } from "../../../lib/mesh/replica/automerge.ts";
 import { changeBytes } from "../../../lib/mesh/replica/author.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { metadataOf, peer, room } from "../peers.ts";
 import { withChecksum } from "./replicas.ts";
 

@@ -10,8 +10,8 @@ import { GENESIS_HASH, LIST_HEAD } from "../../../lib/mesh/replica/automerge.ts"
 import type { ChangeInfo } from "../../../lib/mesh/replica/change_info.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import { FREE_SLOT } from "../../../lib/protocol/worker/slots.ts";
-import { atBirth } from "../../sim/base/birth.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { peer } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { EQUIVOCATORS_MAX } from "../../../lib/mesh/replica/equivocation.ts";
 import type { Equivocation } from "../../../lib/protocol/link/mesh_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { metadataOf, peer } from "../peers.ts";
 import { type Replica, replica } from "./replicas.ts";
 

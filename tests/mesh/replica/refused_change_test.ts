@@ -6,8 +6,8 @@ import { readChange } from "../../../lib/mesh/replica/automerge.ts";
 import { queueKey } from "../../../lib/mesh/replica/row_key.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { atBirth } from "../../sim/base/birth.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
 import { peer } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import {

@@ -9,7 +9,7 @@ import type { ChangeInfo } from "../../../lib/mesh/replica/change_info.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import type { Metadata, WorkerEntry, WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 import { metadataOf, peer, room } from "../peers.ts";
 
 /** One worker's room state. Declare it with `using` to free it. */

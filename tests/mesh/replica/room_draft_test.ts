@@ -6,7 +6,7 @@ import {
   type WorkerEntry,
   workerEntrySchema,
 } from "../../../lib/protocol/worker/worker.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { replica } from "./replicas.ts";
 
 await automergeReady();

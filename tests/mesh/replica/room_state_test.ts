@@ -10,7 +10,7 @@ import { GENESIS_HASH } from "../../../lib/mesh/replica/automerge.ts";
 import { isJobId } from "../../../lib/base/id.ts";
 import { RoomState } from "../../../lib/mesh/replica/room_state.ts";
 import type { WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { metadataOf, peer } from "../peers.ts";
 import { replica, sizeOf } from "./replicas.ts";
 

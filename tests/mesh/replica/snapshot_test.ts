@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ROWS_MAX } from "../../../lib/mesh/queue/waiting_list.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { atBirth } from "../../sim/base/birth.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
 import { peer } from "../peers.ts";
 import { jobOf, row } from "../queued.ts";
 import { EMPTY, forge, ownEntry, replica, senselessDraft, sizeOf } from "./replicas.ts";

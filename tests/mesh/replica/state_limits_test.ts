@@ -13,8 +13,8 @@ import {
 } from "../../../lib/mesh/replica/state_limits.ts";
 import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import type { Metadata, Property } from "../../../lib/protocol/worker/worker.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { atBirth } from "../../sim/base/birth.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { atBirth } from "../../suites/sim/base/birth.ts";
 import { peer } from "../peers.ts";
 import {
   actorOf,

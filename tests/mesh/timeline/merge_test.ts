@@ -7,7 +7,7 @@ import { mergeTimelines } from "../../../lib/mesh/timeline/merge.ts";
 import type { RecordMessage } from "../../../lib/protocol/record/record_message.ts";
 import type { TimelineEntry } from "../../../lib/protocol/record/timeline_entry.ts";
 import { TimelineRecorder } from "../../../lib/worker/record/timeline_recorder.ts";
-import { Timeline } from "../../sim/base/timeline.ts";
+import { Timeline } from "../../suites/sim/base/timeline.ts";
 import { ANY_REQUEST, MONDAY } from "../ledger/records.ts";
 import { link, peer } from "../peers.ts";
 

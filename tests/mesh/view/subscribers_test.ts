@@ -9,12 +9,12 @@ import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import { CHANGES_PER_MESSAGE } from "../../../lib/mesh/replica/change_batch.ts";
 import { SUBSCRIBERS_MAX, WATCH_MS } from "../../../lib/mesh/view/subscribers.ts";
 import type { SubscriberMessage, WatchReport } from "../../../lib/protocol/link/watch_message.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { pending } from "../../sim/referee/convergence.ts";
-import { checkTranscript, Transcript } from "../../sim/story/transcript.ts";
-import { newMachine } from "../../sim/world/machine.ts";
-import type { Watcher } from "../../sim/world/surroundings.ts";
-import { World } from "../../sim/world/world.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { pending } from "../../suites/sim/referee/convergence.ts";
+import { checkTranscript, Transcript } from "../../suites/sim/story/transcript.ts";
+import { newMachine } from "../../suites/sim/world/machine.ts";
+import type { Watcher } from "../../suites/sim/world/surroundings.ts";
+import { World } from "../../suites/sim/world/world.ts";
 import { peer } from "../peers.ts";
 
 await automergeReady();

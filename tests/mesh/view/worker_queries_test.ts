@@ -6,9 +6,9 @@ import { utf8Length } from "../../../lib/base/utf8.ts";
 import type { Asker } from "../../../lib/mesh/step/input.ts";
 import { requestIdSchema } from "../../../lib/protocol/name/name.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { SERVER } from "../../sim/network/signal_server.ts";
-import { World } from "../../sim/world/world.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { SERVER } from "../../suites/sim/network/signal_server.ts";
+import { World } from "../../suites/sim/world/world.ts";
 import { link, peer } from "../peers.ts";
 
 await automergeReady();

@@ -8,7 +8,7 @@ import { takeDataOnly } from "../../../lib/net/link/webrtc/datagram_filter.ts";
 import { guardAgainstStrayFailures } from "../../../lib/net/link/webrtc/guard.ts";
 import { isStunRequest } from "../../../lib/net/link/webrtc/stun_request.ts";
 import { loadWerift } from "../../../lib/net/link/webrtc/werift.ts";
-import { closeEnds, openEnds } from "../../contract/link_end.ts";
+import { closeEnds, openEnds } from "../../support/contract/link_end.ts";
 import { EndlessSender } from "./endless_sender.ts";
 import { PASSWORD, REQUEST } from "./stun_example.ts";
 

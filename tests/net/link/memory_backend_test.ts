@@ -1,6 +1,6 @@
 /** Runs the link contract on in-memory links, so that they are a valid stand-in for real ones. */
 
-import { linkContract } from "../../contract/link_contract.ts";
+import { linkContract } from "../../support/contract/link_contract.ts";
 import { MemoryBackend } from "./memory_backend.ts";
 
 linkContract(

@@ -18,7 +18,7 @@ import { loadWerift } from "../../../lib/net/link/webrtc/werift.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { LinkSignal } from "../../../lib/protocol/signal/link_signal.ts";
 import { StunPort } from "../../../signaling/stun/stun_port.ts";
-import { linkContract } from "../../contract/link_contract.ts";
+import { linkContract } from "../../support/contract/link_contract.ts";
 import { lacks } from "../../requirements.ts";
 import { until } from "../../support/condition.ts";
 import { DatagramRelay } from "./datagram_relay.ts";

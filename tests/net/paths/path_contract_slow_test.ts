@@ -14,7 +14,7 @@ import { systemClock } from "../../../lib/os/clock.ts";
 import type { FromServer } from "../../../lib/protocol/signal/signal_message.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
-import { linkContract } from "../../contract/link_contract.ts";
+import { linkContract } from "../../support/contract/link_contract.ts";
 import { eventually } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { linkOf } from "../link/hello_self.ts";

@@ -6,7 +6,7 @@ import { Session } from "../../../lib/remote/room/session.ts";
 import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { OfferingBackend } from "../../remote/room/memory_room.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { Process } from "../room/worker_process.ts";

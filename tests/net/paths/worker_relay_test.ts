@@ -6,7 +6,7 @@ import { instant } from "../../../lib/base/time.ts";
 import type { Link, LinkBackend, LinkOptions } from "../../../lib/net/link/lifecycle/link.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { OfferingBackend } from "../../remote/room/memory_room.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { linkOf, selfOf } from "../link/hello_self.ts";

@@ -17,7 +17,7 @@ import {
   readFromClient,
   readFromWorker,
 } from "../../../lib/protocol/link/link_message.ts";
-import { Timeline } from "../../sim/base/timeline.ts";
+import { Timeline } from "../../suites/sim/base/timeline.ts";
 import { helloOf } from "./hellos.ts";
 
 const LATENCY_MS = 40;

@@ -5,7 +5,7 @@ import { fetchWorkers } from "../../../lib/remote/room/room_api.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { OfferingBackend } from "../../remote/room/memory_room.ts";
 import { jobOf } from "../../mesh/queued.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { Process } from "./worker_process.ts";

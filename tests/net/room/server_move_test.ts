@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { WebSocketServer } from "ws";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { eventually } from "../../signaling/lab_peer.ts";
-import { Talker } from "../../system/harness/chatter.ts";
-import { sparePort } from "../../system/harness/daemon.ts";
+import { Talker } from "../../suites/system/harness/chatter.ts";
+import { sparePort } from "../../suites/system/harness/daemon.ts";
 
 const ROOM = { roomId: roomIdSchema.parse("aaaaaaaa"), token: "a".repeat(26) };
 const WELCOME = {

@@ -14,7 +14,7 @@ import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { loadIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { Process } from "../../net/room/worker_process.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { eventually, until, withFolder } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { OfferingBackend } from "./memory_room.ts";

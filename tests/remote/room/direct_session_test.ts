@@ -10,7 +10,7 @@ import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { loadIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { Process } from "../../net/room/worker_process.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { OfferingBackend } from "./memory_room.ts";

@@ -8,8 +8,8 @@ import type { SignedChange } from "../../../lib/protocol/link/mesh_message.ts";
 import type { WatchReport } from "../../../lib/protocol/link/watch_message.ts";
 import type { WorkerStatus } from "../../../lib/protocol/worker/worker.ts";
 import { metadataOf, peer, room } from "../../mesh/peers.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
-import { createStandInSigner } from "../../sim/base/stand_in_signer.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
+import { createStandInSigner } from "../../suites/sim/base/stand_in_signer.ts";
 
 await automergeReady();
 

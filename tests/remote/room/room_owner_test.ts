@@ -10,7 +10,7 @@ import type { Invite } from "../../../lib/protocol/signal/invite.ts";
 import type { RoomAccess } from "../../../lib/settings/config.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { Process } from "../../net/room/worker_process.ts";
-import { automergeReady } from "../../sim/base/automerge.ts";
+import { automergeReady } from "../../suites/sim/base/automerge.ts";
 import { until } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
 import { OfferingBackend } from "./memory_room.ts";

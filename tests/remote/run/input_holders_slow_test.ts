@@ -13,7 +13,7 @@ import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { eventually } from "../../signaling/lab_peer.ts";
 import { withFolder } from "../../support/condition.ts";
 import { SignalingLab } from "../../support/signaling_lab.ts";
-import { HANG_MS } from "../../system/harness/condition.ts";
+import { HANG_MS } from "../../suites/system/harness/condition.ts";
 import { InProcessWorker, recordsOf, submit } from "./job_lab.ts";
 import { SCRIPTED, WRITES } from "./submission_scene.ts";
 import { view } from "./waiting_room.ts";

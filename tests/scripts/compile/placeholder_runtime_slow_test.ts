@@ -8,11 +8,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BUNDLED } from "../../../lib/base/bundled.ts";
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
-import { checkNotices } from "../../install/notices.ts";
+import { checkNotices } from "../../suites/install/notices.ts";
 import { withFolder } from "../../support/condition.ts";
-import { LONG_HANG_MS } from "../../system/harness/condition.ts";
-import { endsWith } from "../../system/harness/stage.ts";
-import { startScript } from "../../system/harness/tested_program.ts";
+import { LONG_HANG_MS } from "../../suites/system/harness/condition.ts";
+import { endsWith } from "../../suites/system/harness/stage.ts";
+import { startScript } from "../../suites/system/harness/tested_program.ts";
 
 /** Deno can add a program to any ELF executable. */
 const PLACEHOLDER = "/bin/true";

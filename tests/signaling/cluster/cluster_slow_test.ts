@@ -11,8 +11,8 @@ import { signRemoval } from "../../../lib/protocol/member/removal.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { startSignaling } from "../../../signaling/server.ts";
 import { lacks } from "../../requirements.ts";
-import { Chatter } from "../../system/harness/chatter.ts";
-import { RedisLab } from "../../system/harness/redis_lab.ts";
+import { Chatter } from "../../suites/system/harness/chatter.ts";
+import { RedisLab } from "../../suites/system/harness/redis_lab.ts";
 import {
   createRoom,
   enter,

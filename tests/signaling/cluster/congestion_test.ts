@@ -12,7 +12,7 @@ import { SeatTable } from "../../../signaling/ownership/seat_table.ts";
 import type { ClusterInput } from "../../../signaling/ownership/step.ts";
 import type { PeerRequest } from "../../../signaling/rooms/room_event.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
-import { SimBus } from "../../sim/cluster/sim_bus.ts";
+import { SimBus } from "../../suites/sim/cluster/sim_bus.ts";
 import { PeerKey, registration } from "../lab_peer.ts";
 
 const LEASE_MS = 5_000;

@@ -7,8 +7,8 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { RedisBus } from "../../../signaling/cluster/redis_bus.ts";
 import type { BusCommand, BusEvent } from "../../../signaling/ownership/bus.ts";
 import { lacks } from "../../requirements.ts";
-import { SimBus } from "../../sim/cluster/sim_bus.ts";
-import { RedisLab } from "../../system/harness/redis_lab.ts";
+import { SimBus } from "../../suites/sim/cluster/sim_bus.ts";
+import { RedisLab } from "../../suites/system/harness/redis_lab.ts";
 import { eventually } from "../lab_peer.ts";
 
 const LEASE_MS = 3_600_000;

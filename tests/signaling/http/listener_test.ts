@@ -9,7 +9,7 @@ import { type SignalingOptions, startSignaling } from "../../../signaling/server
 import { until } from "../../support/condition.ts";
 import { CONFIG_OPTION } from "../../support/deno_config.ts";
 import { holdTimers } from "../../support/held_timers.ts";
-import { frameHead, openStranger, writeAll } from "../../system/harness/stranger.ts";
+import { frameHead, openStranger, writeAll } from "../../suites/system/harness/stranger.ts";
 import { eventually } from "../lab_peer.ts";
 import { AUTHORITY, CERTIFICATE, CERTIFICATE_KEY } from "../test_certificate.ts";
 

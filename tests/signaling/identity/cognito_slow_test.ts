@@ -10,7 +10,7 @@ import { orServerBusy } from "../../../signaling/guard/authority.ts";
 import { CognitoIdentity, keyAddresses } from "../../../signaling/identity/cognito.ts";
 import { remoteKeys, verifyIdToken } from "../../../signaling/identity/id_token.ts";
 import { IdentityUnavailable } from "../../../signaling/identity/identity.ts";
-import { testIdentity } from "../../contract/identity_contract.ts";
+import { testIdentity } from "../../support/contract/identity_contract.ts";
 import { useDummyCredentials } from "../aws_credentials.ts";
 import { startCognito } from "./cognito_stand_in.ts";
 

@@ -11,7 +11,7 @@ import {
   ListUsersCommand,
 } from "@aws-sdk/client-cognito-identity-provider";
 import { DOWNLOAD_VARIABLES } from "../../support/isolation.ts";
-import { LONG_HANG_MS } from "../../system/harness/condition.ts";
+import { LONG_HANG_MS } from "../../suites/system/harness/condition.ts";
 import { useDummyCredentials } from "../aws_credentials.ts";
 
 /**

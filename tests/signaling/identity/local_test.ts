@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { DAY_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import { LocalIdentity } from "../../../signaling/identity/local.ts";
-import { testIdentity } from "../../contract/identity_contract.ts";
+import { testIdentity } from "../../support/contract/identity_contract.ts";
 
 const START = Date.UTC(2026, 0, 1);
 

@@ -7,7 +7,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { DynamoStore } from "../../../signaling/store/dynamodb.ts";
 import { GuardedStore } from "../../../signaling/store/guarded.ts";
 import { StoreUnavailable } from "../../../signaling/store/store.ts";
-import { testStore } from "../../contract/store_contract.ts";
+import { testStore } from "../../support/contract/store_contract.ts";
 import { startDynalite, startWeather } from "./dynamo_stand_in.ts";
 
 const ROOM = {

@@ -6,7 +6,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { GUARD_LIMITS, GuardedStore } from "../../../signaling/store/guarded.ts";
 import { MemoryStore } from "../../../signaling/store/memory.ts";
 import { StoreThrottled, StoreUnavailable } from "../../../signaling/store/store.ts";
-import { testStore } from "../../contract/store_contract.ts";
+import { testStore } from "../../support/contract/store_contract.ts";
 
 testStore("guarded memory", () =>
   Promise.resolve({

@@ -5,10 +5,10 @@ import { randomBytes } from "node:crypto";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { SharedIdentity } from "../../../signaling/identity/shared.ts";
 import { RedisStore } from "../../../signaling/store/redis.ts";
-import { testIdentity } from "../../contract/identity_contract.ts";
-import { testStore } from "../../contract/store_contract.ts";
+import { testIdentity } from "../../support/contract/identity_contract.ts";
+import { testStore } from "../../support/contract/store_contract.ts";
 import { lacks } from "../../requirements.ts";
-import { RedisLab } from "../../system/harness/redis_lab.ts";
+import { RedisLab } from "../../suites/system/harness/redis_lab.ts";
 
 const WITH_REDIS = { ignore: lacks("redis") };
 

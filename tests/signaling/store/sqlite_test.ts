@@ -8,7 +8,7 @@ import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SqliteStore } from "../../../signaling/store/sqlite.ts";
 import { withoutLinks } from "../../../signaling/store/sqlite_file.ts";
 import { DiskFull, StoreUnavailable } from "../../../signaling/store/store.ts";
-import { testStore } from "../../contract/store_contract.ts";
+import { testStore } from "../../support/contract/store_contract.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const ROOM = {

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { acceptedKeys } from "../../../lib/sleap/config/config_keys.ts";
 import { pythonOf } from "../../../lib/worker/trainer/trainer_python.ts";
 import { lacks } from "../../requirements.ts";
-import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 
 const LIST_KEYS = `
 import attrs, json, typing, sleap_nn

@@ -6,7 +6,7 @@ import { GRANTS_VARIABLE, memoryRequestIn } from "../../../lib/sleap/runner/memo
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
-import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import { EXECUTABLES } from "./runner_scene.ts";
 

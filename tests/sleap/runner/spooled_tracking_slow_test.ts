@@ -24,14 +24,19 @@ import {
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sized } from "../../support/test_size.ts";
-import EQUAL_PREDICTIONS from "../../system/harness/equal_predictions.py" with { type: "text" };
-import { generatedModel, installGeneratedPoses } from "../../system/harness/generated_poses.ts";
-import { pythonOutput } from "../../system/harness/paced_sleap_nn.ts";
+import EQUAL_PREDICTIONS from "../../suites/system/harness/equal_predictions.py" with {
+  type: "text",
+};
+import {
+  generatedModel,
+  installGeneratedPoses,
+} from "../../suites/system/harness/generated_poses.ts";
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
-const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
+const ANIMALS = join(import.meta.dirname ?? ".", "../../suites/system/harness/animals.py");
 const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
 const TRACKED = `import h5py, sys
 print((h5py.File(sys.argv[1])["instances"]["track"] >= 0).sum())`;

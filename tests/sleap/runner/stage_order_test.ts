@@ -16,7 +16,7 @@ import {
 } from "../../../lib/sleap/runner/warning_outcome.ts";
 import { lacks } from "../../requirements.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
-import { OTHER_PROGRAMS, SANDBOXED_STAGES } from "../../system/trainer/stage_programs.ts";
+import { OTHER_PROGRAMS, SANDBOXED_STAGES } from "../../suites/system/trainer/stage_programs.ts";
 import { EXECUTABLES, PATHS, SLEAP_NN } from "./runner_scene.ts";
 
 const TRACK: JobSpec = {

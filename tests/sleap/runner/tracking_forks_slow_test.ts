@@ -9,17 +9,17 @@ import { GPU_UNNEEDED } from "../../../lib/sleap/runner/runner.ts";
 import { orderArgs } from "../../../lib/sleap/runner/stage_order.ts";
 import { lacks } from "../../requirements.ts";
 import { eventually, withFolder } from "../../support/condition.ts";
-import { HANG_MS } from "../../system/harness/condition.ts";
+import { HANG_MS } from "../../suites/system/harness/condition.ts";
 import {
   holdPaced,
   installPacedSleapNn,
   pacedModel,
   pythonOutput,
-} from "../../system/harness/paced_sleap_nn.ts";
+} from "../../suites/system/harness/paced_sleap_nn.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
-const ANIMALS = join(import.meta.dirname ?? ".", "../../system/harness/animals.py");
+const ANIMALS = join(import.meta.dirname ?? ".", "../../suites/system/harness/animals.py");
 
 Deno.test("tracking forks", {
   ignore: lacks("sleap-io") || Deno.build.os !== "linux",

@@ -7,7 +7,7 @@ import { NEEDS_RESET } from "../../../lib/worker/gpu/gpu.ts";
 import { openNvml } from "../../../lib/worker/gpu/nvml.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
-import { HANG_MS } from "../../system/harness/condition.ts";
+import { HANG_MS } from "../../suites/system/harness/condition.ts";
 import { stubLibrary, withVariables } from "./stub_driver.ts";
 
 /** Declares a test that gets the stub library, configured by `variables`. */

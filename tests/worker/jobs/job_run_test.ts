@@ -19,7 +19,7 @@ import { ABANDON_AFTER_MS, JobRun, type RunOrigin } from "../../../lib/worker/jo
 import { PythonPackage } from "../../../lib/worker/trainer/python_package.ts";
 import { until, withFolder } from "../../support/condition.ts";
 import { holdTimers } from "../../support/held_timers.ts";
-import { HANG_MS } from "../../system/harness/condition.ts";
+import { HANG_MS } from "../../suites/system/harness/condition.ts";
 import { jobOf, SPEC } from "./job_service_lab.ts";
 
 function startRun(

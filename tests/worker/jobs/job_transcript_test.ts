@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import type { LinkMessage } from "../../../lib/protocol/link/link_message.ts";
 import { selfOf } from "../../net/link/hello_self.ts";
-import { checkTranscript } from "../../sim/story/transcript.ts";
+import { checkTranscript } from "../../suites/sim/story/transcript.ts";
 import { withFolder } from "../../support/condition.ts";
 import { jobOf, JobServiceLab, SPEC } from "./job_service_lab.ts";
 

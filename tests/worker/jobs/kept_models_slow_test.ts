@@ -10,7 +10,7 @@ import { WARNINGS_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import type { Gpu, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { JobGpu } from "../../../lib/worker/jobs/job_gpu.ts";
 import { until } from "../../support/condition.ts";
-import { eventually, HANG_MS } from "../../system/harness/condition.ts";
+import { eventually, HANG_MS } from "../../suites/system/harness/condition.ts";
 import { type LabClient, SPEC } from "./job_service_lab.ts";
 import { OTHER } from "./job_service_scene.ts";
 import {

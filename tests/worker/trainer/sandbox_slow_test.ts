@@ -10,7 +10,7 @@ import type { RunPlan } from "../../../lib/files/jobs/run_folder.ts";
 import { isGroupGone } from "../../../lib/os/platform/process_group.ts";
 import { PlannedProcess } from "../../../lib/worker/trainer/planned_process.ts";
 import { until } from "../../support/condition.ts";
-import { processesOf } from "../../system/harness/process_table.ts";
+import { processesOf } from "../../suites/system/harness/process_table.ts";
 import { type SandboxScene, SECRET, test } from "./sandbox_scene.ts";
 import { isAlive } from "./trainer_scene.ts";
 

@@ -1,0 +1,24 @@
+/** Lists the code that the plan simulation tests. A planted fault replaces part of it. */
+
+import { TaskFollower } from "../../../../lib/client/follow/core/task_follower.ts";
+import { claimedChange } from "../../../../lib/keeper/core/claim_reading.ts";
+import { evictableTasks } from "../../../../lib/keeper/core/eviction_choice.ts";
+import { areResultsMissing } from "../../../../lib/keeper/core/next_step.ts";
+import { TaskScheduler } from "../../../../lib/keeper/core/scheduler.ts";
+import { originRuns } from "../../../../lib/keeper/core/task_results.ts";
+import { taskExpiryMs } from "../../../../lib/keeper/core/task_expiry.ts";
+import { workersNeeded } from "../../../../lib/pool/core/demand.ts";
+
+/** The real code. */
+export const PLAN_CODE = {
+  TaskScheduler,
+  TaskFollower,
+  areResultsMissing,
+  claimedChange,
+  evictableTasks,
+  originRuns,
+  taskExpiryMs,
+  workersNeeded,
+};
+/** The code under test. */
+export type PlanCode = typeof PLAN_CODE;

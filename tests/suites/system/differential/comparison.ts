@@ -1,0 +1,487 @@
+/** Runs generated projects through sleap-nn directly and through sleap-rtc, and compares what happened. */
+
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { delimiter, dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { z } from "zod";
+import { errorMessage } from "../../../../lib/base/error_message.ts";
+import { Lab } from "../../../../lib/demo/lab/lab.ts";
+import { Program } from "../../../../lib/demo/lab/program.ts";
+import { ONE_RUN_NOTICE } from "../../../../lib/sleap/runner/stage_title.ts";
+import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
+import { LONG_HANG_MS } from "../harness/condition.ts";
+import { failedShortcuts } from "../harness/failed_shortcuts.ts";
+import { type Difference, DIFFERENCES } from "./differences.ts";
+
+const PROJECTS = program("projects.py");
+const RECORDINGS = program("recordings.py");
+const GEOMETRIES = program("geometries.py");
+const DATA_SETS = program("data_sets.py");
+const TRAININGS = program("trainings.py");
+const UNFINISHED = program("unfinished.py");
+const SUMMARY = program("summary.py");
+const WARM_PYTHON = program("warm_python.py");
+/** The project whose reference training gives the model for all predictions on numbered frames. */
+const MODEL_SEED = 0;
+const SHOWN_LINES_MAX = 12;
+const LEGACY_EVERY = 5;
+const HEADS = ["bottomup", "centroid", "centered_instance", "single_instance"] as const;
+
+const linesSchema = z.array(z.string());
+const differencesSchema = z.array(z.enum(DIFFERENCES));
+const projectSchema = z.object({
+  direct: z.array(z.object({ args: z.array(z.string()), reading: z.string() })),
+  /** Where the commands of sleap-rtc run. */
+  folder: z.string().default("laptop"),
+  /** Its commands before `remote`. */
+  earlier: z.array(z.object({
+    args: z.array(z.string()),
+    ending: z.enum(["succeeds", "fails", "is cancelled"]),
+  })).default([]),
+  remote: z.array(z.string()),
+  /** The folders of the models that it has made. */
+  models: z.array(z.string()).default([]),
+  /** Patterns that the output of `remote` must match. */
+  said: z.array(z.string()).default([]),
+  broken: z.record(z.string(), z.string()).optional(),
+  traits: z.array(z.string()),
+  differences: differencesSchema,
+});
+type Project = z.infer<typeof projectSchema>;
+
+/** The comparison of one project. */
+export interface Comparison {
+  readonly seed: number;
+  /**
+   * `same`: the same frames were read and the results are equal. `refused`: the job needs a video that
+   * cannot be identified or a model that was never finished, and sleap-rtc named it without starting sleap-nn. The others are faults.
+   */
+  readonly outcome: "same" | "refused" | "different" | "failed";
+  readonly traits: readonly string[];
+  /** The listed differences from sleap-nn that were allowed for, besides "Provenance". */
+  readonly differences: readonly Difference[];
+  readonly detail?: string;
+}
+
+/**
+ * Compares the project of each seed, all in one lab.
+ *
+ * @param seeds Several labs may take turns at one iterator.
+ * @param sleapNn The executable, as installed by uv, pip or conda.
+ * @param movementPython A Python that has the `movement` package.
+ * @param bin The program to test; the sources by default.
+ */
+export async function* compareProjects(
+  seeds: Iterable<number>,
+  { sleapNn, movementPython, bin }: {
+    readonly sleapNn: string;
+    readonly movementPython: string;
+    readonly bin?: string | undefined;
+  },
+): AsyncGenerator<Comparison> {
+  const python = await pythonOf(sleapNn);
+  if (python === undefined) throw new Error(`Cannot tell which Python runs ${sleapNn}`);
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.realPath(await Deno.makeTempDir({ prefix: "differential-" }));
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const movement = stack.use(new Movement(movementPython, folder));
+  await startWarmPython(python, folder, stack);
+  const lab = stack.adopt(await Lab.open(folder, "auto", bin), (lab) => lab.close());
+  const bench = new Bench(lab, movement, bin);
+  await Deno.mkdir(bench.path("mount"), { recursive: true });
+  // A worker that cannot tell the version of its sleap-nn predicts with the older `track` command.
+  await Deno.mkdir(join(folder, "bin"));
+  await Deno.copyFile(join(folder, "sleap-nn"), join(folder, "bin/sleap-nn"));
+  await Deno.symlink(join(dirname(python), "../lib"), join(folder, "lib"));
+  const workers = await lab.addWorkers(
+    Object.entries({ current: "bin/sleap-nn", legacy: "sleap-nn" }).map(([name, executable]) => ({
+      name,
+      gpuMemoryMb: 0,
+      // The sandbox would hide the socket of the warm Python.
+      trainer: [
+        ...["--sleap-nn", join(folder, executable), "--untried", "--sandbox", "off"],
+        ...["--mount", `lab=${bench.path("mount")}`],
+      ],
+    })),
+  );
+  await lab.listed(workers, LONG_HANG_MS, new AbortController().signal);
+  for (const seed of seeds) {
+    yield await bench.compare(seed).catch((error: unknown): Comparison => (
+      { seed, outcome: "failed", traits: [], differences: [], detail: errorMessage(error) }
+    ));
+  }
+}
+
+/** Puts a `python` and a `sleap-nn` into `folder` that start without importing PyTorch again. */
+async function startWarmPython(python: string, folder: string, stack: AsyncDisposableStack) {
+  const server = stack.use(
+    new Deno.Command(python, {
+      args: ["-B", WARM_PYTHON, "serve", folder],
+      env: { OMP_NUM_THREADS: "1", CUDA_VISIBLE_DEVICES: "" },
+      stdin: "piped",
+      stdout: "piped",
+    }).spawn(),
+  );
+  await server.stdin.close();
+  const output = server.stdout.getReader();
+  stack.defer(() => output.cancel());
+  if ((await output.read()).done) throw new Error(`${python} cannot import sleap-nn`);
+  const scripts = {
+    python: `#!/bin/sh\nexec '${python}' -S '${WARM_PYTHON}' run '${folder}' "$@"\n`,
+    "sleap-nn": `#!${folder}/python\nimport sys\nfrom sleap_nn.cli import cli\n` +
+      'sys.exit(2) if "--version" in sys.argv else cli()\n',
+  };
+  for (const [name, text] of Object.entries(scripts)) {
+    await Deno.writeTextFile(join(folder, name), text, { mode: 0o755 });
+  }
+}
+
+/** The `movement` package in a process of its own, because its import takes seconds. */
+class Movement implements AsyncDisposable {
+  readonly #child: Deno.ChildProcess;
+  readonly #requests: WritableStreamDefaultWriter<Uint8Array>;
+  readonly #answers: AsyncIterator<string>;
+
+  constructor(python: string, home: string) {
+    this.#child = new Deno.Command(python, {
+      args: ["-B", "-W", "ignore", program("open_in_movement.py")],
+      // It writes a log into the home folder.
+      env: { HOME: home },
+      stdin: "piped",
+      stdout: "piped",
+    }).spawn();
+    this.#requests = this.#child.stdin.getWriter();
+    const input = Readable.from(this.#child.stdout);
+    this.#answers = createInterface({ input })[Symbol.asyncIterator]();
+  }
+
+  /** Returns lines that describe the exports in `folder`. */
+  async open(folder: string): Promise<string[]> {
+    await this.#requests.write(new TextEncoder().encode(`${folder}\n`));
+    const { value } = await this.#answers.next();
+    return linesSchema.parse(JSON.parse(z.string({ error: "movement has exited" }).parse(value)));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#requests.close();
+    await this.#answers.next();
+    await this.#child.status;
+  }
+}
+
+class Bench {
+  readonly #lab: Lab;
+  readonly #movement: Movement;
+  readonly #bin: string | undefined;
+
+  constructor(lab: Lab, movement: Movement, bin: string | undefined) {
+    this.#lab = lab;
+    this.#movement = movement;
+    this.#bin = bin;
+  }
+
+  path(inner: string): string {
+    return join(this.#lab.folder, "project", inner);
+  }
+
+  async compare(seed: number): Promise<Comparison> {
+    const earlier = failedShortcuts(this.#lab);
+    const comparison = await this.#compareResults(seed);
+    const lines = failedShortcuts(this.#lab).filter((line) => !earlier.includes(line));
+    if (lines.length === 0) return comparison;
+    return { ...comparison, outcome: "failed", detail: [...lines, comparison.detail].join("\n") };
+  }
+
+  #compareResults(seed: number): Promise<Comparison> {
+    if (seed % 11 === 2 || seed % 11 === 8) return this.#compareSamples(seed);
+    // Seven shares no factor with the other numbers by which seeds choose, so every kind keeps its variety.
+    if (seed % 7 === 1 || seed % 7 === 6) return this.#compareDataSet(seed);
+    if (seed % 7 === 3) return this.#compareLatest(seed);
+    return seed % 2 === 0 ? this.#compareRecordings(seed) : this.#compareLabels(seed);
+  }
+
+  /** Returns the folder of a model for predictions. The first call trains it in the project's folder. */
+  async #model(name: typeof HEADS[number] | "model"): Promise<string> {
+    const { folder } = this.#lab;
+    if (existsSync(join(folder, name))) return join(folder, name);
+    await this.#clear("reference/results");
+    if (name === "model") {
+      await this.#runDirectly(await this.#generate([PROJECTS, String(MODEL_SEED)]));
+    } else {
+      await this.#python([RECORDINGS, "model", name]);
+      await this.#python([join(folder, "sleap-nn"), "train", "config.yaml"]);
+    }
+    await Deno.rename(
+      this.path(name === "model" ? "reference/results/model" : name),
+      join(folder, name),
+    );
+    return join(folder, name);
+  }
+
+  /** Compares a training on labels files that overlap with one on files that do not. */
+  async #compareDataSet(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([DATA_SETS, "generate", String(seed)]);
+    const info = { seed, traits: project.traits, differences: project.differences };
+    const wanted = [
+      ...await this.#runDirectly(project),
+      ...await this.#summarize("reference/results"),
+    ];
+    const { code, output, unsaid } = await this.#runCommands(project);
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
+    const reads = await this.#takeReads();
+    const got = project.direct.length === 0 ? [] : [...reads, ...await this.#summarize("results")];
+    const faults = linesSchema.parse(JSON.parse(await this.#python([DATA_SETS, "check"])));
+    return { ...info, ...judge(wanted, [...faults, ...unsaid, ...got], output) };
+  }
+
+  /** Compares the samples that a training is given, and its results, for any kind of source. */
+  async #compareSamples(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([TRAININGS, "generate", String(seed)]);
+    const info = { seed, traits: project.traits, differences: project.differences };
+    const resultsIn = async (folder: string) => [
+      // A job package's results name other videos, so compare the pictures that they show.
+      ...(await this.#summarize(folder)).filter((line) => !/\.slp video \d+: /.test(line)),
+      ...linesSchema.parse(JSON.parse(await this.#python([TRAININGS, "pictures", folder]))),
+    ];
+    const samples = await this.#runDirectly(project);
+    if (samples.length === 0) throw new Error(`The reference run of seed ${seed} had no samples`);
+    const wanted = [...samples, ...await resultsIn("reference/results")];
+    const { code, output, unsaid } = await this.#runCommands(project);
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
+    const got = [...unsaid, ...await this.#takeReads(), ...await resultsIn("results")];
+    return { ...info, ...judge(wanted, got, output) };
+  }
+
+  /** Compares a prediction with `latest`, after unfinished trainings, with one by the last whole model. */
+  async #compareLatest(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([UNFINISHED, "generate", String(seed)]);
+    const info = { seed, traits: project.traits, differences: project.differences };
+    const { code, output, unsaid } = await this.#runCommands(project);
+    const reads = await this.#takeReads();
+    const [direct] = project.direct;
+    if (direct === undefined && code === 3 && reads.length + unsaid.length === 0) {
+      return { ...info, outcome: "refused" };
+    }
+    if (direct === undefined || code !== 0) return { ...info, outcome: "failed", detail: output };
+    const models = await this.#python([UNFINISHED, "models", String(seed)]);
+    direct.args.push(...linesSchema.parse(JSON.parse(models)));
+    const wanted = [
+      ...await this.#runDirectly(project),
+      ...await this.#summarize("reference/results"),
+    ];
+    const got = [...unsaid, ...reads, ...await this.#summarize("results")];
+    return { ...info, ...judge(wanted, got, output) };
+  }
+
+  /** Compares everything in the two copies of a project, after a prediction that finds animals. */
+  async #compareRecordings(seed: number): Promise<Comparison> {
+    const project =
+      await (seed % 7 === 0 ? this.#generateGeometry(seed) : this.#generateRecordings(seed));
+    const { remote, traits } = project;
+    const models = (flag: string) => project.models.flatMap((model) => [flag, model]);
+    for (const { args } of project.direct) args.push(...models("-m"));
+    await this.#runDirectly(project);
+    const arranged = await this.#python([RECORDINGS, "arrange"], "reference");
+    const differences = [...project.differences, ...differencesSchema.parse(JSON.parse(arranged))];
+    const info = { seed, traits, differences };
+    const isDropIn = remote[0] === "sleap-nn";
+    const { code, output } = await this.#runRemotely(
+      [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", "current"]],
+    );
+    const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
+    if (code !== wantedCode) return { ...info, outcome: "failed", detail: output };
+    const [wanted, got] = [await this.#summarize("reference"), await this.#summarize("laptop")];
+    const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
+    traits.push(hasAnimals ? "animals found" : "no animals found");
+    // Predicting in one run after all gives the right result, but hides what the shards did.
+    if (output.includes(ONE_RUN_NOTICE)) got.push(ONE_RUN_NOTICE);
+    return { ...info, ...judge(wanted, got, output) };
+  }
+
+  async #generateRecordings(seed: number): Promise<Project> {
+    const models = [await this.#model("bottomup")];
+    await this.#clear();
+    return { ...await this.#generate([RECORDINGS, "generate", String(seed)]), models };
+  }
+
+  async #generateGeometry(seed: number): Promise<Project> {
+    for (const head of HEADS) await this.#model(head);
+    await this.#clear();
+    return await this.#generate([GEOMETRIES, String(seed), this.#lab.folder]);
+  }
+
+  /** Compares the frames that sleap-nn reads and its results, for labels whose videos are hard to find. */
+  async #compareLabels(seed: number): Promise<Comparison> {
+    const project = await this.#generateLabels(seed);
+    const { remote, broken = {}, traits, differences } = project;
+    const info = { seed, traits, differences };
+    const wantedReads = await this.#runDirectly(project);
+    const wantedResults = await this.#summarize("reference/results");
+    if (wantedReads.length === 0 || wantedResults.length === 0) {
+      throw new Error(`The reference run of seed ${seed} left nothing to compare`);
+    }
+    const { code, output } = await this.#runRemotely([...remote, "--output", this.path("results")]);
+    const reads = await this.#takeReads();
+    if (output.includes("only these frames")) traits.push("frames packed");
+    if (output.includes("Using lab:")) traits.push("read from mount");
+    if (code !== 0) {
+      // With validation labels, sleap-nn itself requires even the videos that it reads no frame of.
+      const isJustified = Object.entries(broken).some(([video, path]) =>
+        output.includes(path) &&
+        (traits.includes("validation") ||
+          wantedReads.some((read) => read.startsWith(`video ${video} `)))
+      );
+      return isJustified && [3, 6].includes(code) && reads.length === 0
+        ? { ...info, outcome: "refused" }
+        : { ...info, outcome: "failed", detail: output };
+    }
+    const got = [...reads, ...await this.#summarize("results")];
+    return { ...info, ...judge([...wantedReads, ...wantedResults], got, output) };
+  }
+
+  async #generateLabels(seed: number): Promise<Project> {
+    const model = await this.#model("model");
+    await this.#clear("reference/results");
+    const project = await this.#generate([PROJECTS, String(seed)]);
+    const args = project.direct[0]?.args ?? [];
+    if (args[0] === "predict") {
+      // Without a threshold even an untrained model gives points and scores that depend on the frame.
+      args.push("-m", model, "--peak_threshold", "0", "-o", "results/predictions.slp");
+      project.remote.push("--model", model, "--peak-threshold", "0");
+      if (seed % LEGACY_EVERY === 0) args[0] = "track";
+    }
+    const worker = args[0] === "track" ? "legacy" : "current";
+    project.remote.push("--worker", worker);
+    project.traits.push(`${worker} worker`);
+    return project;
+  }
+
+  async #clear(...folders: string[]): Promise<void> {
+    await rm(this.path(""), { recursive: true, force: true });
+    for (const name of ["mount", ...folders]) {
+      await Deno.mkdir(this.path(name), { recursive: true });
+    }
+  }
+
+  async #generate(args: string[]): Promise<Project> {
+    return projectSchema.parse(JSON.parse(await this.#python(args)));
+  }
+
+  /** Runs a project's job with sleap-nn alone. Returns the frames that its last run has decoded. */
+  async #runDirectly({ direct }: Project): Promise<string[]> {
+    // Otherwise the reads of the project before would count as those of a job without runs.
+    if (direct.length === 0) return [];
+    for (const { args, reading } of direct) {
+      await this.#takeReads();
+      const command = [join(this.#lab.folder, "sleap-nn"), ...args];
+      await this.#python(command, "reference", { READING: reading });
+    }
+    return await this.#takeReads();
+  }
+
+  /** Runs all commands of a project. The result, and the frames that were read, are the last one's. */
+  async #runCommands({ earlier, remote, folder, said }: Project) {
+    const worker = ["--worker", "current"];
+    for (const { args, ending } of earlier) {
+      const whileRunning = ending === "is cancelled" ? this.#cancel.bind(this) : undefined;
+      const { code, output } = await this.#runRemotely(
+        [...args, ...worker, "--json"],
+        folder,
+        whileRunning,
+      );
+      if (code !== (ending === "succeeds" ? 0 : 1)) throw new Error(`Exit code ${code}: ${output}`);
+    }
+    await this.#takeReads();
+    const output = ["--output", this.path("results")];
+    const result = await this.#runRemotely([...remote, ...worker, ...output], folder);
+    const unsaid = said.filter((pattern) => !new RegExp(pattern).test(result.output));
+    return { ...result, unsaid: unsaid.map((pattern) => `the output lacks "${pattern}"`) };
+  }
+
+  /** Cancels a training once its endless model has a checkpoint. */
+  async #cancel(training: Program): Promise<void> {
+    const { job_id: id } = await training.line(
+      ({ event }) => event === "started",
+      "the start",
+      LONG_HANG_MS,
+    );
+    await training.line(
+      ({ event, epoch }) => event === "epoch" && Number(epoch) > 1,
+      "an epoch",
+      LONG_HANG_MS,
+    );
+    await this.#runRemotely(["cancel", String(id)]);
+  }
+
+  async #runRemotely(
+    args: string[],
+    cwd = "laptop",
+    whileRunning?: (client: Program) => Promise<void>,
+  ): Promise<{ code: number; output: string }> {
+    const { environment, folder } = this.#lab;
+    const PATH = folder + delimiter + Deno.env.get("PATH");
+    const client = new Program({
+      args,
+      env: { ...environment, PATH, SLEAP_RTC_OPTIONS: "--worker current" },
+      cwd: this.path(cwd),
+      bin: this.#bin,
+    });
+    const [{ code }] = await Promise.all([client.exited(LONG_HANG_MS), whileRunning?.(client)])
+      .finally(() => client.end());
+    return { code, output: `${args.join(" ")}\n${client.text.stdout}${client.text.stderr}` };
+  }
+
+  async #summarize(results: string): Promise<string[]> {
+    const summary = linesSchema.parse(JSON.parse(await this.#python([SUMMARY, results])));
+    return [...summary, ...await this.#movement.open(this.path(results))];
+  }
+
+  /** The frames that sleap-nn has decoded since the last call. */
+  async #takeReads(): Promise<string[]> {
+    const log = join(this.#lab.folder, "reads");
+    await Deno.writeTextFile(log, "", { append: true });
+    const lines = (await Deno.readTextFile(log)).split("\n").filter((line) => line !== "");
+    await Deno.remove(log);
+    return [...new Set(lines)].toSorted();
+  }
+
+  async #python(args: string[], cwd = "", env: Record<string, string> = {}): Promise<string> {
+    const { success, stdout, stderr } = await new Deno.Command(join(this.#lab.folder, "python"), {
+      args,
+      cwd: this.path(cwd),
+      env,
+      signal: AbortSignal.timeout(LONG_HANG_MS),
+    }).output();
+    const decoder = new TextDecoder();
+    if (success) return decoder.decode(stdout);
+    throw new Error(`python ${args.join(" ")} failed:\n${decoder.decode(stderr)}`);
+  }
+}
+
+function judge(
+  wanted: readonly string[],
+  got: readonly string[],
+  output: string,
+): Pick<Comparison, "outcome" | "detail"> {
+  const unopened = got.filter((line) => line.includes("in movement: cannot be opened"));
+  if (wanted.join("\n") === got.join("\n") && unopened.length === 0) return { outcome: "same" };
+  const only = (lines: readonly string[], others: readonly string[]) =>
+    lines.filter((line) => !others.includes(line)).slice(0, SHOWN_LINES_MAX);
+  const detail = [
+    ...only(wanted, got).map((line) => `only sleap-nn: ${line}`),
+    ...only(got, wanted).map((line) => `only sleap-rtc: ${line}`),
+    ...unopened,
+    output,
+  ].join("\n");
+  return { outcome: "different", detail };
+}
+
+function program(name: string): string {
+  return fileURLToPath(new URL(name, import.meta.url));
+}

@@ -1,0 +1,101 @@
+/** Installs the stand-in of `paced_sleap_nn.py`, on top of a Python that has sleap-io. */
+
+import { ok } from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { configFor } from "./models.ts";
+import { PYTHON_SOURCES } from "../../../support/python_sources.ts";
+import SOURCE from "./paced_sleap_nn.py" with { type: "text" };
+
+/** Runs Python to completion, and returns its stdout. */
+export async function pythonOutput(python: string, ...args: string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(python, { env: PYTHON_SOURCES, args })
+    .output();
+  ok(success, new TextDecoder().decode(stderr));
+  return new TextDecoder().decode(stdout);
+}
+
+/** Copies the video `from` to `to` with dropped frames. */
+export async function dropFrames(python: string, from: string, to: string): Promise<void> {
+  await pythonOutput(python, join(import.meta.dirname ?? ".", "dropped_frames.py"), from, to);
+}
+
+/** Creates the environment `folder/name`, and returns its sleap-nn. */
+export async function installPacedSleapNn(
+  folder: string,
+  base: string,
+  version = "0.3.5",
+  name = "paced",
+): Promise<string> {
+  const { python, packages } = await layerEnvironment(join(folder, name), base);
+  const files = {
+    "sleap_nn/__init__.py": "",
+    "sleap_nn/cli.py": SOURCE,
+    "sleap_nn/inference/__init__.py": "",
+    "sleap_nn/inference/predictor.py": "from sleap_nn.cli import Predictor, apply_tracking\n",
+    "sleap_nn/inference/provenance.py": "",
+    "sleap_nn/inference/run.py": "from sleap_nn.cli import save_predictions\n",
+    "sleap_nn/tracking/__init__.py": "",
+    "sleap_nn/tracking/tracker.py": "from sleap_nn.cli import Tracker\n",
+    [`sleap_nn-${version}.dist-info/METADATA`]: "",
+    // These hide the real packages, whose import takes many seconds.
+    ...Object.fromEntries(
+      ["torch", "lightning", "pytorch_lightning", "wandb"].map((name) => [`${name}.py`, ""]),
+    ),
+  };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
+    await Deno.writeTextFile(join(packages, name), text);
+  }
+  return await writeSleapNnProgram(python);
+}
+
+/** Creates the environment `venv`, whose own packages hide those of the Python `base`. */
+export async function layerEnvironment(
+  venv: string,
+  base: string,
+): Promise<Record<"python" | "packages" | "basePackages", string>> {
+  const python = join(venv, "bin", "python");
+  await pythonOutput(base, "-m", "venv", "--without-pip", venv);
+  const packagesOf = async (one: string) =>
+    (await pythonOutput(one, "-c", "import site; print(site.getsitepackages()[0])")).trim();
+  const [packages, basePackages] = [await packagesOf(python), await packagesOf(base)];
+  await Deno.writeTextFile(join(packages, "base.pth"), basePackages);
+  return { python, packages, basePackages };
+}
+
+/** Writes the `sleap-nn` command of an environment, and returns its path. */
+export async function writeSleapNnProgram(python: string): Promise<string> {
+  const program = join(dirname(python), "sleap-nn");
+  await Deno.writeTextFile(program, `#!${python}\nfrom sleap_nn.cli import cli\ncli()\n`, {
+    mode: 0o755,
+  });
+  return program;
+}
+
+/** Makes the stand-in `program` track at that rate. */
+export function paceTracking(program: string, framesPerSecond: number): Promise<void> {
+  const path = join(dirname(dirname(program)), "tracking_rate");
+  return Deno.writeTextFile(path, String(framesPerSecond));
+}
+
+/** Makes the tracker of the stand-in `program` die unless its worker has reserved memory for it. */
+export function starveTracking(program: string): Promise<void> {
+  return Deno.writeTextFile(join(dirname(dirname(program)), "hungry"), "");
+}
+
+/** Pauses the stand-in `program`, or only one `step` of it, until the result is disposed of. */
+export function holdPaced(program: string, step?: "tracking"): Disposable {
+  const held = join(dirname(dirname(program)), step === undefined ? "held" : `held_${step}`);
+  Deno.writeTextFileSync(held, "");
+  return { [Symbol.dispose]: () => Deno.removeSync(held) };
+}
+
+/** Writes a model that predicts at `framesPerSecond`, and returns its folder. */
+export async function pacedModel(folder: string, framesPerSecond: number): Promise<string> {
+  const model = join(folder, "paced-model");
+  await Deno.mkdir(model);
+  await Deno.writeTextFile(join(model, "best.ckpt"), String(framesPerSecond));
+  const config = configFor("bottomup", { epochs: 1, steps: 1 });
+  await Deno.writeTextFile(join(model, "training_config.yaml"), config);
+  return model;
+}

@@ -1,0 +1,41 @@
+/** Checks with the real sleap-nn that a kept model carries nothing from one video to the next. */
+
+import { equal } from "node:assert/strict";
+import { join } from "node:path";
+import { ALLOWED_PATHS } from "../../../../lib/sleap/runner/tracking_option.ts";
+import { lacks } from "../../../requirements.ts";
+import { PYTHON_SOURCES } from "../../../support/python_sources.ts";
+import { sized } from "../../../support/test_size.ts";
+import { PIPELINES, SleapNnLab } from "../harness/sleap_nn_lab.ts";
+
+const PROGRAM = join(import.meta.dirname ?? ".", "kept_model.py");
+const DECLARED = [...ALLOWED_PATHS].flatMap(([name, paths]) =>
+  paths.includes("kept_model") ? name : []
+);
+const TESTED = [
+  PIPELINES["top-down"],
+  PIPELINES["bottom-up"],
+  PIPELINES["single-instance"],
+  ...sized([], [["multi_class_bottomup"]]),
+];
+
+Deno.env.set("OMP_NUM_THREADS", "1");
+
+Deno.test("sleap-nn: one load of a model gives the results of one process per video", {
+  ignore: Deno.build.os !== "linux" || lacks("sleap-nn"),
+}, async () => {
+  await using lab = await SleapNnLab.open();
+  await lab.videos(2, 20);
+  const pipelines: string[] = [];
+  for (const heads of TESTED) {
+    const models: string[] = [];
+    for (const head of heads) models.push(await lab.model(head));
+    pipelines.push(models.join(","));
+  }
+  const { code, stderr } = await new Deno.Command(lab.python, {
+    args: ["-B", PROGRAM, DECLARED.join(","), lab.path("videos"), ...pipelines],
+    cwd: lab.path(),
+    env: PYTHON_SOURCES,
+  }).output();
+  equal(code, 0, new TextDecoder().decode(stderr));
+});

@@ -1,0 +1,133 @@
+/** Plants faults in the shortcuts of a worker with the real sleap-nn, whose self-test must find them. */
+
+import { deepEqual, match, ok } from "node:assert/strict";
+import { basename, join } from "node:path";
+import type { Shortcut } from "../../../../lib/sleap/runner/shortcut.ts";
+import { lacks } from "../../../requirements.ts";
+import { LONG_HANG_MS } from "../harness/condition.ts";
+import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
+import { endsWith } from "../harness/stage.ts";
+
+const [DIFFERS, CRASHES, HANGS] = [/results differ/, /planted/, /did not finish within/];
+const CRASH = "raise RuntimeError('planted')";
+
+/** The module and the function before which a fault runs. */
+const PLACES = {
+  // Any earlier, and the fork would not yet have the task's streams for its error.
+  warm_fork: ["warm_fork", "set_variables"],
+  kept_model: ["kept_model", "KeptModel._load"],
+  fast_feeding: ["fast_feeding", "Pipeline._prepare"],
+  streamed_saving: ["streamed_saving", "FrameTables.add"],
+  parallel_tracking: ["spool_tracker", "unpack_frames"],
+} satisfies Partial<Record<Shortcut, [string, string]>>;
+
+type Fault = readonly [shortcut: keyof typeof PLACES, what: string, code: string, reason: RegExp];
+const ON_REUSE = "for _, network, _ in args[0]._networks.values():";
+const FAULTS: readonly Fault[] = [
+  ["warm_fork", "wrong arithmetic", "torch.nn.ReLU.forward = lambda _, x: x.abs()", DIFFERS],
+  ["warm_fork", "a crash", CRASH, CRASHES],
+  [
+    "kept_model",
+    "changed weights",
+    `${ON_REUSE} next(network.parameters()).data *= 1.0001`,
+    DIFFERS,
+  ],
+  ["kept_model", "a crash", `${ON_REUSE} ${CRASH}`, CRASHES],
+  ["fast_feeding", "a neighbouring frame", "args[1].images[-1] = args[1].images[-2]", DIFFERS],
+  ["fast_feeding", "a crash", CRASH, CRASHES],
+  ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
+  ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
+  ["streamed_saving", "a crash", CRASH, CRASHES],
+  ["parallel_tracking", "a lost frame", "args[0].pop()", DIFFERS],
+  ["parallel_tracking", "a crash", CRASH, CRASHES],
+];
+
+function siteCustomize(faults: readonly Fault[]): string {
+  const sources = faults.map(([shortcut, , code]) => [
+    `sleap_rtc_worker.${PLACES[shortcut][0]}`,
+    `
+def faulty(*args, sound=${PLACES[shortcut][1]}, **options):
+    import time, torch
+    ${code}
+    return sound(*args, **options)
+${PLACES[shortcut][1]} = faulty`,
+  ]);
+  return `from importlib.machinery import SourceFileLoader
+def load(loader, module, plain=SourceFileLoader.exec_module):
+    plain(loader, module)
+    exec(${JSON.stringify(Object.fromEntries(sources))}.get(module.__name__, ""), vars(module))
+SourceFileLoader.exec_module = load`;
+}
+
+function trackingIf(isTracked: boolean): string[] {
+  return isTracked ? ["--tracking"] : [];
+}
+
+// More threads are slower on shared cores.
+Deno.env.set("OMP_NUM_THREADS", "1");
+
+Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's results", {
+  ignore: lacks("sleap-nn", "sleap-io", "bwrap", "user namespaces"),
+}, async (test) => {
+  await using room = await SleapNnLab.open();
+  const [videos] = await Promise.all([
+    room.videos(2, 1_000),
+    room.trainDirectly("single_instance", room.path(), { epochs: 1, steps: 20 }),
+  ]);
+  const model = room.path("single_instance");
+  const resultOf = (video: string, folder: string) =>
+    join(folder, `${basename(video, ".mp4")}.predictions.slp`);
+  const read = (folder: string) => room.predictions(...videos.map((one) => resultOf(one, folder)));
+  const expected = new Map<boolean, unknown>();
+  for (const isTracked of [false, true]) {
+    await Promise.all(videos.map((video) =>
+      room.direct(
+        ...["predict", "--data_path", video, "--model_paths", model, ...trackingIf(isTracked)],
+        ...["-o", resultOf(video, room.path()), "--batch_size", "50", "--peak_threshold", "0"],
+      )
+    ));
+    const predicted = await read(room.path());
+    ok(predicted.flat().every(({ instances }) => instances.length > 0));
+    expected.set(isTracked, predicted);
+  }
+
+  /** Runs jobs on a worker with these faults. Returns its log's entries about them, and `doctor`'s. */
+  async function runWith(faults: readonly Fault[], variables = {}): Promise<string[]> {
+    const site = await Deno.makeTempDir({ dir: room.path() });
+    await Deno.writeTextFile(join(site, "sitecustomize.py"), siteCustomize(faults));
+    const worker = room.lab.start(
+      ["worker", "--json", "--gpu-memory=0", "--drain-timeout=0", "--sleap-nn", room.sleapNn],
+      { PYTHONPATH: site, OMP_NUM_THREADS: "1", SLEAP_RTC_STANDBY: "on", ...variables },
+    );
+    try {
+      await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
+      match(worker.text.stderr, /passed its self-test/);
+      const doctor = await endsWith(room.lab.start(["doctor", "--json"]), 0);
+      // Only a tracked job reaches a fault of the tracker, and only an untracked one that of saving.
+      for (const isTracked of new Set(faults.map(([name]) => name === "parallel_tracking"))) {
+        const output = `${site}-${isTracked}`;
+        await room.remote(
+          ...["track", ...videos, "--model", model, ...trackingIf(isTracked)],
+          ...["--batch-size", "50", "--peak-threshold", "0", "--output", output],
+        );
+        deepEqual(await read(output), expected.get(isTracked));
+      }
+      return (worker.text.stderr + doctor.stdout).match(/(?<=he shortcut ).*/g) ?? [];
+    } finally {
+      await worker.end();
+    }
+  }
+
+  for (const fault of FAULTS) {
+    const [shortcut, what, , reason] = fault;
+    await test.step(`${shortcut}: ${what}`, async () => {
+      const reports = await runWith([fault]);
+      deepEqual(reports.map((report) => report.split(" ")[0]), [shortcut, shortcut]);
+      for (const report of reports) match(report, reason);
+    });
+  }
+  await test.step("the setting turns all off", async () => {
+    const crashes = FAULTS.filter(([, , , reason]) => reason === CRASHES);
+    deepEqual(await runWith(crashes, { SLEAP_RTC_SHORTCUTS: "false" }), []);
+  });
+});

@@ -1,0 +1,86 @@
+/** Checks with a real sleap-nn, in the default sandbox, which weights a training loads and keeps. */
+
+import { deepEqual, equal, ok } from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { createServer } from "node:net";
+import { basename, join } from "node:path";
+import { z } from "zod";
+import { lacks } from "../../../requirements.ts";
+import { LONG_HANG_MS } from "../harness/condition.ts";
+import { configFor } from "../harness/models.ts";
+import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
+
+Deno.env.set("OMP_NUM_THREADS", "1");
+
+const PRINT_EPOCHS = "import sys, torch; " +
+  "print([torch.load(path, weights_only=False)['epoch'] for path in sys.argv[1:]])";
+const CONVNEXT = `data_config: { preprocessing: { ensure_rgb: true } }
+model_config:
+  backbone_config: { convnext: { pre_trained_weights: ConvNeXt_Tiny_Weights, output_stride: 4 } }
+  head_configs: { single_instance: { confmaps: { sigma: 2.5, output_stride: 4 } } }
+trainer_config: { min_train_steps_per_epoch: 1, train_steps_per_epoch: 1, max_epochs: 1 }
+`;
+
+Deno.test("sleap-nn: best.ckpt is the best of several kept checkpoints", {
+  ignore: lacks("sleap-nn"),
+}, async () => {
+  await using lab = await SleapNnLab.open();
+  await lab.addWorkers("gpu");
+  const { config, labels } = await lab.training("single_instance");
+  const text = configFor("single_instance", { epochs: 3, steps: 10 });
+  await Deno.writeTextFile(config, `${text}  seed: 1\n  model_ckpt: { save_top_k: 3 }\n`);
+  await lab.remote("train", labels, "--config", config, "--output", "out", "--run-name", "kept");
+  const [log = ""] = readdirSync(lab.path("out"), { recursive: true, encoding: "utf8" })
+    .filter((path) => basename(path) === "training_log.csv");
+  const [header = [], ...rows] = (await Deno.readTextFile(lab.path("out", log))).trim().split("\n")
+    .map((line) => line.split(","));
+  const column = header.findIndex((name) => /^val[/_]loss$/.test(name));
+  const losses = rows.slice(-3).map((row) => Number(row[column]));
+  const bestEpoch = losses.indexOf(Math.min(...losses));
+  ok(bestEpoch > 0, `Lightning itself names the first epoch best.ckpt: ${losses}`);
+  const files = ["best", "best-v1", "best-v2"].map((name) =>
+    join("out", log, "..", `${name}.ckpt`)
+  );
+  const epochs = z.array(z.int()).parse(
+    JSON.parse(await lab.runPython("-c", PRINT_EPOCHS, ...files)),
+  );
+  equal(epochs[0], bestEpoch);
+  deepEqual(epochs.toSorted(), [0, 1, 2]);
+});
+
+Deno.test("sleap-nn: the error names missing pretrained weights, and a folder that works", {
+  ignore: lacks("sleap-nn"),
+}, async () => {
+  await using lab = await SleapNnLab.open();
+  // A proxy that hangs up keeps the worker off the internet.
+  await using proxy = createServer((socket) => socket.destroy());
+  await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+  const { port } = z.object({ port: z.int() }).parse(proxy.address());
+  const worker = lab.lab.start(
+    ["worker", "--json", "--gpu-memory=0", "--drain-timeout=0", "--untried"]
+      .concat("--runner", "sleap-nn", "--sleap-nn", lab.sleapNn),
+    { HOME: lab.path("home"), https_proxy: `http://127.0.0.1:${port}`, OMP_NUM_THREADS: "1" },
+  );
+  await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
+  await Deno.writeTextFile(lab.path("convnext.yaml"), CONVNEXT);
+  const run = async (...args: string[]) => {
+    const program = lab.lab.start(args);
+    const { success } = await program.exited(LONG_HANG_MS);
+    return { success, lastLine: program.text.stderr.trim().split("\n").at(-1) ?? "" };
+  };
+  const train = ["train", "one.pkg.slp", "--config", "convnext.yaml"];
+  const { lastLine } = await run(...train);
+  const [, name = "", folder = ""] =
+    /https:\S+\/(convnext_tiny-\w+\.pth) .* put it in (\S+) on the worker/.exec(lastLine) ?? [];
+  equal(folder, lab.path("home", ".cache", "torch", "hub", "checkpoints"), lastLine);
+
+  // sleap-nn accepts weights for any subset of the layers.
+  await Deno.mkdir(folder, { recursive: true });
+  await lab.runPython("-c", "import sys, torch; torch.save({}, sys.argv[1])", join(folder, name));
+  const trained = await run(...train);
+  ok(trained.success, trained.lastLine);
+
+  await Deno.remove(join(folder, name));
+  const tracked = await run("track", "animals.mp4", "--model", "latest");
+  ok(tracked.lastLine.includes(name) && tracked.lastLine.includes(folder), tracked.lastLine);
+});
