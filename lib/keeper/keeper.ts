@@ -3,23 +3,20 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId, PeerId } from "../base/id.ts";
-import { RefusedByWorkers } from "../remote/run/refusal.ts";
-import { TaskRefused } from "../remote/room/worker_client.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
+import { TaskRefused } from "../remote/room/worker_client.ts";
+import { RefusedByWorkers } from "../remote/run/refusal.ts";
 import { claimedChange } from "./core/claim_reading.ts";
 import { isRecoverable } from "./core/deferred_flush.ts";
+import { LAPTOP_ROLE } from "./core/keeper_role.ts";
 import { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import type { SeenWorker } from "./core/presence.ts";
-import {
-  type Outcome,
-  type SchedulerEffect,
-  type SchedulerInput,
-  TaskScheduler,
-} from "./core/scheduler.ts";
+import { TaskScheduler } from "./core/scheduler.ts";
+import type { Outcome, SchedulerEffect, SchedulerInput } from "./core/scheduler_step.ts";
 import type { Task } from "./core/task_record.ts";
 import { UnreachableInput } from "./input_check.ts";
 import { type OperationParts, RunningOperation } from "./operations.ts";
@@ -59,7 +56,7 @@ export class Keeper {
     this.#parts = parts;
     const { self, store, results } = parts;
     this.scheduler = new TaskScheduler(
-      self,
+      self ? { name: "worker", self } : LAPTOP_ROLE,
       results && { copyState: (id, run) => results.copyState(store.runId(id, run), run.end) },
     );
   }

@@ -10,12 +10,6 @@ import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { SECOND_MS } from "../base/time.ts";
-import type { SubmissionEvent } from "../remote/run/event.ts";
-import type { QueuedRun } from "../remote/run/queue_place.ts";
-import { RefusedByWorkers } from "../remote/run/refusal.ts";
-import { keepTrainer } from "../remote/run/trainer_preference.ts";
-import type { SentInputs } from "../remote/run/worker_session.ts";
-import { type ProvenJob, TaskRefused, type WorkerClient } from "../remote/room/worker_client.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { UNKEPT } from "../protocol/compat/sentences.ts";
@@ -33,6 +27,12 @@ import {
 import type { JobEvent } from "../protocol/link/job_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
+import { type ProvenJob, TaskRefused, type WorkerClient } from "../remote/room/worker_client.ts";
+import type { SubmissionEvent } from "../remote/run/event.ts";
+import type { QueuedRun } from "../remote/run/queue_place.ts";
+import { RefusedByWorkers } from "../remote/run/refusal.ts";
+import { keepTrainer } from "../remote/run/trainer_preference.ts";
+import type { SentInputs } from "../remote/run/worker_session.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isResuming } from "../sleap/runner/trainer_choice.ts";
@@ -41,11 +41,13 @@ import { mirrorCheckpoints } from "./checkpoint_mirror.ts";
 import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { awaitsResend } from "./core/eviction_choice.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
+import { DELETED_INPUTS } from "./core/input_state.ts";
 import type { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
 import { hasFiles } from "./core/run_copies.ts";
-import { DELETED_INPUTS, type SchedulerInput, type TaskScheduler } from "./core/scheduler.ts";
+import type { TaskScheduler } from "./core/scheduler.ts";
+import type { SchedulerInput } from "./core/scheduler_step.ts";
 import {
   currentTrouble,
   newestRun,

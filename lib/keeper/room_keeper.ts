@@ -15,10 +15,10 @@ import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
-import { Claims } from "../os/resource_locks.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { pause } from "../os/pause.ts";
+import { Claims } from "../os/resource_locks.ts";
 import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -32,10 +32,11 @@ import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { Departure } from "./core/handover.ts";
+import { DELETED_INPUTS } from "./core/input_state.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
 import { workersWith } from "./core/run_copies.ts";
-import { DELETED_INPUTS, type TaskScheduler } from "./core/scheduler.ts";
+import type { TaskScheduler } from "./core/scheduler.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,

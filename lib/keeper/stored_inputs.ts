@@ -1,8 +1,8 @@
 /** Shares a worker's disk quota between the inputs that it stores and the runs that need the space. */
 
 import type { JobId, PeerId } from "../base/id.ts";
-import type { Claims } from "../os/resource_locks.ts";
 import { infoIfPresent } from "../os/folder_content.ts";
+import type { Claims } from "../os/resource_locks.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
@@ -13,6 +13,7 @@ import {
   isReadyDependent,
   type StoredFiles,
 } from "./core/eviction_choice.ts";
+import { isEvictedTask } from "./core/task_decision.ts";
 import { isFinished, keepersOf, type Task, taskState } from "./core/task_record.ts";
 import type { Keeper } from "./keeper.ts";
 import type { TaskStore } from "./task_store.ts";
@@ -52,7 +53,7 @@ export class StoredInputs {
   async pathFor(runId: JobId, entry: FileEntry): Promise<string | undefined> {
     const { store, keeper: { scheduler } } = this.#parts;
     const own = scheduler.get(jobOfRunId(runId));
-    const sources = own?.isEvicted && own.info.part
+    const sources = own?.info.part && isEvictedTask(own)
       ? this.#held.filter(({ info }) => parentJobId(info.id) === parentJobId(runId))
       : own?.hasInputs
       ? [own]
@@ -105,7 +106,7 @@ export class StoredInputs {
     const { store: { quota }, keeper: { scheduler } } = this.#parts;
     if (!quota.wasLimited || this.#held.every((task) => isFinished(taskState(task)))) return;
     const isWaiting = [...scheduler.tasks].some((task) =>
-      task.isEvicted && taskState(task) === "queued"
+      isEvictedTask(task) && taskState(task) === "queued"
     );
     if (isWaiting) quota.renewLimit();
   }

@@ -17,7 +17,8 @@ import {
 import { type JobAccess, jobAccess, type JobParty } from "../protocol/member/job_access.ts";
 import type { PassHolder } from "../protocol/member/removal.ts";
 import { haveOneKey } from "../protocol/name/identity.ts";
-import type { SchedulerInput, TaskScheduler } from "./core/scheduler.ts";
+import type { TaskScheduler } from "./core/scheduler.ts";
+import type { SchedulerInput } from "./core/scheduler_step.ts";
 import { isSettledTask } from "./core/settled_job.ts";
 import { isClosedTask, type Task } from "./core/task_record.ts";
 import type { TaskStore } from "./task_store.ts";

@@ -6,40 +6,142 @@
  * starts nothing after the job's deadline. Workers remember an ending for longer than that.
  */
 
-import type { PeerId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, SECOND_MS } from "../../base/time.ts";
+import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { TaskRecord } from "../../protocol/job/task.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import { DELETED_INPUTS, type InputLoss } from "./input_state.ts";
+import { isTemporary } from "./keeper_choice.ts";
+import { emptiedHolder, KeeperPolicy } from "./keeper_policy.ts";
 import { isAbandoned, nextStep } from "./next_step.ts";
+import { PASSED_OVER_MS } from "./offer_refusals.ts";
 import type { TaskOperation } from "./operation_queue.ts";
+import { mirrorPublication } from "./publication_decision.ts";
+import type { SchedulerInputOf } from "./scheduler_step.ts";
 import { stallReason } from "./stalled_job.ts";
 import {
   type DecisionContext,
-  type InputLoss,
   isHeld,
   isOpenTask,
+  TaskDecider,
   type TaskDecision,
-  TaskPolicy,
 } from "./task_decision.ts";
-import { awaitsEnding, isFinished, type Task } from "./task_record.ts";
-
-/** What a laptop's decision depends on besides the task. */
-export interface LaptopContext extends DecisionContext {
-  readonly self: undefined;
-  readonly wallMs: number;
-}
+import {
+  awaitsEnding,
+  isClosedTask,
+  isFinished,
+  type Task,
+  TEMPORARY_RANK,
+} from "./task_record.ts";
+import type { TaskEntry } from "./task_table.ts";
 
 /** The time for a new run to appear in a laptop's view, which is polled. */
 const LISTING_MS = 5 * SECOND_MS;
+/** How long a worker is skipped that has refused a task which the laptop cannot start meanwhile. */
+const PASSED_OVER_BLOCKED_MS = 30 * SECOND_MS;
+const EXPIRED = "Its workers no longer have it. It may have been downloaded or cancelled elsewhere";
 
 /**
  * Whether the laptop still has to contact workers about a task. This includes a closed task until
  * every holder knows that it is closed, because workers cannot connect to a laptop to ask.
  */
-export function isOpenOnLaptop(task: Task, isAwaited: boolean): boolean {
+function isOpenOnLaptop(task: Task, isAwaited: boolean): boolean {
   return isOpenTask(task, isAwaited) || task.record.holders.some(awaitsEnding);
 }
 
-export class LaptopPolicy extends TaskPolicy<LaptopContext> {
+export class LaptopPolicy extends KeeperPolicy {
+  /** The first keeper finds the second. */
+  override readonly keepersWanted = 1;
+
+  /** It mirrors a publication's record only while a task needs it. */
+  override isOpen(task: Task): boolean {
+    const isAwaited = this.parts.tasks.isAwaited(task.info.id);
+    return isPublicationId(task.info.id) ? isAwaited : isOpenOnLaptop(task, isAwaited);
+  }
+
+  override decide(entry: TaskEntry, context: DecisionContext): TaskDecision {
+    return isPublicationId(entry.info.id)
+      ? mirrorPublication(entry, context)
+      : new LaptopDecider(entry, context).decide();
+  }
+
+  override canResubmit(task: Task): boolean {
+    const { tasks, room, step } = this.parts;
+    return tasks.entries.get(task.info.id)?.hasInputs === true &&
+      step.wallMs < room.deadlineMs(task);
+  }
+
+  override passOverMs({ info }: Task): number {
+    return info.after.length > 0 ? PASSED_OVER_BLOCKED_MS : PASSED_OVER_MS;
+  }
+
+  /** A task that this computer has begun to start keeps its place in the queue. */
+  override mayRetryOffer(id: JobId): boolean {
+    return !this.parts.operations.hasBegun(id);
+  }
+
+  /** The holder of an old task may have lost it, which only the answer to a whole query reveals. */
+  override arriving({ hasInputs, isNew }: SchedulerInputOf<"task">): void {
+    if (hasInputs && !isNew) this.parts.queries.repeatSoon();
+  }
+
+  override checkDeadlines(): void {
+    this.parts.tasks.touch(this.parts.tasks.open);
+  }
+
+  /**
+   * The submitter tells the workers that it can no longer restart the task, so they may forget it sooner
+   * (invariant 5). If a late report reopens the task, the inputs count as lost, or it would wait forever.
+   */
+  override release(entry: TaskEntry): void {
+    if (!isHeld(entry)) return this.deleteFiles(entry, { name: "absent" });
+    this.deleteFiles(entry, { name: "lost", reason: DELETED_INPUTS, at: this.parts.step.now });
+    this.parts.tasks.merge(entry, { is_acknowledged: true });
+  }
+
+  /** Workers ignore what a laptop says about a publication, so they would never correct its mistake. */
+  override taskDenied(entry: TaskEntry, worker: PeerId): void {
+    if (!isPublicationId(entry.info.id)) super.taskDenied(entry, worker);
+  }
+
+  /** A loss makes the task wait for another run, so it counts only if somebody would start one. */
+  protected override believesLoss(task: Task, worker: PeerId): boolean {
+    // A laptop cannot start a task with dependencies, and a worker of an earlier release would not.
+    const isRepeatable = task.info.after.length === 0 ||
+      this.parts.presence.workers.some(({ metadata }) => isCapable(metadata, "copy_checks"));
+    return isRepeatable && !this.mayBeForgotten(task, worker);
+  }
+
+  /**
+   * Gives up a task whose ending this laptop may have missed.
+   *
+   * Suppose the owner downloads a result on another computer, and opens this laptop two weeks later. A
+   * worker of an earlier release has forgotten the task by then, and answers exactly as a wiped one would.
+   * Sending the inputs again would repeat a finished or cancelled job (invariant 5). So the laptop deletes
+   * them, and fails the task unless another worker still has them.
+   */
+  protected override afterDenial(entry: TaskEntry, worker: PeerId): void {
+    const { presence, tasks } = this.parts;
+    const seen = presence.get(worker);
+    if (entry.isHeardOf || isClosedTask(entry) || !this.mayBeForgotten(entry, worker)) return;
+    // A temporary worker usually starts with an empty folder.
+    if (seen === undefined || isTemporary(seen)) return;
+    this.release(entry);
+    // The temporary workers of that time have left, and will never say so themselves.
+    const departed = entry.record.holders.filter(({ worker, rank, has }) =>
+      has !== "nothing" && rank >= TEMPORARY_RANK && !presence.isAlive(worker)
+    );
+    tasks.merge(entry, { holders: departed.map(emptiedHolder) });
+    const isKept = entry.record.holders.some(({ has }) => has === "inputs");
+    if (!isKept) tasks.merge(entry, { failure: EXPIRED });
+  }
+}
+
+class LaptopDecider extends TaskDecider<DecisionContext> {
+  /** It has deleted the order of a closed task, and so could not send that ahead. */
+  protected override readonly trustsFormerHolders = true;
+
   override decide(): TaskDecision {
     const { presence, isAwaited } = this.context;
     const isReleased = (this.isClosed || this.state === "failed") && !this.#isUnreportedFailure();

@@ -11,7 +11,7 @@
  */
 
 import type { PeerId } from "../../base/id.ts";
-import { earliest, FAR_FUTURE, FAR_PAST, type Instant } from "../../base/time.ts";
+import { earliest, FAR_FUTURE, type Instant } from "../../base/time.ts";
 import { HOLDERS_MAX, type TaskInfo } from "../../protocol/job/task.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import { Handover, type HandoverState } from "./handover.ts";
@@ -29,8 +29,8 @@ const RECORD_HOLDERS_MAX = HOLDERS_MAX / 2;
 
 /** Returns what a worker should do about a publication. */
 export function decidePublication(task: KeptTask, context: WorkerContext): TaskDecision {
-  const { self, presence, now, departure } = context;
-  const { info, record, hasInputs, passedOver } = task;
+  const { self, presence, refusals, now, departure } = context;
+  const { info, record, hasInputs } = task;
   const isReleased = isClosedTask(task);
   let wakeAt: Instant = FAR_FUTURE;
   const isPast = (at: Instant) => {
@@ -48,7 +48,7 @@ export function decidePublication(task: KeptTask, context: WorkerContext): TaskD
   if (!presence.isWatching) {
     return { operations: [], isReleased, peers: [], wakeAt, handover: stateOf([]) };
   }
-  const isPassedOver = (worker: PeerId) => !isPast(passedOver.get(worker) ?? FAR_PAST);
+  const isPassedOver = (worker: PeerId) => !isPast(refusals.passedOverUntil(task, worker));
   // A worker that has returned with an earlier release neither serves the model nor copies it.
   const isPresent = (worker: PeerId) => worker === self || presence.keepsModels(worker);
   const keepers = keepersOf(task).filter((worker) =>

@@ -4,13 +4,16 @@
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
-import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant } from "../../base/time.ts";
+import { addMs, earliest, FAR_FUTURE, type Instant } from "../../base/time.ts";
 import { isPresumedEnd, OFFLINE } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { Run, TaskRecord, TaskState } from "../../protocol/job/task.ts";
 import type { HandoverState } from "./handover.ts";
+import { inputAbsence, type InputLoss, type InputState } from "./input_state.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
+import { isOwnId, type KeeperRole } from "./keeper_role.ts";
 import type { RoomFacts } from "./next_step.ts";
+import type { OfferRefusals } from "./offer_refusals.ts";
 import type { TaskOperation } from "./operation_queue.ts";
 import type { RoomPresence } from "./presence.ts";
 import { workersWith } from "./run_copies.ts";
@@ -19,7 +22,6 @@ import {
   isClosedTask,
   keepersOf,
   mayRunAgain,
-  needsDependencies,
   newestRun,
   runChange,
   type Task,
@@ -28,25 +30,15 @@ import {
 } from "./task_record.ts";
 import { areResultsGone, declinesCopy, lacksModel, resultsToKeep } from "./task_results.ts";
 
-/** Why and when a keeper found that its copy of a task's inputs is unusable. */
-export interface InputLoss {
-  readonly reason: string;
-  readonly at: Instant;
-}
-
 /** A task as one keeper has it. */
 export interface KeptTask extends Task {
-  /** Whether this keeper could start a run. */
+  readonly inputs: InputState;
+  /** Whether the inputs are `stored`, so that this keeper could start a run. */
   readonly hasInputs: boolean;
-  readonly inputLoss: InputLoss | undefined;
-  /** Set if this worker has evicted the inputs. Unlike their loss, that never fails the task. */
-  readonly isEvicted?: boolean;
   /** Whether it was submitted by this process, and no other keeper can know more about it. */
   readonly isNew: boolean;
   /** Whether this keeper has been off or cut off since it got the task. */
   readonly wasAway: boolean;
-  /** Workers that did not take a copy, and until when they are not asked again. */
-  readonly passedOver: ReadonlyMap<PeerId, Instant>;
   /** When this keeper first heard of the newest run. */
   readonly runSeenAt: Instant;
   /**
@@ -58,11 +50,12 @@ export interface KeptTask extends Task {
 
 /** What a decision depends on besides the task. */
 export interface DecisionContext {
-  /** This worker; undefined on a laptop. */
-  readonly self: PeerId | undefined;
+  readonly role: KeeperRole;
   readonly presence: RoomPresence;
   readonly room: RoomFacts;
+  readonly refusals: Pick<OfferRefusals, "passedOverUntil">;
   readonly now: Instant;
+  readonly wallMs: number;
   /** The tasks in `after`, as far as this keeper has them. */
   readonly dependencies: readonly (KeptTask | undefined)[];
   /** Whether a task that may still run needs this one's results. */
@@ -102,8 +95,13 @@ const OUTDATED = "It was made from other results than those that were downloaded
   "and may not run again. Submit it again with the downloaded files.";
 
 /** Returns whether this keeper has or has had the task's inputs. A laptop that has not only looks on. */
-export function isHeld({ hasInputs, inputLoss, isEvicted }: KeptTask): boolean {
-  return hasInputs || inputLoss !== undefined || isEvicted === true;
+export function isHeld({ inputs }: KeptTask): boolean {
+  return inputAbsence(inputs)?.name !== "absent";
+}
+
+/** Returns whether this worker has evicted the task's inputs, and has not got them back. */
+export function isEvictedTask({ inputs }: KeptTask): boolean {
+  return inputAbsence(inputs)?.name === "evicted";
 }
 
 /** Returns whether a task may still run, is awaited, or has a run that must be ended. */
@@ -111,8 +109,8 @@ export function isOpenTask(task: Task, isAwaited: boolean): boolean {
   return !isClosedTask(task) || isAwaited || !task.record.runs.every(hasRunEnded);
 }
 
-/** One decision about one task. A policy extends it. */
-export abstract class TaskPolicy<Context extends DecisionContext> {
+/** Makes one decision about one task. Each policy extends it. */
+export abstract class TaskDecider<Context extends DecisionContext> {
   protected readonly task: KeptTask;
   protected readonly context: Context;
   protected readonly state: TaskState;
@@ -122,6 +120,8 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
   /** Whether its owner or another task still wants something from it. */
   protected readonly isActive: boolean;
   protected wakeAt: Instant = FAR_FUTURE;
+  /** Whether a closed dependency counts as known to a former holder that has not said otherwise. */
+  protected abstract readonly trustsFormerHolders: boolean;
 
   constructor(task: KeptTask, context: Context) {
     this.task = task;
@@ -148,9 +148,9 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** The other online workers that keep tasks. */
   protected get otherKeepers(): PeerId[] {
-    const { self, presence } = this.context;
+    const { role, presence } = this.context;
     return presence.workers.map(({ peer_id }) => peer_id)
-      .filter((worker) => worker !== self && presence.keepsTasks(worker));
+      .filter((worker) => !isOwnId(role, worker) && presence.keepsTasks(worker));
   }
 
   /** The newest run, if its end is still unknown and matters. */
@@ -183,12 +183,15 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /**
    * Returns whether every worker that could know more has either answered or stayed silent for long.
-   * A keeper that acted sooner could repeat a task that was finished or cancelled while it was away.
+   *
+   * A keeper that returns knows only its journal, in which the task may still wait although the backup has
+   * finished it or its owner has cancelled it. Acting at once would run it again (invariant 5). But a dead
+   * worker never answers, so waiting without a limit would let one loss stop the task (invariant 2).
    *
    * @param patienceMs How long to wait for a holder that is offline.
    */
   protected hasHeardFrom(peers: readonly PeerId[], patienceMs: number): boolean {
-    const { self, presence } = this.context;
+    const { role, presence } = this.context;
     const answers = peers.map((worker) => {
       if (presence.isSynced(worker)) return true;
       const pending = presence.pendingSync(worker);
@@ -196,7 +199,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
         this.isPast(pending.giveUpAt);
     });
     const absences = this.holders.map((worker) =>
-      worker === self || presence.isAlive(worker) || presence.wasSynced(worker) ||
+      isOwnId(role, worker) || presence.isAlive(worker) || presence.wasSynced(worker) ||
       this.isPast(presence.goneAt(worker, patienceMs))
     );
     return [...answers, ...absences].every(Boolean);
@@ -217,8 +220,9 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** Asks for a run's end and files. A pool looks in its own workers' folders first. */
   protected collect(run: Run): TaskOperation[] {
-    const { self, room } = this.context;
-    const isOwnPool = (worker: PeerId) => worker === self && room.poolOf(run.worker) === self;
+    const { role, room } = this.context;
+    const isOwnPool = (worker: PeerId) =>
+      isOwnId(role, worker) && room.poolOf(run.worker) === worker;
     const sources = workersWith(run, room.poolOf).filter((worker) => this.canReach(worker))
       .sort((one, other) => Number(isOwnPool(other)) - Number(isOwnPool(one)));
     return sources.length === 0 ? [] : [{ type: "collect", task: this.task.info.id, run, sources }];
@@ -230,9 +234,9 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     const loss = this.#presumedLoss();
     if (loss !== undefined) return loss;
     // A live run needs no inputs, so their loss matters only when another run is due.
-    const { hasInputs, inputLoss } = this.task;
-    const lacksInputs = !hasInputs && inputLoss && this.state !== "succeeded" && this.needsRun;
-    const failure = (lacksInputs ? this.inputFailure(inputLoss) : undefined) ??
+    const absence = inputAbsence(this.task.inputs);
+    const lacksInputs = absence?.name === "lost" && this.state !== "succeeded" && this.needsRun;
+    const failure = (lacksInputs ? this.inputFailure(absence) : undefined) ??
       (this.state === "queued" ? this.#dependencyFailure() ?? this.#outdatedFailure() : undefined);
     return failure === undefined ? undefined : { failure };
   }
@@ -242,14 +246,14 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
    * of its dependencies are, so it goes to a worker that holds them, or else they are sent ahead.
    */
   protected offer({ keepers, needed, mayStay, isEnding }: OfferTerms): TaskOperation[] {
-    const { self, presence } = this.context;
+    const { role, presence } = this.context;
     const { info } = this.task;
     // Only the first run is bound to the worker that its owner has named.
     const terms = this.newest ? { ...info, needs: { ...info.needs, worker: null } } : info;
     const choose = (isSuitable: (worker: PeerId) => boolean) =>
       chooseKeeper(presence.workers, {
         info: terms,
-        self,
+        self: role.name === "worker" ? role.self : undefined,
         keepers,
         isEnding,
         isExcluded: (worker) =>
@@ -274,8 +278,8 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** Returns whether a worker has been offline for longer than the task's owner wants to wait. */
   protected isGone(worker: PeerId): boolean {
-    const { self, presence } = this.context;
-    return worker !== self && this.isPast(presence.goneAt(worker, this.task.info.grace_ms));
+    const { role, presence } = this.context;
+    return !isOwnId(role, worker) && this.isPast(presence.goneAt(worker, this.task.info.grace_ms));
   }
 
   /** Every look at the time goes through here, so that the decision is renewed when it changes. */
@@ -319,7 +323,7 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     if (dependency === undefined) {
       const { hasInputs, isNew } = this.task;
       const isAlone = () =>
-        this.holders.every((worker) => worker === this.context.self || this.isGone(worker));
+        this.holders.every((worker) => isOwnId(this.context.role, worker) || this.isGone(worker));
       return hasInputs && !isNew && isAlone() ? missing : undefined;
     }
     if (isPublicationId(id)) {
@@ -342,17 +346,14 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
 
   /** Returns whether a worker has a dependency or will fetch it, so that a dependent task may go there. */
   #holds(worker: PeerId, dependency: KeptTask): boolean {
-    const { self, presence } = this.context;
+    const { presence } = this.context;
     const { info, record: { holders }, knownBy } = dependency;
     if (info.model !== undefined) {
       return presence.keepsModels(worker) && !lacksModel(dependency, worker);
     }
-    // If in doubt, a worker sends a closed task ahead of one that may still need its results. A laptop
-    // cannot, because it has deleted the order.
-    const isTrusted = self === undefined || !needsDependencies(this.task);
     const intact = holders.filter((one) =>
       one.has !== "nothing" ||
-      (isClosedTask(dependency) && (knownBy?.get(one.worker) ?? isTrusted))
+      (isClosedTask(dependency) && (knownBy?.get(one.worker) ?? this.trustsFormerHolders))
     );
     // If nobody can supply the dependency any more, a former holder gets the task, and fails it.
     const candidates = intact.length === 0 && !dependency.hasInputs ? holders : intact;
@@ -364,8 +365,8 @@ export abstract class TaskPolicy<Context extends DecisionContext> {
     return seen !== undefined && declinesCopy(this.task, seen);
   }
 
-  #isPassedOver({ passedOver }: KeptTask, worker: PeerId): boolean {
-    return !this.isPast(passedOver.get(worker) ?? FAR_PAST);
+  #isPassedOver(task: Task, worker: PeerId): boolean {
+    return !this.isPast(this.context.refusals.passedOverUntil(task, worker));
   }
 
   #isReachable(task: Task): boolean {

@@ -3,23 +3,38 @@
  * second keeper, starts the runs if it leads, and hands the task over when it leaves.
  */
 
-import type { PeerId } from "../../base/id.ts";
+import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, SECOND_MS } from "../../base/time.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
-import { HOLDERS_MAX, parentJobId } from "../../protocol/job/task.ts";
+import { type CopyState, HOLDERS_MAX, parentJobId, type Run } from "../../protocol/job/task.ts";
 import { type Departure, Handover, type HandoverState } from "./handover.ts";
+import type { InputLoss } from "./input_state.ts";
+import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
+import { KeeperPolicy, type PolicyParts } from "./keeper_policy.ts";
+import { PASSED_OVER_MS } from "./offer_refusals.ts";
 import type { TaskOperation } from "./operation_queue.ts";
-import { durableCopies, removersOf } from "./run_copies.ts";
+import { decidePublication } from "./publication_decision.ts";
+import { corrected, durableCopies, hasFiles, namesWorker, removersOf } from "./run_copies.ts";
+import type { SchedulerInputOf } from "./scheduler_step.ts";
+import { StalledJobs } from "./stalled_job.ts";
 import {
   type DecisionContext,
-  type InputLoss,
+  isEvictedTask,
   isOpenTask,
   type KeptTask,
+  TaskDecider,
   type TaskDecision,
-  TaskPolicy,
 } from "./task_decision.ts";
-import { hasRunEnded, keepersOf } from "./task_record.ts";
+import {
+  hasRunEnded,
+  isClosedTask,
+  keepersOf,
+  needsDependencies,
+  type Task,
+  TEMPORARY_RANK,
+} from "./task_record.ts";
 import { lacksModel, originRuns, resultsToKeep } from "./task_results.ts";
+import type { TaskEntry } from "./task_table.ts";
 
 /** What a worker's decision depends on besides the task. */
 export interface WorkerContext extends DecisionContext {
@@ -27,7 +42,13 @@ export interface WorkerContext extends DecisionContext {
   /** Set while this worker is leaving. */
   readonly departure: Departure | undefined;
   /** Whether this worker is leaving, and the room still needs to know how the task has ended. */
-  readonly owesEnding: boolean;
+  readonly mustPassOnEnding: boolean;
+}
+
+/** A read-only view of a worker's disk, like the `Storage` of a Raft node. */
+export interface StoredRuns {
+  /** Returns what has become of this worker's files of a finished run; `undefined` if it cannot tell. */
+  copyState(id: JobId, run: Run): CopyState | undefined;
 }
 
 /**
@@ -42,10 +63,121 @@ const COPY_AFTER_MS = 3 * SECOND_MS;
 const SETTLE_MS = 10 * SECOND_MS;
 /** The time that the owner's computer has to send lost inputs again, before the task fails. */
 export const RESEND_MS = 15 * SECOND_MS;
+/** Added to the rank of a worker that joins without the inputs, so that it ties with no keeper. */
+const BYSTANDER_RANK = 100;
 
-export class WorkerPolicy extends TaskPolicy<WorkerContext> {
+export class WorkerPolicy extends KeeperPolicy {
+  override readonly keepersWanted = KEEPERS_WANTED;
+  readonly #self: PeerId;
+  readonly #stored: StoredRuns | undefined;
+  readonly #stalled = new StalledJobs();
+
+  constructor(parts: PolicyParts, self: PeerId, stored: StoredRuns | undefined) {
+    super(parts);
+    this.#self = self;
+    this.#stored = stored;
+  }
+
+  /** A publication stays open forever, because its name must stay taken. */
+  override isOpen(task: Task): boolean {
+    const { id } = task.info;
+    return isPublicationId(id) || isOpenTask(task, this.parts.tasks.isAwaited(id));
+  }
+
+  override decide(entry: TaskEntry, shared: DecisionContext): TaskDecision {
+    const { departure, endings } = this.parts.handover;
+    const context = {
+      ...shared,
+      self: this.#self,
+      departure,
+      mustPassOnEnding: endings.has(entry),
+    };
+    return isPublicationId(entry.info.id)
+      ? decidePublication(entry, context)
+      : new WorkerDecider(entry, context).decide();
+  }
+
+  override canResubmit(): boolean {
+    return false;
+  }
+
+  override passOverMs(): number {
+    return PASSED_OVER_MS;
+  }
+
+  override mayRetryOffer(): boolean {
+    return true;
+  }
+
+  /**
+   * An earlier offer whose answer was lost may have left a new task with another worker too. Neither
+   * record would name the other holder, and both would run it, so a worker asks about each new task.
+   */
+  override arriving({ task: { info, record } }: SchedulerInputOf<"task">, isKnown: boolean): void {
+    const { queries, handover, presence, tasks } = this.parts;
+    if (isKnown) return;
+    queries.askAbout(info.id);
+    if (handover.departure === undefined || record.runs.at(-1)?.worker !== this.#self) return;
+    // The handover of its own run's result must wait until the task's keepers have answered.
+    presence.forgetIntents();
+    tasks.touch([...tasks.open, ...handover.endings]);
+  }
+
+  override checkDeadlines(): void {
+    const { presence, tasks, room, step } = this.parts;
+    const watched = presence.isWatching ? tasks.entries.values() : [];
+    for (const { id, record } of this.#stalled.check(watched, room, step.wallMs)) {
+      const entry = tasks.entries.get(id);
+      if (entry !== undefined) tasks.merge(entry, record);
+    }
+  }
+
+  override release(entry: TaskEntry): void {
+    this.deleteFiles(entry, { name: isEvictedTask(entry) ? "evicted" : "absent" });
+  }
+
+  /**
+   * A wiped worker gets its old records back from the others, and they say that it has results. If it
+   * believed them, the other keeper could leave with the last real copy. So it looks at its disk whenever
+   * the record of an open task has changed.
+   */
+  override checkCopies(entry: TaskEntry): void {
+    const [worker, { info, record }] = [this.#self, entry];
+    if (!this.isOpen(entry)) return void (entry.checked = undefined);
+    if (entry.checked === record) return;
+    const runs = record.runs.filter((run) => hasFiles(run.end) && namesWorker(run, worker))
+      .flatMap((run) => {
+        const state = this.#stored?.copyState(info.id, run);
+        return (state && corrected(run, worker, state)) ?? [];
+      });
+    if (runs.length > 0) this.parts.tasks.merge(entry, { runs });
+    entry.checked = entry.record;
+  }
+
+  /** Keeps this worker's entry in the record true, whatever others have written about it. */
+  override recordHolding(entry: TaskEntry, isOpen: boolean): void {
+    const worker = this.#self;
+    const { holders } = entry.record;
+    const own = holders.find((holder) => holder.worker === worker);
+    const has = entry.hasInputs ? "inputs" : isOpen ? "record" : "nothing";
+    if (own?.has === has) return;
+    const seen = this.parts.presence.get(worker);
+    const rank = own?.rank ?? holders.length + (entry.hasInputs ? 0 : BYSTANDER_RANK) +
+        (seen && isTemporary(seen) ? TEMPORARY_RANK : 0);
+    this.parts.tasks.merge(entry, {
+      holders: [{ worker, version: (own?.version ?? 0) + 1, rank, has }],
+    });
+  }
+
+  /** A holder may have let a closed task expire, which is no loss. */
+  protected override believesLoss(task: Task, worker: PeerId): boolean {
+    return !isClosedTask(task) || !this.mayBeForgotten(task, worker);
+  }
+}
+
+class WorkerDecider extends TaskDecider<WorkerContext> {
   override decide(): TaskDecision {
-    const { presence, isAwaited, owesEnding } = this.context;
+    const { presence, isAwaited, mustPassOnEnding } = this.context;
     const isReleased = this.#isReleased();
     const handover = this.#handover();
     if (!presence.isWatching) {
@@ -53,7 +185,7 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
       return { operations: [], isReleased, peers: [], wakeAt: FAR_FUTURE, handover: state };
     }
     // It asks everybody, because the holders that it knows may have been replaced while it was away.
-    const peers = isOpenTask(this.task, isAwaited) || owesEnding ? this.otherKeepers : [];
+    const peers = isOpenTask(this.task, isAwaited) || mustPassOnEnding ? this.otherKeepers : [];
     const mayAct = this.#isInformed(peers) && this.isActive;
     const change = mayAct ? this.conclusion() : undefined;
     const operations = [...this.endUnwantedRuns(), ...this.#collect(), ...this.#mirror()];
@@ -77,6 +209,11 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
       has === "inputs" && worker !== this.context.self && !this.isGone(worker)
     );
     return !isElsewhere && this.isPast(at, RESEND_MS) ? reason : undefined;
+  }
+
+  /** If in doubt, it sends a closed task ahead of one that may still need its results. */
+  protected override get trustsFormerHolders(): boolean {
+    return !needsDependencies(this.task);
   }
 
   /** The first views after a restart may lack a worker that has taken the task over meanwhile. */
@@ -134,7 +271,13 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
     return this.offer({ keepers, needed });
   }
 
-  /** The first holder that has the inputs and is not gone starts the runs. */
+  /**
+   * The first holder that has the inputs and is not gone starts the runs.
+   *
+   * Equal records give the same leader without an election. In a partition each side has one, and the
+   * task may run twice. That wastes a GPU but loses nothing, whereas a room of two that waited for a
+   * majority would never run it at all.
+   */
   #leads(): boolean {
     const { self, dependencies, isKeptByOldWorker } = this.context;
     if (!this.task.hasInputs || isKeptByOldWorker || !this.needsRun) return false;
@@ -146,9 +289,9 @@ export class WorkerPolicy extends TaskPolicy<WorkerContext> {
   }
 
   #handover(): Handover | undefined {
-    const { self, presence, departure, isKeptByOldWorker, owesEnding } = this.context;
+    const { self, presence, departure, isKeptByOldWorker, mustPassOnEnding } = this.context;
     if (departure === undefined || isKeptByOldWorker) return undefined;
-    if (!this.isActive && !owesEnding) return undefined;
+    if (!this.isActive && !mustPassOnEnding) return undefined;
     return new Handover(this.task, {
       self,
       presence,

@@ -12,6 +12,7 @@ import { Failure, type FailureKind, UnknownRun } from "../../../lib/base/failure
 import type { Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { resultRuns, runKey, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
@@ -50,7 +51,7 @@ interface Scene {
 }
 
 function schedulerWith(tasks: readonly Task[], workers: readonly SeenWorker[]): TaskScheduler {
-  const scheduler = new TaskScheduler(undefined);
+  const scheduler = new TaskScheduler(LAPTOP_ROLE);
   scheduler.step({ type: "room", workers }, instant(0), 0);
   for (const one of tasks) {
     scheduler.step({ type: "task", task: one, hasInputs: false }, instant(0), 0);

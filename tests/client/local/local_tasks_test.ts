@@ -8,6 +8,7 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
 import { provenancePathOf } from "../../../lib/remote/run/provenance.ts";
 import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { TaskStore } from "../../../lib/keeper/task_store.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
@@ -47,7 +48,7 @@ for (const { name, isFetched = true, hasProvenance = true, isLocked, expected } 
       const [jobs, place] = [join(folder, "jobs"), new VideoPlace(join(folder, "flies"))];
       const runs = [run(1, "succeeded", isFetched ? { is_fetched: true } : {})];
       const keeper = {
-        scheduler: new TaskScheduler(undefined),
+        scheduler: new TaskScheduler(LAPTOP_ROLE),
         store: new TaskStore(jobs, SILENT_LOG),
       };
       keeper.scheduler.step(

@@ -3,7 +3,9 @@
 import assert from "node:assert/strict";
 import { awaitKeeper, awaitParts } from "../../../lib/client/tasks/hand_over.ts";
 import { instant, MINUTE_MS } from "../../../lib/base/time.ts";
-import { type SchedulerInput, TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import type { SchedulerInput } from "../../../lib/keeper/core/scheduler_step.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
@@ -11,7 +13,7 @@ import { held, INFO, keeper, task } from "../../keeper/core/tasks.ts";
 
 /** Returns the limits of the waits, in minutes, during an outage that has already lasted a while. */
 async function waitsAfter(outageMinutes: number): Promise<number[]> {
-  const scheduler = new TaskScheduler(undefined);
+  const scheduler = new TaskScheduler(LAPTOP_ROLE);
   scheduler.step({ type: "task", task: task(), hasInputs: true, isNew: true }, instant(0), 0);
   const waits: number[] = [];
   const keeper = {
@@ -63,7 +65,7 @@ Deno.test("a submission notices if workers have stored only some parts of a job"
 Deno.test("a submission waits for the answer of a dependency's keeper, and then for the upload", async () => {
   const [worker, part] = [keeper("a"), taskIdIn(INFO.id, 1)];
   const kept = { holders: held("inputs", worker) };
-  const scheduler = new TaskScheduler(undefined);
+  const scheduler = new TaskScheduler(LAPTOP_ROLE);
   const now = systemClock.now();
   const step = (input: SchedulerInput) => scheduler.step(input, now, 0);
   step({ type: "room", workers: [worker] });

@@ -3,11 +3,9 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import type { JobId, PeerId } from "../../../lib/base/id.ts";
 import { DAY_MS, instant, SECOND_MS } from "../../../lib/base/time.ts";
-import {
-  type SchedulerEffect,
-  type SchedulerInput,
-  TaskScheduler,
-} from "../../../lib/keeper/core/scheduler.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import type { SchedulerEffect, SchedulerInput } from "../../../lib/keeper/core/scheduler_step.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
@@ -22,7 +20,7 @@ class Scene {
   #now = 0;
 
   constructor(self: PeerId | undefined, workers = [A, B]) {
-    this.scheduler = new TaskScheduler(self);
+    this.scheduler = new TaskScheduler(self ? { name: "worker", self } : LAPTOP_ROLE);
     this.step({ type: "room", workers });
   }
 

@@ -3,11 +3,9 @@
 import { ok } from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
 import { DAY_MS, instant } from "../../../lib/base/time.ts";
-import {
-  type SchedulerEffect,
-  type SchedulerInput,
-  TaskScheduler,
-} from "../../../lib/keeper/core/scheduler.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import type { SchedulerEffect, SchedulerInput } from "../../../lib/keeper/core/scheduler_step.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import type { CopyState } from "../../../lib/protocol/job/task.ts";
 import { INFO, keeper } from "./tasks.ts";
@@ -39,7 +37,9 @@ export class SchedulerBench {
     this.#startDateMs = INFO.submitted_at_ms + day * DAY_MS;
     this.wiped = wiped;
     this.disk = disk;
-    this.scheduler = new TaskScheduler(self, { copyState: () => this.disk });
+    this.scheduler = new TaskScheduler(self ? { name: "worker", self } : LAPTOP_ROLE, {
+      copyState: () => this.disk,
+    });
     this.workers = workers;
     for (const task of tasks) this.step({ type: "task", task, hasInputs: true });
     this.wait(0);

@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import type { PeerId } from "../../../lib/base/id.ts";
 import { DAY_MS, instant } from "../../../lib/base/time.ts";
 import type { TaskOperation } from "../../../lib/keeper/core/operation_queue.ts";
-import {
-  type SchedulerEffect,
-  type SchedulerInput,
-  TaskScheduler,
-} from "../../../lib/keeper/core/scheduler.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import type { SchedulerEffect, SchedulerInput } from "../../../lib/keeper/core/scheduler_step.ts";
 import type { KeptTask } from "../../../lib/keeper/core/task_decision.ts";
 import { runChange, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
@@ -29,8 +27,10 @@ class CalmRoom {
   readonly workers = [keeper("a"), keeper("b")];
   readonly laptop = INFO.owner.client_id;
   readonly schedulers = new Map([
-    [this.laptop, new CountingScheduler(undefined)],
-    ...this.workers.map(({ peer_id }) => [peer_id, new CountingScheduler(peer_id)] as const),
+    [this.laptop, new CountingScheduler(LAPTOP_ROLE)],
+    ...this.workers.map(({ peer_id }) =>
+      [peer_id, new CountingScheduler({ name: "worker", self: peer_id })] as const
+    ),
   ]);
   /** Saves, operations, and tasks named in messages. */
   effects = 0;

@@ -76,7 +76,7 @@ Deno.test("stalled job: tasks that never arrive count as cancelled, and the job 
 
 Deno.test("an idle keeper ends a batch whose only stored task was downloaded", () => {
   const worker = keeper("a");
-  const scheduler = new TaskScheduler(worker.peer_id);
+  const scheduler = new TaskScheduler({ name: "worker", self: worker.peer_id });
   for (const one of batch(2, { runs: [run(1, "succeeded", { is_fetched: true })] })) {
     scheduler.step({ type: "task", task: one, hasInputs: false }, instant(0), 0);
   }

@@ -9,13 +9,14 @@ import type { Departure } from "../../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../../lib/keeper/core/operation_queue.ts";
 import type { SeenWorker } from "../../../../lib/keeper/core/presence.ts";
 import { workersWith } from "../../../../lib/keeper/core/run_copies.ts";
-import {
-  DELETED_INPUTS,
-  type Outcome,
-  type SchedulerEffect,
-  type SchedulerInput,
-  type TaskScheduler,
-} from "../../../../lib/keeper/core/scheduler.ts";
+import { DELETED_INPUTS } from "../../../../lib/keeper/core/input_state.ts";
+import { LAPTOP_ROLE } from "../../../../lib/keeper/core/keeper_role.ts";
+import type { TaskScheduler } from "../../../../lib/keeper/core/scheduler.ts";
+import type {
+  Outcome,
+  SchedulerEffect,
+  SchedulerInput,
+} from "../../../../lib/keeper/core/scheduler_step.ts";
 import {
   EMPTY_RECORD,
   fetchedRun,
@@ -93,7 +94,8 @@ export class SimKeeper implements Member {
     this.#room = stage.room;
     this.#host = host;
     this.clock = new SimClock(stage.room.timeline, host.name);
-    this.scheduler = new stage.code.TaskScheduler(host.isClient ? undefined : host.id, {
+    const role = host.isClient ? LAPTOP_ROLE : { name: "worker", self: host.id } as const;
+    this.scheduler = new stage.code.TaskScheduler(role, {
       copyState: (id, run) => {
         const real = stage.referee.runOf(id, run);
         return real !== undefined && stage.room.serves(host, real) ? "stored" : "lost";

@@ -3,7 +3,7 @@
 import type { JobId, PeerId, Sha256 } from "../../../../lib/base/id.ts";
 import { below, SeededRandom, shuffle } from "../../../../lib/base/random.ts";
 import { SECOND_MS } from "../../../../lib/base/time.ts";
-import type { SchedulerInput } from "../../../../lib/keeper/core/scheduler.ts";
+import type { SchedulerInput } from "../../../../lib/keeper/core/scheduler_step.ts";
 import { fairOrder } from "../../../../lib/mesh/queue/fair_order.ts";
 import type { RunOutcome } from "../../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../../lib/protocol/name/name.ts";

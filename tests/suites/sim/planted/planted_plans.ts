@@ -17,7 +17,7 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
   2: [
     [
       "a worker believes the record about its own copies",
-      "keeper/core/scheduler.ts",
+      WORKER,
       "this.#stored?.copyState(info.id, run);",
       '"stored";',
     ],
@@ -42,8 +42,8 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
   ]],
   4: [[
     "a laptop revives forgotten tasks",
-    "keeper/core/scheduler.ts",
-    "this.#wallMs < earliestExpiryMs(entry, keepDaysOf(seen))",
+    "keeper/core/laptop_policy.ts",
+    "!this.mayBeForgotten(entry, worker)",
     "true",
   ]],
   5: [[
@@ -80,8 +80,8 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     [
       "a deadline is renewed for ever",
       "keeper/core/scheduler.ts",
-      "this.dependenciesOf(task), activeAtMs);",
-      "this.dependenciesOf(task), this.#wallMs);",
+      "this.#tasks.activeAtMs(task)",
+      "this.#step.wallMs",
     ],
     [
       "lost runs are not repeated",
