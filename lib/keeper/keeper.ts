@@ -11,7 +11,6 @@ import { TaskRefused } from "../remote/room/worker_client.ts";
 import { RefusedByWorkers } from "../remote/run/refusal.ts";
 import { claimedChange } from "./core/claim_reading.ts";
 import { isRecoverable } from "./core/deferred_flush.ts";
-import { LAPTOP_ROLE } from "./core/keeper_role.ts";
 import { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import type { SeenWorker } from "./core/presence.ts";
@@ -54,11 +53,10 @@ export class Keeper {
 
   constructor(parts: KeeperParts) {
     this.#parts = parts;
-    const { self, store, results } = parts;
-    this.scheduler = new TaskScheduler(
-      self ? { name: "worker", self } : LAPTOP_ROLE,
-      results && { copyState: (id, run) => results.copyState(store.runId(id, run), run.end) },
-    );
+    const { role, store } = parts;
+    this.scheduler = role.name === "laptop" ? new TaskScheduler(role) : new TaskScheduler(role, {
+      copyState: (id, run) => role.results.copyState(store.runId(id, run), run.end),
+    });
   }
 
   /** Hands the scheduler an input. Its effects are complete before the next input. */
@@ -115,7 +113,7 @@ export class Keeper {
           number: run.number,
           state,
           isOnline: worker.alive,
-          canBeAsked: worker.alive && (keepsTasks || this.#parts.self === undefined),
+          canBeAsked: worker.alive && (keepsTasks || this.#parts.role.name === "laptop"),
         }, systemClock.wallMs());
         if (record !== undefined) this.push({ type: "record_update", id, record });
       }
@@ -129,7 +127,7 @@ export class Keeper {
    * second. That keeps a dozen lines for each task out of the journal that every listing reads.
    */
   #mayDeferWrite(input: SchedulerInput): boolean {
-    return this.#parts.self === undefined && input.type === "batch" &&
+    return this.#parts.role.name === "laptop" && input.type === "batch" &&
       input.inputs.every((one) => one.type === "record_update" && one.from !== undefined);
   }
 
@@ -144,7 +142,7 @@ export class Keeper {
   }
 
   #perform(effects: readonly SchedulerEffect[], mayDefer: boolean): void {
-    const { store, self, tell, query } = this.#parts;
+    const { store, role, tell, query } = this.#parts;
     const saved = effects.flatMap((effect) => effect.type === "save" ? [effect.task] : []);
     const isOnlyNews = mayDefer && effects.every(({ type }) => type === "save" || type === "tell");
     // Only an offer and a deletion rely on a client's record being on the disk.
@@ -152,7 +150,9 @@ export class Keeper {
       effects.every(({ type }) => type !== "begin" && type !== "release");
     for (const task of saved) {
       const isAwaited = this.scheduler.isAwaited(task.info.id);
-      const defersFlush = self === undefined ? isRepeatable : isRecoverable(task, self, isAwaited);
+      const defersFlush = role.name === "laptop"
+        ? isRepeatable
+        : isRecoverable(task, role.self, isAwaited);
       store.save(task, { defersFlush });
     }
     if (!isOnlyNews) this.#write();
@@ -174,7 +174,8 @@ export class Keeper {
           break;
         case "release": {
           // One at a time, because a cancelled batch releases thousands at once.
-          const release = () => self ? store.release(effect.id, effect) : store.discard(effect.id);
+          const release = () =>
+            role.name === "worker" ? store.release(effect.id, effect) : store.discard(effect.id);
           this.#releasing = this.#releasing.then(release, release);
           this.#track(effect.id, this.#releasing);
           break;
@@ -235,16 +236,16 @@ export class Keeper {
   #warn(id: JobId | undefined, message: string): void {
     if (this.#warnings.get(id) === message) return;
     this.#warnings.set(id, message);
-    const level = this.#parts.self === undefined && id !== undefined ? "info" : "warning";
+    const level = this.#parts.role.name === "laptop" && id !== undefined ? "info" : "warning";
     this.#parts.log.write(level, message, id && { job_id: id });
   }
 }
 
 function outcomeOf(error: unknown): Outcome {
   if (error instanceof TaskRefused) return "refused";
-  const isObstacle = error instanceof UnreachableInput || error instanceof RefusedByWorkers ||
+  const isTemporary = error instanceof UnreachableInput || error instanceof RefusedByWorkers ||
     error instanceof UnsavedRecord;
-  return isObstacle ? "postponed" : "failed";
+  return isTemporary ? "postponed" : "failed";
 }
 
 const FAILURES: Readonly<Record<TaskOperation["type"], string>> = {

@@ -26,6 +26,7 @@ import type { SubmissionEvent } from "../remote/run/event.ts";
 import { type QueuedRun, QueuePlace, workerWithoutTurn } from "../remote/run/queue_place.ts";
 import { DELETED_INPUTS } from "./core/input_state.ts";
 import { expectedTasks } from "./core/job_summary.ts";
+import { LAPTOP_ROLE } from "./core/keeper_role.ts";
 import type { TaskScheduler } from "./core/scheduler.ts";
 import { isSettledJob } from "./core/settled_job.ts";
 import type { KeptTask } from "./core/task_decision.ts";
@@ -119,11 +120,10 @@ export class LocalKeeper implements AsyncDisposable {
         }).map(([id]) => id),
     });
     this.#keeper = new Keeper({
-      self: undefined,
+      role: LAPTOP_ROLE,
       store: this.store,
       sessions: this.sessions,
       inputs: new InputCheck(MountTable.none),
-      results: undefined,
       log: options.log,
       workers: () => this.list.workers,
       queue: ({ runId, needs, signal }) => this.#queue(runId, needs, signal),

@@ -42,6 +42,7 @@ import { eligibilityOfCopy } from "./copy_eligibility.ts";
 import { awaitsResend } from "./core/eviction_choice.ts";
 import { avoidSuspects, suspectsOf } from "./core/fault_avoidance.ts";
 import { DELETED_INPUTS } from "./core/input_state.ts";
+import { isOwnId, LAPTOP_ROLE } from "./core/keeper_role.ts";
 import type { OpenOffers } from "./core/open_offers.ts";
 import type { TaskOperation } from "./core/operation_queue.ts";
 import { resumptionText } from "./core/resumption_text.ts";
@@ -86,19 +87,23 @@ const LATE_ANSWER_MS = 5 * SECOND_MS;
 /** Characters of a reason in a task's record. */
 const REASON_MAX = 1_000;
 
+/** What only the keeper of a worker has. */
+export interface WorkerRole {
+  readonly name: "worker";
+  readonly self: PeerId;
+  readonly results: RunResults;
+  /** Returns why a task may not use the results that it depends on. */
+  dependencyRefusal(info: TaskInfo): string | undefined;
+}
+
 /** The dependencies of an operation. */
 export interface OperationParts {
-  /** This worker; undefined on a client. */
-  readonly self: PeerId | undefined;
+  readonly role: WorkerRole | typeof LAPTOP_ROLE;
   readonly scheduler: TaskScheduler;
   readonly offers: OpenOffers;
   readonly store: TaskStore;
   readonly sessions: SessionPool;
   readonly inputs: InputCheck;
-  /** The worker's stored results; undefined on a client. */
-  readonly results: RunResults | undefined;
-  /** Returns why a task may not use the results that it depends on. A client has no results. */
-  dependencyRefusal?(info: TaskInfo): string | undefined;
   readonly relieveQuota?: QuotaRelief | undefined;
   readonly log: Log;
   /** Returns the workers of the room, as last seen. */
@@ -171,9 +176,9 @@ export class RunningOperation {
   }
 
   async #queueAndStart(number: number): Promise<void> {
-    const { scheduler, store, sessions, self, log, workers, push } = this.#parts;
+    const { scheduler, store, sessions, role, log, workers, push } = this.#parts;
     const signal = this.#signal;
-    const failure = this.#parts.dependencyRefusal?.(this.#task.info);
+    const failure = role.name === "worker" ? role.dependencyRefusal(this.#task.info) : undefined;
     if (failure !== undefined) return this.#record({ failure });
     store.write();
     const copy = await this.#usableCopy();
@@ -194,7 +199,7 @@ export class RunningOperation {
         ...(number > 1 && { resumed }),
         ...(suspects.length > 0 && { suspects }),
         ...(preferred !== undefined && { preferred_trainer: preferred }),
-        ...(self && { is_kept: true } as const),
+        ...(role.name === "worker" && { is_kept: true } as const),
       },
     };
     if (number > 1) {
@@ -215,7 +220,7 @@ export class RunningOperation {
       commit: (worker) => {
         const at_ms = systemClock.wallMs();
         const run = { number, worker, at_ms, copies: [], ...(origins.length > 0 && { origins }) };
-        this.#testDisk(number);
+        this.#requireWritableJournal(number);
         push({ type: "starting", id: this.#id, run });
         if (!scheduler.isCommitted(this.#id)) throw new Error("The run is no longer needed");
         store.flush();
@@ -230,7 +235,7 @@ export class RunningOperation {
         narrow: (needs) => keepTrainer(avoidSuspects(needs, suspects, workers()), kept, workers()),
         join: (needs) => this.#parts.queue({ runId, needs, signal, report }),
         report,
-        refusal: (worker) => self === undefined ? undefined : outdatedWorker(worker),
+        refusal: (worker) => role.name === "worker" ? outdatedWorker(worker) : undefined,
       });
     } catch (error) {
       if (!signal.aborted) await this.#verifyAfter(error, copy);
@@ -239,10 +244,13 @@ export class RunningOperation {
   }
 
   /**
-   * A recorded run counts toward the task's limit even if it cannot be saved, and so never starts. NFS
-   * reports a full disk only at a flush, which a task with runs to spare can risk once.
+   * Writes the unchanged record, and so throws before a run is recorded if the disk is full.
+   *
+   * A recorded run counts toward the task's limit even if it cannot be saved, and so never starts. A full
+   * disk would use up all runs within minutes. NFS reports it only at a flush, which is slow, so a task
+   * with runs to spare does without the flush for its first.
    */
-  #testDisk(number: number): void {
+  #requireWritableJournal(number: number): void {
     const mayRisk = number === 1 && this.#task.info.runs_max > 1;
     this.#parts.store.save(this.#task, { defersFlush: mayRisk });
     this.#parts.store.write();
@@ -323,15 +331,22 @@ export class RunningOperation {
   }
 
   async #result(id: JobId): Promise<DependencyFiles> {
-    const { scheduler, store, results, self } = this.#parts;
-    const task = scheduler.get(id);
-    const [run] = originRuns([task], self) ?? [];
-    const found = run && task && await results?.find(store.runId(id, run), task.info);
+    const origin = this.#origin(id);
+    const found = await origin?.results.find(origin.runId, origin.info);
     if (found?.verdict.type !== "job_done") {
       throw this.#loseInputs(`It needs the results of ${id}, which were deleted`);
     }
     const { results: manifest, trainer_version: writer } = found.verdict;
     return { manifest, folder: found.folder.output, writer };
+  }
+
+  /** Returns where this keeper has stored the result of a dependency. A laptop has none. */
+  #origin(id: JobId): { results: RunResults; runId: JobId; info: TaskInfo } | undefined {
+    const { scheduler, store, role } = this.#parts;
+    const task = scheduler.get(id);
+    if (role.name === "laptop" || task === undefined) return undefined;
+    const [run] = originRuns([task], role.self) ?? [];
+    return run && { results: role.results, runId: store.runId(id, run), info: task.info };
   }
 
   /** Reports a damaged copy as lost, so that the model's other keeper replaces it. */
@@ -363,7 +378,7 @@ export class RunningOperation {
       (error instanceof Failure && error.kind !== "job_refused");
     if (isUnrelated) return;
     await this.#requireInputs(copy, "content");
-    const models = this.#parts.self === undefined
+    const models = this.#parts.role.name === "laptop"
       ? []
       : this.#task.info.after.filter(isPublicationId);
     for (const id of models) {
@@ -390,13 +405,11 @@ export class RunningOperation {
 
   /** Damage to a dependency's result is that task's loss, so that it alone is copied or run again. */
   async #verifyResult(id: JobId): Promise<void> {
-    const { scheduler, store, results, self, push } = this.#parts;
-    const task = scheduler.get(id);
-    const [run] = originRuns([task], self) ?? [];
-    if (task === undefined || run === undefined || results === undefined) return;
-    const [path] = await results.setAsideDamaged(store.runId(id, run), task.info, this.#signal);
+    const origin = this.#origin(id);
+    const [path] = await origin?.results.setAsideDamaged(origin.runId, origin.info, this.#signal) ??
+      [];
     if (path === undefined) return;
-    push({ type: "check_copies", ids: [id] });
+    this.#parts.push({ type: "check_copies", ids: [id] });
     throw new Error(`It needs the results of ${id}, but ${path} is damaged`);
   }
 
@@ -435,9 +448,10 @@ export class RunningOperation {
 
   async #collect(run: Run, sources: readonly PeerId[]): Promise<void> {
     const failures: string[] = [];
-    if (await this.#collectHere(run)) return;
+    const { role } = this.#parts;
+    if (role.name === "worker" && await this.#collectHere(run, role)) return;
     for (const source of sources) {
-      if (source === this.#parts.self && source !== run.worker) continue;
+      if (isOwnId(role, source) && source !== run.worker) continue;
       try {
         return await this.#parts.sessions.withLink(
           source,
@@ -453,16 +467,16 @@ export class RunningOperation {
   }
 
   /** Uses the run's folder if this worker ran it, serves it as a pool, or has copied it before. */
-  async #collectHere(run: Run): Promise<boolean> {
-    const { self, results, scheduler } = this.#parts;
-    const found = await results?.find(this.#runId(run), this.#task.info);
-    if (self === undefined || found === undefined) return false;
+  async #collectHere(run: Run, { self, results }: WorkerRole): Promise<boolean> {
+    const { scheduler } = this.#parts;
+    const found = await results.find(this.#runId(run), this.#task.info);
+    if (found === undefined) return false;
     const end = runEndOf(found.verdict, run.end?.at_ms ?? systemClock.wallMs());
     const isOwn = run.worker === self || scheduler.presence.poolOf(run.worker) === self;
     if (!isOwn && (end.state !== run.end?.state || end.digest !== run.end.digest)) return false;
     // The recorded result may differ from this folder's, if a wiped worker has repeated the run.
     const wanted = run.end?.digest === undefined ? end : run.end;
-    const isLost = hasFiles(run.end) && results?.copyState(this.#runId(run), wanted) === "lost";
+    const isLost = hasFiles(run.end) && results.copyState(this.#runId(run), wanted) === "lost";
     if (isLost) return false;
     // A run flushes its own results before its verdict, but a pool's worker may be of an earlier release.
     if (hasFiles(end) && (end.state === "failed" || run.worker !== self)) {
@@ -473,17 +487,14 @@ export class RunningOperation {
   }
 
   async #collectFrom(link: WorkerClient, run: Run, source: PeerId): Promise<void> {
-    const { self, results, store } = this.#parts;
+    const { role, store } = this.#parts;
     const runId = this.#runId(run);
     const order = (await store.copy(this.#taskId))?.info;
-    // Another run with this number has the folder's name.
-    if (
-      self === undefined || order === undefined || !results ||
-      !await results.canAdd(runId, this.#task)
-    ) {
+    // The files cannot be stored if another run with this number has the folder's name.
+    if (role.name === "laptop" || !order || !await role.results.canAdd(runId, this.#task)) {
       return void await this.#readEnd(link, run, source);
     }
-    const isStored = await results.add(runId, order, async (folder, partsFolder) => {
+    const isStored = await role.results.add(runId, order, async (folder, partsFolder) => {
       const verdict = await this.#readEnd(
         link,
         run,
@@ -498,7 +509,7 @@ export class RunningOperation {
       await link.fetchResults({ job_id: runId, ...this.#proof }, verdict, target);
       return true;
     });
-    if (isStored) this.#record(runChange(run, { copies: [self] }));
+    if (isStored) this.#record(runChange(run, { copies: [role.self] }));
   }
 
   /** Waits for a run's verdict and records it. */
@@ -597,8 +608,8 @@ export class RunningOperation {
    * one with dependencies, so it asks.
    */
   async #reportRefusal(copy: JobCopy, refusal: TaskRefused): Promise<void> {
-    const { self, scheduler, sessions, workers } = this.#parts;
-    if (self !== undefined || this.#task.info.after.length === 0) return;
+    const { role, scheduler, sessions, workers } = this.#parts;
+    if (role.name === "worker" || this.#task.info.after.length === 0) return;
     const needs = scheduler.needsOf(this.#task);
     const eligibility = eligibilityOfCopy(copy, needs, { sessions, signal: this.#signal });
     let reason = refusal.message;
@@ -650,11 +661,11 @@ export class RunningOperation {
   }
 
   get #proof(): { proof?: string } {
-    const { self, store } = this.#parts;
+    const { role, store } = this.#parts;
     const signature = store.header(this.#taskId)?.signature;
     // A client is recognized by its key or invite, so that its download counts as one.
-    if (self === undefined || signature === undefined) return {};
-    return { proof: mandateProof({ signature }, self) };
+    if (role.name === "laptop" || signature === undefined) return {};
+    return { proof: mandateProof({ signature }, role.self) };
   }
 
   #runId(run: Run): JobId {
@@ -666,7 +677,10 @@ export class RunningOperation {
   }
 }
 
-/** Waits until a resumed run has trained an epoch of its own: stopped sooner, it may leave no model. */
+/**
+ * Waits until a resumed run has trained an epoch of its own: stopped sooner, it may leave no model. An epoch
+ * has no time limit, so this ends only with it, with the run, or with the link, which is pinged.
+ */
 async function ownEpoch(link: WorkerClient, job: ProvenJob): Promise<void> {
   const { spec } = await link.watch(job);
   const restored = spec.run?.resumed?.epochs ?? 0;

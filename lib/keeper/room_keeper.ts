@@ -32,7 +32,7 @@ import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerView } from "../protocol/worker/worker.ts";
 import { backupRecord, keptClaim } from "./compat/before_tasks.ts";
 import type { Departure } from "./core/handover.ts";
-import { DELETED_INPUTS } from "./core/input_state.ts";
+import { DELETED_INPUTS, type InputState } from "./core/input_state.ts";
 import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
 import { workersWith } from "./core/run_copies.ts";
@@ -151,14 +151,17 @@ export class RoomKeeper implements KeptTasks {
     this.#background = new BackgroundTasks(log);
     this.intake = new TaskIntake({ ...options, store, partsFolder: join(folder, "parts") });
     this.#keeper = new Keeper({
-      self,
+      role: {
+        name: "worker",
+        self,
+        results: this.#results,
+        dependencyRefusal: (info) => this.exchange.dependencyRefusal(info),
+      },
       store,
       log,
       sessions: this.#sessions,
       inputs: new InputCheck(options.mounts),
-      results: this.#results,
       relieveQuota: options.relieveQuota,
-      dependencyRefusal: (info) => this.exchange.dependencyRefusal(info),
       workers: () => this.#workers,
       queue: (request) =>
         this.#queue === undefined
@@ -468,24 +471,26 @@ export class RoomKeeper implements KeptTasks {
 
   async #load(task: Task): Promise<void> {
     const { id } = task.info;
-    let hasInputs = false;
-    let isLost = false;
-    let isEvicted = false;
-    const holder = task.record.holders.find(({ worker }) => worker === this.#options.self);
-    // Tasks from another room are only served: their mandates mean nothing here.
-    if (
-      holder?.has !== "nothing" && this.#store.header(id)?.room_id === this.#options.room.roomId
-    ) {
-      const copy = await this.#readCopy(id);
-      isEvicted = await copy?.isEvicted() === true;
-      if (isEvicted) await copy?.evictInputs();
-      hasInputs = copy !== undefined && copy.info.is_released !== true && !isEvicted;
-      isLost = copy === undefined && !isFinished(taskState(task));
-    }
+    const inputs = await this.#findInputs(task);
     this.#index(task);
-    this.#keeper.push({ type: "task", task, hasInputs });
-    if (isEvicted) this.#keeper.push({ type: "inputs_evicted", id });
-    if (isLost) this.#keeper.push({ type: "inputs_lost", id, reason: DELETED_INPUTS });
+    this.#keeper.push({ type: "task", task, hasInputs: inputs === "stored" });
+    if (inputs === "evicted") this.#keeper.push({ type: "inputs_evicted", id });
+    if (inputs === "lost") this.#keeper.push({ type: "inputs_lost", id, reason: DELETED_INPUTS });
+  }
+
+  /** Returns the state of a task's inputs on the disk, and finishes an interrupted eviction. */
+  async #findInputs(task: Task): Promise<InputState["name"]> {
+    const [{ self, room }, { id }] = [this.#options, task.info];
+    const holder = task.record.holders.find(({ worker }) => worker === self);
+    // Tasks from another room are only served: their mandates mean nothing here.
+    if (holder?.has === "nothing" || this.#store.header(id)?.room_id !== room.roomId) {
+      return "absent";
+    }
+    const copy = await this.#readCopy(id);
+    if (copy === undefined) return isFinished(taskState(task)) ? "absent" : "lost";
+    if (!await copy.isEvicted()) return copy.info.is_released === true ? "released" : "stored";
+    await copy.evictInputs();
+    return "evicted";
   }
 
   /** A backup from an earlier release names its run. Any other folder is an unfinished upload. */

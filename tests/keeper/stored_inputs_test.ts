@@ -10,6 +10,7 @@ import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { describeFolder } from "../../lib/files/transfer/file_digest.ts";
 import { awaitsResend } from "../../lib/keeper/core/eviction_choice.ts";
+import { LAPTOP_ROLE } from "../../lib/keeper/core/keeper_role.ts";
 import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
 import { InputCheck } from "../../lib/keeper/input_check.ts";
 import { JobCopy } from "../../lib/keeper/job_copy.ts";
@@ -197,11 +198,10 @@ Deno.test("each job may exceed the limit with one ready task that only a keeper 
 
 function laptopIn(folder: string, parts: Partial<KeeperParts> = {}): Keeper {
   return new Keeper({
-    self: undefined,
+    role: LAPTOP_ROLE,
     store: new TaskStore(folder, SILENT_LOG),
     sessions: new SessionPool(keeperOptions(folder)),
     inputs: new InputCheck(MountTable.none),
-    results: undefined,
     log: SILENT_LOG,
     workers: () => [],
     queue: () => Promise.reject(new Error("No run may be queued")),

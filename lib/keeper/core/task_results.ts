@@ -66,17 +66,12 @@ export function declinesCopy(task: Task, { peer_id, metadata }: WorkerEntry): bo
 
 /**
  * Returns the result of each dependency that `self` would pass to a run, or `undefined` if one is
- * missing. A laptop has no results, so it never starts such a task. A publication has no run.
+ * missing. A publication has no run.
  */
-export function originRuns(
-  dependencies: Dependencies,
-  self: PeerId | undefined,
-): Run[] | undefined {
+export function originRuns(dependencies: Dependencies, self: PeerId): Run[] | undefined {
   const runs: Run[] = [];
   for (const task of dependencies) {
-    if (task === undefined || self === undefined || taskState(task) !== "succeeded") {
-      return undefined;
-    }
+    if (task === undefined || taskState(task) !== "succeeded") return undefined;
     if (lacksModel(task, self)) return undefined;
     if (isPublicationId(task.info.id)) continue;
     const run = validResults(task).find((one) => durableCopies(one).includes(self));

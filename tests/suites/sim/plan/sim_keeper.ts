@@ -550,7 +550,7 @@ export class SimKeeper implements Member {
     const host = this.#host;
     return this.#run(task.info, number, () => scheduler.needsOf(task), (run) => {
       const dependencies = scheduler.dependenciesOf(task);
-      const sources = code.originRuns(dependencies, host.isClient ? undefined : host.id);
+      const sources = code.originRuns(dependencies, host.id);
       if (sources === undefined) return undefined;
       const origins = sources.flatMap(({ end }) => end?.digest ?? []);
       const record = task.record;
