@@ -1,6 +1,6 @@
 /**
- * Decides from the task records which stored items are still needed. Workers, clients and `clean` remove
- * job data only by this pass, so none of them deletes what another would keep.
+ * Lists the job data in a folder, and asks `core/deletion_choice.ts` what is due. Workers, clients and
+ * `clean` remove job data only by this pass, so none of them deletes what another would keep.
  */
 
 import { existsSync } from "node:fs";
@@ -9,17 +9,28 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
-import { isUnfetched, JobRecords } from "../remote/run/job_records.ts";
-import { type ClockRecord, hasExpired, reprieveMs } from "../files/core/clock_gaps.ts";
-import { expiryMs, type Retained, surplusOf } from "../files/core/retention.ts";
-import { CACHE_FOLDER } from "../files/stamped_cache.ts";
+import { type ClockRecord, reprieveMs } from "../files/core/clock_gaps.ts";
+import { COUNT_MAX, expiryMs, type Retained } from "../files/core/retention.ts";
 import { isOwnEntry } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
+import { CACHE_FOLDER } from "../files/stamped_cache.ts";
 import { systemClock } from "../os/clock.ts";
-import { datedEntries, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
+import { modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
-import { lastEventMs, taskExpiryMs } from "./core/task_expiry.ts";
+import { isUnfetched, JobRecords } from "../remote/run/job_records.ts";
+import {
+  type DeletionCause,
+  dueOnLaptop,
+  dueOnWorker,
+  idleRunRecords,
+  isOldOnLaptop,
+  jobOfFile,
+  type ListedRunRecord,
+  type TaskFile,
+  type TaskIndex,
+  type WorkerListing,
+} from "./core/deletion_choice.ts";
 import {
   isClosedTask,
   isFinished,
@@ -47,8 +58,7 @@ export type UsageKind =
 export interface ReviewedItem extends Retained {
   readonly path: string;
   readonly kind: UsageKind;
-  /** Why it is to be removed now. A second clock must confirm that it has `expired`. */
-  readonly due?: "expired" | "surplus" | undefined;
+  readonly due?: DeletionCause | undefined;
   /** Set if it is the folder of a run. */
   readonly run?: { readonly id: JobId; readonly expiresAtMs: number } | undefined;
   /** The owner of unfetched results is told `reason` when they ask for them. */
@@ -85,19 +95,19 @@ export async function reviewWorkerFolder(
 ): Promise<ReviewedItem[]> {
   const storage = new WorkerStorage(folder);
   const keepDays = running?.keepDays ?? await storage.keepDays();
-  const [stored, files] = [await storage.items(), await taskFiles(folder)];
+  const [stored, files] = [await storage.items(), await filesIn(folder, TASK_FOLDERS)];
   const keeper = running?.keeper ?? await readTasks(folder);
   const index = indexTasks(keeper);
   // A pool keeps the tasks that its workers have run.
   const isPooled = running === undefined && basename(dirname(folder)) === "workers";
-  const awaited = isPooled
-    ? index.awaitedRuns.union(indexTasks(await readTasks(dirname(dirname(folder)))).awaitedRuns)
-    : index.awaitedRuns;
-  const surplus = new Set(surplusOf(stored.filter(({ job }) => !job || !awaited.has(job.jobId))));
-  const ifExpired = (item: Retained) =>
-    hasExpired(clock, item.sinceMs, expiryMs(item, keepDays)) ? "expired" : undefined;
+  const pool = isPooled && indexTasks(await readTasks(dirname(dirname(folder))));
+  const awaitedRuns = pool ? index.awaitedRuns.union(pool.awaitedRuns) : index.awaitedRuns;
+  const removable = keeper.forget === undefined ? [] : files;
+  const journals = removable.filter(({ type }) => type === "journal");
+  const listing = { stored, journals, orphans: await orphansAmong(removable, index) };
+  const due = dueOnWorker(listing, { ...index, awaitedRuns }, { clock, keepDays });
   const runs = stored.map((item): ReviewedItem => {
-    const isAwaited = item.job !== undefined && awaited.has(item.job.jobId);
+    const isAwaited = item.job !== undefined && awaitedRuns.has(item.job.jobId);
     const retention = isAwaited && item.retention === "spare" ? "live" : item.retention;
     const usualMs = expiryMs(item, keepDays);
     const expiresAtMs = usualMs + reprieveMs(clock, item.sinceMs, usualMs);
@@ -105,37 +115,36 @@ export async function reviewWorkerFolder(
       ...item,
       retention,
       kind: KINDS[retention],
-      due: isAwaited ? undefined : surplus.has(item) ? "surplus" : ifExpired(item),
+      due: due.get(item.path),
       run: item.job && { id: item.job.jobId, expiresAtMs },
       remove: (reason) => storage.remove(item, reason),
     };
   });
-  const isExpired = (task: Task) =>
-    hasExpired(clock, lastEventMs(task), taskExpiryMs(task, keepDays)) &&
-    !index.awaited.has(task.info.id);
-  const orphans = new Set<TaskFile>();
-  for (const file of files) {
-    const { id, isCopy, path } = file;
-    if (!isCopy || id === undefined || index.tasks.has(id)) continue;
-    if (await isOwnEntry("copies", dirname(path), basename(path))) orphans.add(file);
-  }
   const tasks = files.map((file): ReviewedItem => {
-    const item = keptItem(file, index);
-    const { id, path, sinceMs } = file;
-    if (keeper.forget === undefined) return item;
-    if (path.endsWith(".jsonl") && id !== undefined && index.jobs.get(id)?.every(isExpired)) {
-      return { ...item, due: "expired", remove: async () => await keeper.forget?.(id) };
-    }
-    if (!orphans.has(file)) return item;
-    // A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint.
-    const retention = existsSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
-    return { ...item, due: ifExpired({ retention, sinceMs }) };
+    const [item, { id, type }] = [reviewedFile(file, index, due), file];
+    const isForgotten = type === "journal" && id !== undefined && item.due !== undefined;
+    return isForgotten ? { ...item, remove: async () => await keeper.forget?.(id) } : item;
   });
   return [...runs, ...tasks];
 }
 
+/** A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint. */
+async function orphansAmong(
+  files: TaskFile[],
+  index: TaskIndex,
+): Promise<WorkerListing["orphans"]> {
+  const orphans = [];
+  for (const { id, type, path, sinceMs } of files) {
+    if (type !== "copy" || id === undefined || index.tasks.has(id)) continue;
+    if (!await isOwnEntry("copies", dirname(path), basename(path))) continue;
+    const retention = existsSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
+    orphans.push({ path, sinceMs, retention } as const);
+  }
+  return orphans;
+}
+
 /**
- * Reviews what a client stores about its jobs. Unreadable files stay: a later release may own them.
+ * Reviews what a client stores about its jobs. Every command does, so it reads as little as it can.
  *
  * @param needsKinds Whether the caller wants more than what is due.
  */
@@ -144,79 +153,40 @@ export async function reviewClientFolder(
   nowMs: number,
   { needsKinds = true } = {},
 ): Promise<ReviewedItem[]> {
-  const isPast = (retention: Retained["retention"], sinceMs: number) =>
-    nowMs > expiryMs({ retention, sinceMs });
-  // Every command prunes, so it skips the many copies of a batch that is too young to be due.
-  const young = new Set(
-    (needsKinds ? [] : await datedEntries(join(folder, "tasks")))
-      .flatMap(({ name, sinceMs }) => isPast("unfetched", sinceMs) ? [] : idOf(name) ?? []),
-  );
-  const files = await taskFiles(
-    folder,
-    (id) => id !== parentJobId(id) && young.has(parentJobId(id)),
-  );
-  const jobs = Map.groupBy(files, ({ id }) => id && parentJobId(id));
-  const inspected = new Set(
-    files.flatMap(({ id, isCopy, sinceMs }) =>
-      id && ((needsKinds && isCopy) || isPast("unfetched", sinceMs)) ? parentJobId(id) : []
-    ),
-  );
-  // Of the other jobs, only an unsettled one can be waiting for their results.
-  const settled = inspected.size > 0 && await settledJobs(folder);
-  const read = [...jobs.keys()].flatMap((id) =>
-    id && settled && (inspected.has(id) || !settled.has(id)) ? id : []
-  );
-  const index = indexTasks(await readTasks(folder, read));
-  const items = [...jobs].flatMap(([jobId, group]) => {
-    const isOver = jobId && index.jobs.get(jobId)
-      ?.every((task) => !needsDependencies(task) && !index.awaited.has(task.info.id));
-    const hasJournal = group.some(({ path }) => path === join(folder, "tasks", `${jobId}.jsonl`));
-    const isDue = jobId !== undefined && (isOver ?? !hasJournal) &&
-      group.every(({ sinceMs }) => isPast("unfetched", sinceMs));
-    return group.map((file): ReviewedItem => ({
-      ...keptItem(file, index),
-      due: isDue ? "expired" : undefined,
-    }));
-  });
-  const rest = (await datedEntries(folder)).filter(({ name }) =>
-    ![...TASK_FOLDERS, ...AGED_FOLDERS].includes(name)
-  )
-    .map((entry) => ({ ...entry, id: idOf(entry.name), isCopy: false }));
-  // A batch may have more records than are kept by count, and needs them while it is in use.
-  const recent = new Set(
-    [...jobs].filter(([, group]) => group.some(({ sinceMs }) => !isPast("temporary", sinceMs)))
-      .map(([jobId]) => jobId),
-  );
-  const restartable = new Set(files.filter(({ isCopy }) => isCopy).map(({ id }) => id));
-  const unused = rest.flatMap(({ id, path, sinceMs }) =>
-    id && !restartable.has(id) && !recent.has(parentJobId(id))
-      ? { id, path, sinceMs, retention: "history" } as const
-      : []
-  );
-  const closed = [];
-  // Records go only by count, so they need not be read while there are few.
-  for (const item of surplusOf(unused).length > 0 ? unused : []) {
-    const record = await new JobRecords(folder).find(item.id).catch(() => undefined);
+  const isOld = (file: TaskFile) => isOldOnLaptop(file, nowMs);
+  // Nothing of a batch is due before its journal, so its many copies need not be listed until then.
+  const journals = needsKinds ? [] : await filesIn(folder, ["tasks"]);
+  const youngJobs = new Set(journals.filter((file) => !isOld(file)).map(({ id }) => id));
+  const isSkipped = (id: JobId) => id !== parentJobId(id) && youngJobs.has(parentJobId(id));
+  const taskFiles = await filesIn(folder, TASK_FOLDERS, isSkipped);
+  const wanted = taskFiles.filter((file) => isOld(file) || (needsKinds && file.type === "copy"));
+  const index = indexTasks(await readTasks(folder, await jobsToRead(folder, taskFiles, wanted)));
+  const records = (await filesIn(folder, ["."]))
+    .filter(({ path }) => ![...TASK_FOLDERS, ...AGED_FOLDERS].includes(basename(path)));
+  const runRecords = await readRunRecords(folder, idleRunRecords(records, taskFiles, nowMs));
+  const caches = await filesIn(folder, AGED_FOLDERS);
+  const due = dueOnLaptop({ taskFiles, runRecords, caches }, index, nowMs);
+  return [...records, ...taskFiles, ...caches].map((file) => reviewedFile(file, index, due));
+}
+
+/** Returns the jobs of the `wanted` files, and the unsettled jobs, which may need their results. */
+async function jobsToRead(folder: string, all: TaskFile[], wanted: TaskFile[]): Promise<JobId[]> {
+  const jobsOf = (files: TaskFile[]) => new Set(files.flatMap((file) => jobOfFile(file) ?? []));
+  const own = jobsOf(wanted);
+  return own.size === 0 ? [] : [...jobsOf(all).difference(await settledJobs(folder)).union(own)];
+}
+
+/** Run records never expire. Only those beyond `COUNT_MAX` are removed, so fewer are not even read. */
+async function readRunRecords(folder: string, files: TaskFile[]): Promise<ListedRunRecord[]> {
+  const listed: ListedRunRecord[] = [];
+  for (const file of files.length > COUNT_MAX ? files : []) {
+    const record = file.id && await new JobRecords(folder).find(file.id).catch(() => undefined);
     if (record === undefined) continue;
-    // A job that may have succeeded stays until it is fetched: only its worker knows when it expires.
-    const hasFailed = record.standing === "failed" || record.standing === "lost";
-    const isClosed = !isUnfetched(record) ||
-      (hasFailed && isPast("unfetched", record.started_at_ms));
-    if (isClosed) closed.push({ ...item, sinceMs: record.started_at_ms });
+    const { standing, started_at_ms: sinceMs } = record;
+    const hasFailed = standing === "failed" || standing === "lost";
+    listed.push({ ...file, sinceMs, hasFailed, isUnfetched: isUnfetched(record) });
   }
-  const surplus = new Set(surplusOf(closed).map(({ path }) => path));
-  const aged = await Promise.all(AGED_FOLDERS.map((name) => datedEntries(join(folder, name))));
-  return [
-    ...rest.map((file): ReviewedItem => ({
-      ...keptItem(file, index),
-      due: surplus.has(file.path) ? "surplus" : undefined,
-    })),
-    ...items,
-    ...aged.flat().map((entry): ReviewedItem => ({
-      ...keptItem({ ...entry, id: undefined, isCopy: false }, index),
-      due: isPast("unfetched", entry.sinceMs) ? "expired" : undefined,
-    })),
-  ];
+  return listed;
 }
 
 /** Returns why a time cannot be trusted, or `undefined` if another clock confirms it. */
@@ -258,34 +228,23 @@ export async function pruneClientFolder(
 }
 
 const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags", "seen"];
-/** Their files belong to no job, and expire by their own age. */
 const AGED_FOLDERS = [CACHE_FOLDER, "studies"];
 
-/** A record of a job, or the folder with a task's inputs and checkpoints. */
-interface TaskFile {
-  readonly id: JobId | undefined;
-  readonly path: string;
-  readonly sinceMs: number;
-  readonly isCopy: boolean;
-}
-
-interface TaskIndex {
-  readonly tasks: ReadonlyMap<JobId, Task>;
-  readonly jobs: ReadonlyMap<JobId, readonly Task[]>;
-  /** The tasks whose results other tasks need, and their runs. */
-  readonly awaited: ReadonlySet<JobId>;
-  readonly awaitedRuns: ReadonlySet<JobId>;
-}
-
-async function taskFiles(folder: string, isSkipped = (_id: JobId) => false): Promise<TaskFile[]> {
+async function filesIn(
+  folder: string,
+  subfolders: readonly string[],
+  isSkipped = (_id: JobId) => false,
+): Promise<TaskFile[]> {
   const files: TaskFile[] = [];
-  for (const kind of TASK_FOLDERS) {
+  for (const kind of subfolders) {
     for (const name of await namesIn(join(folder, kind))) {
       const id = idOf(name);
       if (id !== undefined && isSkipped(id)) continue;
       const path = join(folder, kind, name);
       const sinceMs = await modifiedMs(path);
-      if (sinceMs !== undefined) files.push({ id, path, sinceMs, isCopy: kind === "copies" });
+      const isJournal = kind === "tasks" && name.endsWith(".jsonl");
+      const type = isJournal ? "journal" : kind === "copies" ? "copy" : "other";
+      if (sinceMs !== undefined) files.push({ id, path, sinceMs, type });
     }
   }
   return files;
@@ -313,10 +272,22 @@ function indexTasks(kept: KeptTasks): TaskIndex {
   return { tasks, jobs, awaited, awaitedRuns: new Set(runs) };
 }
 
-function keptItem({ id, path, sinceMs, isCopy }: TaskFile, { tasks }: TaskIndex): ReviewedItem {
+function reviewedFile(
+  { id, path, sinceMs, type }: TaskFile,
+  { tasks }: TaskIndex,
+  due: ReadonlyMap<string, DeletionCause>,
+): ReviewedItem {
   const task = id && tasks.get(id);
   const openKind = task && isFinished(taskState(task)) ? "unfetched" : "live";
   const copyKind = task === undefined || isClosedTask(task) ? "backups" : openKind;
-  const kind = !isCopy ? "records" : task && isPublicationId(task.info.id) ? "models" : copyKind;
-  return { path, sinceMs, kind, retention: "live", remove: () => removeTree(path) };
+  const isModel = task && isPublicationId(task.info.id);
+  const kind = type !== "copy" ? "records" : isModel ? "models" : copyKind;
+  return {
+    path,
+    sinceMs,
+    kind,
+    retention: "live",
+    due: due.get(path),
+    remove: () => removeTree(path),
+  };
 }
