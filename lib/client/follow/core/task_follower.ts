@@ -23,15 +23,7 @@ import {
   UnknownRun,
 } from "../../../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../../../base/id.ts";
-import {
-  addMs,
-  FAR_FUTURE,
-  FAR_PAST,
-  type Instant,
-  msBetween,
-  SECOND_MS,
-} from "../../../base/time.ts";
-import type { JobState } from "../../../remote/core/job_state.ts";
+import { addMs, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../../base/time.ts";
 import { areResultsMissing, isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
 import { removersOf, workersWith } from "../../../keeper/core/run_copies.ts";
@@ -66,14 +58,9 @@ import {
   type TaskRecord,
 } from "../../../protocol/job/task.ts";
 import { workerName } from "../../../protocol/name/peer_name.ts";
+import type { JobState } from "../../../remote/core/job_state.ts";
+import { lossVerdict, SOURCE_RETRY_MS, waitVerdict } from "./loss_rules.ts";
 
-/**
- * The time that the room needs to detect a dead worker. If it still lists the worker after that,
- * only this client cannot reach it.
- */
-const NOTICE_MS = 12 * SECOND_MS;
-/** The delay before a worker that was unreachable is asked again. */
-const RETRY_MS = NOTICE_MS + SECOND_MS;
 /** Connectivity failures, which imply nothing about the task. */
 const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
 /** Failures that are specific to one source, so that another is worth trying. */
@@ -374,7 +361,9 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const isFinal = isRefusal || this.#rules.isFetchOnly;
     this.#avoided.set(
       sourceKey(source),
-      isFinal ? { at, until: FAR_FUTURE, refusal: failure } : { at, until: addMs(at, RETRY_MS) },
+      isFinal
+        ? { at, until: FAR_FUTURE, refusal: failure }
+        : { at, until: addMs(at, SOURCE_RETRY_MS) },
     );
     if (isRefusal) return;
     if (failure.kind === "worker_lost") {
@@ -456,55 +445,45 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     return new Failure("worker_lost", `Cannot download ${this.#id}. ${text}${other}`);
   }
 
-  /** Returns a failure if waiting for a source is pointless. */
-  #finalFailure({ at: now, wallMs }: Moment): Failure | undefined {
-    const { scheduler } = this.#room;
-    const task = this.#task;
-    const state = taskState(task);
-    const run = newestRun(task.record);
-    if (state === "cancelled") {
-      const what = run === undefined ? "queued job" : "job";
-      return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
-    }
-    if (state === "failed") {
-      return (isLostTask(task) ? this.#loss?.failure : undefined) ??
-        new Failure("job_failed", `The job failed: ${failureReason(task)}`);
-    }
-    if (!scheduler.presence.isWatching) return undefined;
-    const step = scheduler.nextStep(task);
-    if (isAbandoned(step, wallMs)) {
-      const reason = nextStepText(this.#id, step, wallMs);
-      return new Failure("job_failed", `${this.#id} has waited too long. ${reason}`);
-    }
-    // A task that has never run, or whose result must be made again, waits for its next step.
-    if (run === undefined || this.#isOutdated(run) || isRepeated(task)) return undefined;
-    const refused = this.#refusal();
-    if (areResultsGone(task, (worker) => scheduler.presence.poolOf(worker))) {
-      return refused?.refusal ?? deletedResults(task, undefined);
-    }
-    // Only the run's own worker knows of a run that has not ended. Its pool does not.
-    const isRefusalFinal = run.end !== undefined || scheduler.presence.isAlive(run.worker);
-    if (refused !== undefined && isRefusalFinal) {
-      // A keeper needs some time to detect that the worker has lost the run.
-      const mayMove = run.number < task.info.runs_max && msBetween(refused.at, now) < NOTICE_MS;
-      if (run.end === undefined) {
-        return mayMove ? undefined : this.#loss?.failure ?? refused.refusal;
+  /** Returns a failure if waiting for a source is pointless, by the rules in `loss_rules.ts`. */
+  #finalFailure(now: Moment): Failure | undefined {
+    const [{ scheduler }, task, refused] = [this.#room, this.#task, this.#refusal()];
+    const [run, step] = [newestRun(task.record), scheduler.nextStep(task)];
+    const verdict = waitVerdict({
+      task,
+      run,
+      isRoomInView: scheduler.presence.isWatching,
+      isPastDeadline: isAbandoned(step, now.wallMs),
+      awaitsRun: run === undefined || this.#isOutdated(run) || isRepeated(task),
+      areResultsGone: areResultsGone(task, (worker) => scheduler.presence.poolOf(worker)),
+      isRunnerOnline: run !== undefined && scheduler.presence.isAlive(run.worker),
+      refusal: refused && { failure: refused.refusal, ageMs: msBetween(refused.at, now.at) },
+    });
+    switch (verdict) {
+      case "wait":
+        return undefined;
+      case "cancelled": {
+        const what = run === undefined ? "queued job" : "job";
+        return new Failure("job_cancelled", `The ${what} was cancelled with \`sleap-rtc cancel\``);
       }
-      // A worker verifies its copy after a corrupt download, and reports it as lost if it is damaged.
-      const isLost = refused.refusal?.cause instanceof UnknownRun ||
-        refused.refusal?.kind === "corrupt";
-      return isLost && mayMove && task.hasInputs ? undefined : refused.refusal;
+      case "failed":
+        return (isLostTask(task) ? this.#loss?.failure : undefined) ??
+          new Failure("job_failed", `The job failed: ${failureReason(task)}`);
+      case "overdue": {
+        const reason = nextStepText(this.#id, step, now.wallMs);
+        return new Failure("job_failed", `${this.#id} has waited too long. ${reason}`);
+      }
+      case "results_gone":
+        return refused?.refusal ?? deletedResults(task, undefined);
+      case "run_denied":
+        return this.#loss?.failure ?? refused?.refusal;
+      case "refused":
+        return refused?.refusal;
+      case "lost":
+        return run && this.#failureAfterLoss(run, !refused && this.#sources().length > 0, now);
     }
-    const isListed = refused === undefined && this.#sources().length > 0;
-    return this.#failureAfterLoss(run, isListed, { at: now, wallMs });
   }
 
-  /**
-   * The run or its worker is lost. The command waits for the worker for `reattachMs`, and after that
-   * only if another worker can repeat the run.
-   *
-   * @param isListed Whether the room still lists a worker that has the run.
-   */
   #failureAfterLoss(run: Run, isListed: boolean, { at: now, wallMs }: Moment): Failure | undefined {
     const { reattachMs, waitsForWorkers } = this.#rules;
     const task = this.#task;
@@ -516,23 +495,20 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       at: now,
     };
     const isRunLost = run.end?.state === "lost";
-    const waitedMs = msBetween(at, now);
-    // The room still reaches the worker, so it will not move the task for this computer's sake.
-    if (!isRunLost && isListed) {
-      const limitMs = reattachMs === 0 ? NOTICE_MS : Math.max(RETRY_MS, reattachMs);
-      return waitedMs > limitMs ? failure : undefined;
-    }
-    if (!isRunLost && waitedMs < reattachMs) return undefined;
-    const hasResults = taskState(task) === "succeeded";
-    const offline = hasResults ? this.#offlineFailure(wallMs) : undefined;
-    const isLast = !this.#room.mayRestart(task) || !mayRunAgain(task) || isClosedTask(task) ||
-      areResultsMissing(task, this.#room.scheduler.nextStep(task));
-    if (isLast) return offline ?? failure;
-    if (waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker)) {
-      return undefined;
-    }
-    // A worker that restarts reports its lost run as it leaves, or before the list shows it as ready.
-    if (msBetween(this.#lossReportedAt, now) < NOTICE_MS) return undefined;
+    const verdict = lossVerdict({
+      isRunLost,
+      isListed,
+      waitedMs: msBetween(at, now),
+      reattachMs,
+      mayRestart: this.#room.mayRestart(task) && mayRunAgain(task) && !isClosedTask(task) &&
+        !areResultsMissing(task, this.#room.scheduler.nextStep(task)),
+      expectsWorker: waitsForWorkers || this.#room.canRun(task, isRunLost ? undefined : worker),
+      sinceReportMs: msBetween(this.#lossReportedAt, now),
+    });
+    if (verdict === "wait") return undefined;
+    if (verdict === "unreachable") return failure;
+    const offline = taskState(task) === "succeeded" ? this.#offlineFailure(wallMs) : undefined;
+    if (verdict === "last_run") return offline ?? failure;
     const follow = `sleap-rtc follow ${parentJobId(this.#id)}`;
     const message = `${problemOf(failure)}. No other worker can run the job. ` +
       `When one is available, run \`${follow}\` to resume it.`;

@@ -71,9 +71,9 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     ["a download is not recorded", FOLLOWER, "now, { is_fetched: true });", "now);"],
     [
       "a failed task is awaited",
-      FOLLOWER,
-      'if (state === "failed") {',
-      'if (state === "failed") {return;',
+      "client/follow/core/loss_rules.ts",
+      '["failed", ',
+      '["wait", ',
     ],
   ],
   9: [
