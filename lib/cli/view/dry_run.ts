@@ -8,6 +8,9 @@ import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";
 import { placeText, waitingJson } from "./queue_text.ts";
 
+/** Matches a response that starts with a singular verb, which needs "each" after several names. */
+const SINGULAR_VERB = /^(is|was|has|lacks|limits) /;
+
 /** `lines` go to standard output and `notes` to standard error. */
 export interface DryRunReport {
   readonly lines: readonly string[];
@@ -44,7 +47,9 @@ export function dryRunReport(
     worker,
     text,
   }));
-  const lines = groupRemarks(responses).map(({ names, text }) => cleanText(`${names}: ${text}`));
+  const lines = groupRemarks(responses).map(({ names, text, isOne }) =>
+    cleanText(`${names}: ${!isOne && SINGULAR_VERB.test(text) ? "each " : ""}${text}`)
+  );
   const verdict = `${verdictOf({ answers, chosen, queueStatus })}; nothing was uploaded`;
   return { lines: [...lines, verdict], notes: missingLines(missing, io) };
 }

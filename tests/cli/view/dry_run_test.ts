@@ -24,7 +24,7 @@ const cases: [string, DryRun, string[], boolean][] = [
     "all busy",
     { answers: busy, chosen: undefined, queueStatus },
     [
-      "w1 and w2: is busy",
+      "w1 and w2: each is busy",
       "The job would wait for a worker, 2nd of 2 in line; nothing was uploaded",
     ],
     true,
@@ -32,7 +32,7 @@ const cases: [string, DryRun, string[], boolean][] = [
   [
     "all busy, for a job that may not wait",
     { answers: busy, chosen: undefined },
-    ["w1 and w2: is busy", "No worker can run this job now; nothing was uploaded"],
+    ["w1 and w2: each is busy", "No worker can run this job now; nothing was uploaded"],
     false,
   ],
   [
