@@ -26,7 +26,8 @@ export function completionCommand(commands: readonly CommandEntry[]): Command {
       let exitCode: number = EXIT.ok;
       const loaded = commands.filter(({ name, isHidden }) => !isHidden && name !== NAME)
         .map(async ({ name, purpose, load }) => {
-          const { parser } = await load();
+          // Options matter only for the command that was typed, so the others stay unloaded.
+          const parser = args.includes(name) ? (await load()).parser : object({});
           return command(name, parser, { brief: [text(purpose)] });
         });
       const parser = or(...await Promise.all(loaded));

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { COMMON_OPTIONS } from "../../lib/cli/command/help_page.ts";
 import { chooseCommand, COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
+import { completionCommand } from "../../lib/cli/completion.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
 import { fakeIo } from "./fake_io.ts";
 
@@ -223,4 +224,21 @@ Deno.test("completion writes a script and completes commands and options", async
   const words = fakeIo();
   equal(await enter(["completion", "bash", "discover", "--sta"], words), 0);
   equal(words.outLines.join("\n").trim(), "--status");
+});
+
+Deno.test("completion loads only the command that was typed", async () => {
+  const loaded: string[] = [];
+  const completion = completionCommand(COMMANDS.map((entry) => ({
+    ...entry,
+    load: () => {
+      loaded.push(entry.name);
+      return entry.load();
+    },
+  })));
+  const title = { name: "completion", purpose: "" };
+  const io = fakeIo();
+  await completion.execute(["bash", "disc"], io, title);
+  await completion.execute(["bash", "discover", "--sta"], io, title);
+  deepEqual(io.outLines.map((line) => line.trim()), ["discover", "--status"]);
+  deepEqual(loaded, ["discover"]);
 });
