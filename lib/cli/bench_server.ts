@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { argument, flag, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
+import { runLoad } from "../load/server_load.ts";
 import { defineCommand } from "./command/command.ts";
 import type { MemoryReport } from "../load/memory_curve.ts";
 import { secondsValue } from "./option/duration_value.ts";
@@ -12,6 +13,7 @@ import { logOptions, openLog } from "./option/log_option.ts";
 import { addressOf } from "./option/signal_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { toggle } from "./terminal/toggle.ts";
 
 const parser = merge(
   object({
@@ -43,11 +45,9 @@ const parser = merge(
       }),
       1,
     ),
-    isOwn: withDefault(
-      flag("--yes-i-own-this-server", {
-        description: message`Required if the server is not on this computer`,
-      }),
-      false,
+    isOwn: toggle(
+      "--yes-i-own-this-server",
+      message`Required if the server is not on this computer`,
     ),
     json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
   }),
@@ -70,7 +70,6 @@ export const benchServerCommand = defineCommand({
           "If it is your server, add --yes-i-own-this-server.",
       );
     }
-    const { runLoad } = await import("../load/server_load.ts");
     const { log, stop } = await openLog(flags, io, "warning");
     const { rooms, workers, seconds, churnPercent } = flags;
     io.err(`${rooms} rooms of ${workers} workers at ${server}, ${seconds} s`);

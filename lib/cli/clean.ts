@@ -17,6 +17,7 @@ import {
   workerUsage,
 } from "../keeper/disk_usage.ts";
 import type { UsageKind } from "../keeper/retention_pass.ts";
+import { clockDoubt } from "../net/room/server_clock.ts";
 import { freeBytes } from "../os/disk_space.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
@@ -122,7 +123,6 @@ async function measure(
 
 /** Returns whether the room's server confirms the time, and says why not otherwise. */
 async function confirmTime(nowMs: number, config: Config, io: Io): Promise<boolean> {
-  const { clockDoubt } = await import("../net/room/server_clock.ts");
   let doubt: string | undefined;
   try {
     doubt = await clockDoubt(roomAccessOf(config), nowMs);

@@ -5,10 +5,19 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import {
+  cleanUsers,
+  EMPTY_CLEANUP_REPORT,
+  OLDER_THAN_MS_MIN,
+  PoolLost,
+  PoolRefused,
+  PoolThrottled,
+} from "../../signaling/identity/user_cleanup.ts";
 import { Failure } from "../base/failure.ts";
 import { FAR_PAST, formatDuration, msBetween } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import { delay } from "../os/pause.ts";
+import { systemRandom } from "../os/random_ids.ts";
 import { defineCommand } from "./command/command.ts";
 import { cognitoOptions, cognitoSettings } from "./option/cognito_option.ts";
 import { requireDuration } from "./option/duration_value.ts";
@@ -53,18 +62,9 @@ export const cleanupCognitoCommand = defineCommand({
   exits: ["serverUnreachable", "refused"],
   parser,
   async run({ olderThan, dryRun: isDryRun, takesUuids, json, ...flags }, io) {
-    const {
-      cleanUsers,
-      EMPTY_CLEANUP_REPORT,
-      OLDER_THAN_MS_MIN,
-      PoolLost,
-      PoolRefused,
-      PoolThrottled,
-    } = await import("../../signaling/identity/user_cleanup.ts");
     const settings = cognitoSettings(flags, io.env);
     // Servers refresh connected users every half hour, so a younger user may still be connected.
     const olderThanMs = requireDuration("--older-than", olderThan, OLDER_THAN_MS_MIN);
-    const { systemRandom } = await import("../os/random_ids.ts");
     const { CognitoPool } = await import("../../signaling/identity/user_pool.ts");
     const pool = new CognitoPool({ ...settings, attemptsMax: 1 });
     const signal = io.interruption();

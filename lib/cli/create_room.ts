@@ -9,14 +9,25 @@ import { path } from "@optique/run/valueparser";
 import { WORKERS_DEFAULT, WORKERS_MAX } from "../base/limits.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isLoopbackUrl } from "../net/room/lan_address.ts";
 import { shellWord } from "../os/shell_word.ts";
+import { encodeInvite } from "../protocol/signal/invite.ts";
+import { createRoom } from "../remote/room/room_api.ts";
+import { FOR_EVERYONE, RoomOwner } from "../remote/room/room_owner.ts";
+import { installationFolder, loadConfig } from "../settings/config.ts";
+import { newRoomSecret } from "../settings/credentials.ts";
+import { readAuthority } from "../settings/server_trust.ts";
+import { saveSignIn } from "../settings/sign_in.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { legacyOption } from "./legacy/option.ts";
+import { runCreateRoom } from "./legacy/room_commands.ts";
 import { requireRoomSeconds } from "./option/duration_value.ts";
 import { InviteFile } from "./room/invite_file.ts";
 import { caOption, serverLayer, serverOption } from "./option/room_option.ts";
+import { savedRooms, selectRoom } from "./room/saved_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
+import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
 
 const parser = merge(
@@ -55,90 +66,58 @@ export const createRoomCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
   async run({ name, ttl, maxWorkers, inviteFile, json, legacy, ...at }, io) {
-    const { installationFolder, loadConfig } = await import("../settings/config.ts");
-    const { newRoomSecret } = await import("../settings/credentials.ts");
-    const { readAuthority } = await import("../settings/server_trust.ts");
-    const { isLoopbackUrl } = await import("../net/room/lan_address.ts");
-    const { savedRooms, selectRoom } = await import("./room/saved_room.ts");
-    const { saveSignIn } = await import("../settings/sign_in.ts");
-    const { createRoom } = await import("../remote/room/room_api.ts");
-    const { FOR_EVERYONE, RoomOwner } = await import("../remote/room/room_owner.ts");
-    const { encodeInvite } = await import("../protocol/signal/invite.ts");
     const config = await loadConfig(serverLayer(at), io.env, io.err);
-    const address = config.get("server")?.value;
-    if (address === undefined) {
+    const server = config.get("server")?.value;
+    if (server === undefined) {
       throw new UsageError(
         "No signaling server was given. Use --server URL or SLEAP_RTC_SERVER, or run `sleap-rtc up` to start a server and a room here.",
       );
     }
     const ttlSeconds = ttl === undefined ? undefined : requireRoomSeconds("--ttl", ttl);
     if (legacy) {
-      const wanted = { server: address, name, ttlSeconds, maxWorkers, inviteFile, json };
-      return await (await import("./legacy/room_commands.ts")).runCreateRoom(wanted, config, io);
+      const wanted = { server, name, ttlSeconds, maxWorkers, inviteFile, json };
+      return await runCreateRoom(wanted, config, io);
     }
     using file = inviteFile === undefined ? undefined : new InviteFile(inviteFile);
-    io.err(`Creating a room at ${address}`);
+    io.err(`Creating a room at ${server}`);
     const ca = config.get("ca");
     const authority = ca === undefined ? undefined : readAuthority(ca);
     const signal = io.interruption();
-    const room = await createRoom(address, { name, ttlSeconds, maxWorkers, signal, authority });
+    const room = await createRoom(server, { name, ttlSeconds, maxWorkers, signal, authority });
+    const home = installationFolder(io.env);
     // The room already exists, so a failure to save the sign-in must not lose its invite.
-    await saveSignIn(installationFolder(io.env), address, room.idToken).catch((error: unknown) =>
+    await saveSignIn(home, server, room.idToken).catch((error: unknown) =>
       io.err(`Could not save the sign-in, so this computer will connect without it: ${error}`)
     );
     const secret = newRoomSecret();
     const { roomId, expiresAt } = room;
-    const own = { server: address, room_id: roomId, token: room.token, secret };
+    const own = { server, room_id: roomId, token: room.token, secret };
     const rooms = savedRooms(io);
-    const isSaved = await rooms.save({ invite: own, name: name?.trim(), authority }).then(() =>
-      selectRoom(roomId, io)
-    ).then(
-      () => true,
-      (error) => {
-        io.err(
-          `Could not save the room (${error}). The invite below is the owner key.`,
-        );
-        return false;
-      },
-    );
-    const access = {
-      server: address,
-      roomId,
-      token: room.token,
-      secret,
-      ...(authority && { authority }),
-    };
-    const shared = isSaved
-      ? await new RoomOwner(access, signal, installationFolder(io.env)).invite(FOR_EVERYONE)
-      : own;
+    let isSaved = false;
+    try {
+      await rooms.save({ invite: own, name: name?.trim(), authority });
+      await selectRoom(roomId, io);
+      isSaved = true;
+    } catch (error) {
+      io.err(`Could not save the room (${error}). The invite below is the owner key.`);
+    }
+    const access = { server, roomId, token: room.token, secret, ...(authority && { authority }) };
+    const shared = isSaved ? await new RoomOwner(access, signal, home).invite(FOR_EVERYONE) : own;
     const { token } = shared;
     const invite = encodeInvite(shared);
     file?.write(invite);
     const info = {
-      server: address,
+      server,
       room_id: roomId,
       name: name ?? null,
       expires_at: expiresAt,
       ...(file === undefined ? { token, secret, invite } : { invite_file: file.path }),
     };
     if (json) io.out(JSON.stringify(info));
-    else {
-      for (const line of roomLines(info, file)) io.out(line);
-      for (const line of nextSteps(file?.path)) io.err(line);
-      if (file === undefined) {
-        io.err("Instead of joining, a script or container can export these variables:");
-        io.out(`SLEAP_RTC_ROOM_ID="${roomId}"`);
-        io.out(`SLEAP_RTC_ROOM_TOKEN="${invite}"`);
-        io.err("");
-      }
-      if (io.isTerminal && file === undefined) {
-        const { qrLines } = await import("./view/qr_code.ts");
-        for (const line of qrLines(invite, io)) io.out(line);
-      }
-    }
-    if (isLoopbackUrl(address)) {
+    else await printRoom(info, invite, file, io);
+    if (isLoopbackUrl(server)) {
       io.err(
-        `Only this computer can reach ${address}. For other computers, give --server an address that they can reach.`,
+        `Only this computer can reach ${server}. For other computers, give --server an address that they can reach.`,
       );
     }
     if (authority !== undefined) {
@@ -154,6 +133,30 @@ export const createRoomCommand = defineCommand({
   },
 });
 
+/** Prints a new room. The token and secret are omitted because the invite contains them. */
+async function printRoom(
+  room: Readonly<{ room_id: string; name: string | null; expires_at: number | null }>,
+  invite: string,
+  file: InviteFile | undefined,
+  io: Io,
+): Promise<void> {
+  const end = room.expires_at === null
+    ? "never"
+    : `${new Date(room.expires_at * SECOND_MS).toISOString()} if it is empty at that time`;
+  io.out(`Room     ${room.name === null ? "" : `${cleanText(room.name)}, `}${room.room_id}`);
+  io.out(`Expires  ${end}`);
+  io.out(`Invite   ${file === undefined ? invite : `in ${file.description}`}`);
+  for (const line of nextSteps(file?.path)) io.err(line);
+  if (file !== undefined) return;
+  io.err("Instead of joining, a script or container can export these variables:");
+  io.out(`SLEAP_RTC_ROOM_ID="${room.room_id}"`);
+  io.out(`SLEAP_RTC_ROOM_TOKEN="${invite}"`);
+  io.err("");
+  if (!io.isTerminal) return;
+  const { qrLines } = await import("./view/qr_code.ts");
+  for (const line of qrLines(invite, io)) io.out(line);
+}
+
 function nextSteps(inviteFile: string | undefined): readonly string[] {
   return [
     "",
@@ -163,25 +166,5 @@ function nextSteps(inviteFile: string | undefined): readonly string[] {
     "Then run `sleap-rtc worker` on each computer that has a GPU.",
     "For people who only run jobs: sleap-rtc invite --for NAME --role user",
     "",
-  ];
-}
-
-/** Describes a new room. The token and secret are omitted because the invite contains them. */
-function roomLines(
-  info: {
-    readonly room_id: string;
-    readonly name: string | null;
-    readonly invite?: string;
-    readonly expires_at: number | null;
-  },
-  file: InviteFile | undefined,
-): string[] {
-  const end = info.expires_at === null
-    ? "never"
-    : `${new Date(info.expires_at * SECOND_MS).toISOString()} if it is empty at that time`;
-  return [
-    `Room     ${info.name === null ? "" : `${cleanText(info.name)}, `}${info.room_id}`,
-    `Expires  ${end}`,
-    `Invite   ${info.invite ?? `in ${file?.description}`}`,
   ];
 }

@@ -52,26 +52,9 @@ export const demoCommand = defineCommand({
       }
       return EXIT.ok;
     }
-    if (file !== undefined) await requirePackage(file);
     const { showDemo } = await import("./demo/demonstration.ts");
     const report = await showDemo({ file, rtc, verbose, json }, io);
     if (json) io.out(JSON.stringify(report));
     return EXIT.ok;
   },
 });
-
-/**
- * Validates the training package before any process starts.
- *
- * @throws {UsageError} If it cannot be trained on.
- */
-async function requirePackage(path: string): Promise<void> {
-  const { inspectPackage } = await import("../sleap/labels/training_package.ts");
-  const { LabelsRefused } = await import("../sleap/labels/training_package/refusal.ts");
-  try {
-    await inspectPackage(path);
-  } catch (cause) {
-    if (!(cause instanceof LabelsRefused)) throw cause;
-    throw new UsageError(cause.message, { cause, kind: "bad_input" });
-  }
-}

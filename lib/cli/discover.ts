@@ -5,14 +5,19 @@ import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import { askMatching } from "../protocol/worker/match.ts";
+import { discoverWorkers } from "../remote/room/discovery.ts";
 import type { LinkedOptions } from "../remote/room/linked_session.ts";
 import type { Discovery } from "../remote/room/session.ts";
 import type { WorkerAnswer } from "../remote/room/worker_request.ts";
+import { installationFolder, loadConfig, roomAccessOf } from "../settings/config.ts";
+import { loadIdentity } from "../settings/credentials.ts";
 import { jsonText } from "../text/terminal_text.ts";
 import type { Filters } from "../protocol/worker/query.ts";
 import { defineCommand } from "./command/command.ts";
 import { withRoomFlags } from "./command/room_hint.ts";
 import { legacyOption } from "./legacy/option.ts";
+import { discover } from "./legacy/room_commands.ts";
 import { linkSettings } from "./setup/link_setting.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
@@ -24,6 +29,7 @@ import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { missingHint } from "./view/missing_worker.ts";
+import { adminLines, workerLines } from "./view/worker_table.ts";
 
 const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "left"] as const;
 
@@ -72,12 +78,7 @@ export const discoverCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "workerLost", "protocol", "terminated"],
   parser,
   async run(flags, io) {
-    const { installationFolder, loadConfig, roomAccessOf } = await import(
-      "../settings/config.ts"
-    );
-    const { loadIdentity } = await import("../settings/credentials.ts");
     const filters = filtersOf(flags);
-    const { askMatching } = await import("../protocol/worker/match.ts");
     const { from } = flags;
     const config = await loadConfig(
       { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) },
@@ -85,12 +86,11 @@ export const discoverCommand = defineCommand({
       io.err,
     );
     if (flags.legacy) {
-      const { discover } = await import("./legacy/room_commands.ts");
       const answer = await askMatching(
         filters,
         (sent) => discover(flags, { filters: sent, config }, io),
       );
-      await printAnswer(answer, flags, io);
+      printAnswer(answer, flags, io);
       return EXIT.ok;
     }
     for (const warning of conditionWarnings(flags.properties)) io.err(`Warning: ${warning}`);
@@ -112,7 +112,7 @@ export const discoverCommand = defineCommand({
         );
       }
       const answer = await askMatching(filters, (sent) => ask(sent, from, options));
-      await printAnswer(answer, flags, io);
+      printAnswer(answer, flags, io);
       const hint = flags.json ? undefined : missingHint(answer.list, answer.via);
       if (hint !== undefined) io.out(withRoomFlags(hint, flags));
       return EXIT.ok;
@@ -127,19 +127,16 @@ async function ask(
   from: string | undefined,
   options: LinkedOptions,
 ): Promise<Discovery | WorkerAnswer> {
-  if (from === undefined) {
-    const { discoverWorkers } = await import("../remote/room/discovery.ts");
-    return await discoverWorkers(options.room, filters, options);
-  }
+  if (from === undefined) return await discoverWorkers(options.room, filters, options);
   const { askWorker } = await import("../remote/room/worker_request.ts");
   return await askWorker(from, filters, options);
 }
 
-async function printAnswer(
+function printAnswer(
   answer: Discovery | WorkerAnswer,
   { json: isJson, verbose }: { readonly json: boolean; readonly verbose: boolean },
   io: Io,
-): Promise<void> {
+): void {
   const { list, via, tookMs, roomName, serverVersion } = answer;
   if (isJson) {
     const answerer = via === "worker" ? { peer_id: answer.worker } : {};
@@ -148,7 +145,6 @@ async function printAnswer(
       jsonText({ ...list, epoch: list.term, via, ...answerer, ...room, took_ms: tookMs }),
     );
   }
-  const { adminLines, workerLines } = await import("./view/worker_table.ts");
   for (const line of workerLines(list, answer, io, { showsAdmin: verbose })) io.out(line);
   for (const line of verbose ? [] : adminLines(list)) io.out(line);
 }

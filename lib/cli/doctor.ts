@@ -4,10 +4,13 @@ import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
+import { diagnose } from "../doctor/diagnosis.ts";
 import type { Finding } from "../doctor/finding.ts";
+import { checkVirtualMemory } from "../doctor/memory_check.ts";
+import { readProcFile } from "../os/platform/proc_file.ts";
 import { cleanText, jsonText, paint, wrapText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
-import { withJobs } from "./job/job_session.ts";
+import { withJobs } from "./job/job_setup.ts";
 import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
@@ -38,9 +41,6 @@ export const doctorCommand = defineCommand({
   exits: WORKER_EXITS,
   parser,
   async run(flags, io) {
-    const { diagnose } = await import("../doctor/diagnosis.ts");
-    const { checkVirtualMemory } = await import("../doctor/memory_check.ts");
-    const { readProcFile } = await import("../os/platform/proc_file.ts");
     const show = (finding: Finding) =>
       flags.json ? io.out(jsonText(findingJson(finding))) : printFinding(finding, io);
     // First, because joining the room drops the permission to read /proc.

@@ -6,6 +6,7 @@ import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { formatDuration, SECOND_MS } from "../base/time.ts";
+import { extendRoom } from "../remote/room/room_api.ts";
 import { defineCommand } from "./command/command.ts";
 import { requireRoomSeconds } from "./option/duration_value.ts";
 import { roomOptions } from "./option/room_option.ts";
@@ -36,7 +37,6 @@ export const extendRoomCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "protocol"],
   parser,
   async run(flags, io) {
-    const { extendRoom } = await import("../remote/room/room_api.ts");
     const bySeconds = requireRoomSeconds("--by", flags.by);
     const room = await memberAccess(flags, io, { usesSecret: false });
     const extended = await extendRoom(room, { bySeconds, signal: io.interruption() });

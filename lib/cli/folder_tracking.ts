@@ -14,8 +14,9 @@ import { foundText, foundWarnings } from "../sleap/labels/prediction_summary.ts"
 import { batchEventJson, predictedJson } from "./batch/batch_json.ts";
 import { printBatchQuality } from "./batch/batch_summary.ts";
 import { RepeatedNotes } from "./batch/repeated_notes.ts";
+import { planContext } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
-import { planContext, type SubmissionFlags } from "./job/job_submission.ts";
+import type { SubmissionFlags } from "./job/job_submission.ts";
 import { SETTLE_DEFAULT_S, type WatchFlags } from "./option/watch_option.ts";
 import type { Io } from "./terminal/io.ts";
 import { pathStyle } from "./terminal/output_style.ts";

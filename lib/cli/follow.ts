@@ -5,7 +5,9 @@
 import { resolve } from "node:path";
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
+import { inForeground, resumeBackground } from "../downloader/launch.ts";
 import { defineCommand } from "./command/command.ts";
+import { detachJob } from "./detach/detached_job.ts";
 import { Detachment } from "./job/detachment.ts";
 import {
   lastJobArgument,
@@ -15,6 +17,7 @@ import {
   resolveJobId,
 } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
+import { printJobEnd, requireFreeResultsFolder, showJob } from "./job/shown_job.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
@@ -47,19 +50,16 @@ export const followCommand = defineCommand({
   parser,
   run: unattended(async (flags, io) => {
     const jobId = await resolveJobId(flags, io);
-    const { inForeground, resumeBackground } = await import("../downloader/launch.ts");
     const { detacher } = io;
     using _foreground = detacher ? undefined : await inForeground([jobId], io.env);
     if (!detacher) await resumeBackground(io.env);
     return await withRoom(flags, io, async (room) => {
-      const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
       const { output, fromStart: isFromStart } = flags;
       const job = room.jobWithId(jobId);
       const downloaded = isFromStart ? undefined : await job.downloaded(output, true);
       if (downloaded !== undefined) return await printJobEnd(jobId, downloaded, flags, io);
       await requireFreeResultsFolder(job, output, io);
       if (detacher !== undefined) {
-        const { detachJob } = await import("./detach/detached_job.ts");
         const follow = { output: output && resolve(output), from_start: isFromStart };
         return await detachJob(job, { room, detacher, follow }, flags, io);
       }

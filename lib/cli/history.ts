@@ -5,7 +5,6 @@ import { message } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
-import { jobsFolderIn } from "../client/jobs_folder.ts";
 import { formatDuration } from "../base/time.ts";
 import { METER_MS } from "../mesh/ledger/accounting.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -16,6 +15,7 @@ import { cleanText, fitText, jsonText } from "../text/terminal_text.ts";
 import type { LedgerRecord, RunRecord } from "../protocol/record/ledger_record.ts";
 import { orderedKinds, type QualityFlagKind } from "../sleap/quality/video_quality.ts";
 import { defineCommand } from "./command/command.ts";
+import { localJobsOf } from "./job/job_option.ts";
 import { ledgerFor, recordOptions } from "./record/ledger_access.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
@@ -63,9 +63,7 @@ type PastRun = Omit<RunRecord, "kind" | "written_at_ms" | "state"> & {
 };
 
 async function withFlags(runs: readonly PastRun[], io: Io): Promise<PastRun[]> {
-  const { installationFolder } = await import("../settings/config.ts");
-  const { LocalJobs } = await import("../client/local_jobs.ts");
-  const local = new LocalJobs(jobsFolderIn(installationFolder(io.env)));
+  const local = await localJobsOf(io);
   const flagged: PastRun[] = [];
   for (const run of runs) {
     const saved = await local.flags(run.job_id);

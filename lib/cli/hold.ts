@@ -10,6 +10,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { LONGEST_HOLD_MS } from "../mesh/ledger/hold_rule.ts";
 import { personOf } from "../protocol/member/person.ts";
 import { workerArgument, workerName } from "../protocol/name/peer_name.ts";
+import { holdWorker } from "../remote/record/room_ledger.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { jobsOf } from "../protocol/worker/slots.ts";
 import { defineCommand } from "./command/command.ts";
@@ -50,7 +51,6 @@ export const holdCommand = defineCommand({
   parser,
   async run(flags, io) {
     const hold = { untilMs: untilMsOf(flags, Date.now()), is_forced: flags.force };
-    const { holdWorker } = await import("../remote/record/room_ledger.ts");
     const room = await (flags.force ? ownedRoomAccess : roomAccess)(flags, io);
     const { person, worker } = await withRoomLinks(
       room,

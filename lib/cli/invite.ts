@@ -72,7 +72,7 @@ export const inviteCommand = defineCommand({
     const room = await ownedRoomAccess(flags, io);
     using file = flags.output === undefined ? undefined : new InviteFile(flags.output);
     const invitation = { name, uses: flags.uses ?? null, expires_at, role: flags.role };
-    const owner = await roomOwner(room, io);
+    const owner = roomOwner(room, io);
     const isAlreadyInvited = name !== EVERYONE && await owner.hasInvited(name);
     const invite = await owner.invite(invitation);
     const encoded = encodeInvite(invite);

@@ -8,6 +8,7 @@ import { integer, string } from "@optique/core/valueparser";
 import type { JobRow } from "../client/view/job_row.ts";
 import { type JobView, VIEW_STATES } from "../client/view/task_view.ts";
 import { DAY_MS, SECOND_MS } from "../base/time.ts";
+import { resumeBackground } from "../downloader/launch.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
@@ -21,6 +22,8 @@ import { wordValue } from "./option/typed_value.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { jobJson, jobLines } from "./view/job_table.ts";
+import { watchJobs } from "./watch/jobs_watch.ts";
+import { ProgressPoll } from "./watch/progress_poll.ts";
 
 const AGE_MAX_MS = 3_650 * DAY_MS;
 
@@ -67,7 +70,7 @@ export const jobsCommand = defineCommand({
   exits: ["serverUnreachable", "refused", "noWorker", "protocol", "terminated"],
   parser,
   async run(flags, io) {
-    await (await import("../downloader/launch.ts")).resumeBackground(io.env);
+    await resumeBackground(io.env);
     const { mine, states, name, ageMs, limit, json } = flags;
     const job = flags.job === undefined ? undefined : await resolveJobId(flags, io);
     const sinceMs = ageMs === undefined ? undefined : Date.now() - ageMs;
@@ -76,15 +79,11 @@ export const jobsCommand = defineCommand({
       json
         ? [jsonText({ jobs: jobs.map((job) => jobJson(job, now)) })]
         : jobLines(jobs, now, io, job === undefined ? "job" : "task");
-    const { ProgressPoll } = await import("./watch/progress_poll.ts");
     return await withRoom(flags, io, async (room) => {
       await using poll = new ProgressPoll(room.options);
       const complete = async (jobs: JobView[]) =>
         await room.withFlags(json ? jobs : await poll.addTo(jobs));
-      if (flags.watch) {
-        const { watchJobs } = await import("./watch/jobs_watch.ts");
-        return await watchJobs({ json, query, complete, lines }, room, io);
-      }
+      if (flags.watch) return await watchJobs({ json, query, complete, lines }, room, io);
       const unread = (reason: string) => io.err(`Skipped one job: ${cleanText(reason)}`);
       for (const line of lines(await room.rows({ ...query, unread }, complete))) io.out(line);
       return EXIT.ok;

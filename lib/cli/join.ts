@@ -7,11 +7,15 @@ import { argument, option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { roleOf } from "../protocol/member/invite_role.ts";
+import { personOf } from "../protocol/member/person.ts";
+import { Session } from "../remote/room/session.ts";
+import { loadIdentity } from "../settings/credentials.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
-import type { Sourced } from "../settings/config.ts";
+import { installationFolder, loadConfig, roomAccessOf, type Sourced } from "../settings/config.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { caOption, readSecret, serverLayer, serverOption } from "./option/room_option.ts";
+import { roomJson, roomLabel, savedRooms, selectRoom } from "./room/saved_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
@@ -40,13 +44,6 @@ export const joinCommand = defineCommand({
       throw new UsageError("Give the invite as FILE or with --invite-file, not both.");
     }
     const text = await readInvite(flags.file ?? flags.inviteFile, io);
-    const { installationFolder, loadConfig, roomAccessOf } = await import(
-      "../settings/config.ts"
-    );
-    const { loadIdentity } = await import("../settings/credentials.ts");
-    const { Session } = await import("../remote/room/session.ts");
-    const { personOf } = await import("../protocol/member/person.ts");
-    const { roomJson, roomLabel, savedRooms, selectRoom } = await import("./room/saved_room.ts");
     const config = await loadConfig({ ...serverLayer(flags), invite: text }, io.env, io.err);
     const room = roomAccessOf(config);
     const identity = await loadIdentity(installationFolder(io.env));

@@ -6,11 +6,12 @@ import { optional, withDefault } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
-import type { LedgerReading } from "../remote/record/room_ledger.ts";
+import { changeLimits, type LedgerReading } from "../remote/record/room_ledger.ts";
 import { allowanceOf, limitsIn, spentBy } from "../mesh/ledger/allowance.ts";
 import { spansByPerson } from "../mesh/ledger/usage.ts";
 import { parseMemberName } from "../protocol/given_name.ts";
 import { EVERYONE, personSchema } from "../protocol/member/person.ts";
+import { installationFolder } from "../settings/config.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import {
   type Allowance,
@@ -135,8 +136,6 @@ export function changedLimits(
 }
 
 async function change(flags: RecordFlags & LimitChange, io: Io): Promise<LedgerReading> {
-  const { changeLimits } = await import("../remote/record/room_ledger.ts");
-  const { installationFolder } = await import("../settings/config.ts");
   const home = installationFolder(io.env);
   const changed = (limits: LimitsRecord) => changedLimits(limits, flags);
   const room = await ownedRoomAccess(flags, io);

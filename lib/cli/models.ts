@@ -9,6 +9,7 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { PublicModel } from "../api/contract.ts";
+import { localRow } from "../api/model_rows.ts";
 import type { Room } from "../api/room.ts";
 import { Failure } from "../base/failure.ts";
 import { count } from "../text/amount.ts";
@@ -16,8 +17,8 @@ import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { ConfigError } from "../settings/setting.ts";
 import { defineCommand } from "./command/command.ts";
+import { openLocalModels, planContext } from "./job/job_planning.ts";
 import { withRoom } from "./job/job_session.ts";
-import { openLocalModels, planContext } from "./job/job_submission.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
@@ -87,7 +88,6 @@ export const modelsCommand = defineCommand({
 
 async function list(flags: Flags, io: Io): Promise<void> {
   const { project = ".", json } = flags;
-  const { localRow } = await import("../api/model_rows.ts");
   const models = flags.local
     ? await openLocalModels(io).then(async (local) =>
       (await local.list(await local.projectOf(project))).map(localRow)

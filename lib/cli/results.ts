@@ -2,6 +2,7 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
+import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
 import type { FinishedRun } from "../remote/run/following.ts";
 import { shownPath } from "../os/shown_path.ts";
@@ -13,7 +14,9 @@ import { listedFiles } from "../sleap/runner/result_files.ts";
 import { defineCommand } from "./command/command.ts";
 import { lastJobArgument, outputOption, resolveJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
+import { fetchAndOpen } from "./job/opened_results.ts";
 import type { ResultsReport } from "./job/result_summary.ts";
+import { printJobEnd, requireFreeResultsFolder, showJob } from "./job/shown_job.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
@@ -43,14 +46,10 @@ export const resultsCommand = defineCommand({
   exits: WORKER_EXITS,
   parser,
   async run(flags, io) {
-    if (flags.open) return await (await import("./job/opened_results.ts")).fetchAndOpen(flags, io);
+    if (flags.open) return await fetchAndOpen(flags, io);
     const jobId = await resolveJobId(flags, io);
-    using _foreground = await (await import("../downloader/launch.ts")).inForeground(
-      [jobId],
-      io.env,
-    );
+    using _foreground = await inForeground([jobId], io.env);
     return await withRoom(flags, io, async (room) => {
-      const { requireFreeResultsFolder, showJob, printJobEnd } = await import("./job/shown_job.ts");
       const { output, json } = flags;
       const job = room.jobWithId(jobId);
       const downloaded = await job.downloaded(output, false);

@@ -10,6 +10,7 @@ import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/contract.ts";
 import { REVIEW_FRAMES } from "../client/review/review_size.ts";
 import { exportCommand } from "../client/view/export_command.ts";
+import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
@@ -23,7 +24,7 @@ import { rtcOption } from "./option/rtc_option.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 
-/** Videos that the summary names. */
+/** Maximum number of videos that the summary lists. */
 const NAMED_MAX = 5;
 
 const parser = merge(
@@ -75,10 +76,7 @@ export const reviewCommand = defineCommand({
     }
     const last = job === undefined ? await jobs.lastPrediction(io.err) : undefined;
     const jobId = last ?? await resolveJobId(flags, io);
-    using _foreground = await (await import("../downloader/launch.ts")).inForeground(
-      [jobId],
-      io.env,
-    );
+    using _foreground = await inForeground([jobId], io.env);
     return await withRoom(flags, io, async (room) => {
       const isLastJob = job === undefined;
       return print(jobId, await room.jobWithId(jobId).review({ output, frames, swaps, isLastJob }));

@@ -7,12 +7,14 @@ import { argument, flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
+import { dropPermissions } from "../os/permissions.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { wordValue } from "./option/typed_value.ts";
 import type { RoomActionFlags } from "./room/action_flags.ts";
+import { leave, list, remove, restore, use } from "./room/saved_room_actions.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { jsonOption } from "./terminal/toggle.ts";
 
@@ -86,9 +88,8 @@ export const roomCommand = defineCommand({
       const actions = await import("./room/member_removal.ts");
       return await actions[flags.action](flags, io);
     }
-    await (await import("../os/permissions.ts")).dropPermissions();
-    const actions = await import("./room/saved_room.ts");
-    return await actions[flags.action === "delete" ? "remove" : flags.action](flags, io);
+    await dropPermissions();
+    return await { list, use, leave, delete: remove, restore }[flags.action](flags, io);
   },
 });
 

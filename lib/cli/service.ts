@@ -12,7 +12,7 @@ import { planWatch } from "../client/watch/watch_plan.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { type Command, defineCommand } from "./command/command.ts";
-import { planContext } from "./job/job_submission.ts";
+import { planContext } from "./job/job_planning.ts";
 import { wordValue } from "./option/typed_value.ts";
 import { checkWatchFlags } from "./option/watch_option.ts";
 import {
@@ -38,9 +38,8 @@ import type { Io } from "./terminal/io.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { topParser } from "./top.ts";
 import { describeTracking, type TrackFlags, trackParser } from "./track.ts";
-import { upParser } from "./up.ts";
 import { checkShareFlags } from "./web/share_option.ts";
-import { shutdownPolicyOf, workerParser } from "./worker.ts";
+import { shutdownPolicyOf, upParser, workerParser } from "./worker/worker_option.ts";
 
 const parser = object({
   action: argument(wordValue(["install", "uninstall"], { metavar: "ACTION" }), {
@@ -210,8 +209,8 @@ function portsOf(
 }
 
 /**
- * Returns the options of a watch with the model that they mean now, because a name could mean another
- * after a restart. A wrong folder or model fails now, and not in the log.
+ * Returns the options of a watch with its model names resolved, because a name could refer to another
+ * model after a restart. A wrong folder or model fails now, and not in the log.
  */
 async function pinWatch(flags: TrackFlags, args: readonly string[], io: Io): Promise<string[]> {
   checkWatchFlags({ ...flags, watch: true });
@@ -224,7 +223,7 @@ async function pinWatch(flags: TrackFlags, args: readonly string[], io: Io): Pro
     replaced.includes(args[index - 1] ?? "");
   const model = modelFolders.flatMap((folder) => ["--model", resolve(folder)]);
   if (modelDigest !== undefined) model.push("--model-digest", modelDigest);
-  // The ID of a publication or a training can only ever mean one content.
+  // The ID of a published model or a training job always refers to the same files.
   else if (after !== undefined) model.push("--after", after);
   const end = args.includes("--") ? args.indexOf("--") : args.length;
   const kept = args.slice(0, end).filter((word, index) => !isReplaced(word, index));

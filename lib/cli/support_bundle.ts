@@ -8,10 +8,12 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
+import { collectBundle } from "./record/bundle_collection.ts";
 import { recordOptions } from "./record/ledger_access.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { localTime } from "./terminal/local_time.ts";
 import { toggle } from "./terminal/toggle.ts";
+import { versionJson } from "./version.ts";
 
 const parser = merge(
   object("Bundle", {
@@ -29,8 +31,6 @@ export const supportBundleCommand = defineCommand({
   exits: ["terminated"],
   parser,
   async run(flags, io) {
-    const { collectBundle } = await import("./record/bundle_collection.ts");
-    const { versionJson } = await import("./version.ts");
     const time = localTime(Date.now(), "millisecond").replace(/[-:]|\.\d+/g, "").replace(" ", "-");
     const file = flags.output ?? `sleap-rtc-support-${time}.json`;
     const bundle = await collectBundle(flags, io, versionJson);

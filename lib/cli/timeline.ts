@@ -12,6 +12,7 @@ import { defineCommand } from "./command/command.ts";
 import { parseTimeOrDuration } from "./option/time_value.ts";
 import { requireValue } from "./option/typed_value.ts";
 import { recordOptions } from "./record/ledger_access.ts";
+import { gatherTimelines } from "./record/timeline_source.ts";
 import { clockNotes, timelineLines } from "./record/timeline_view.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import { toggle } from "./terminal/toggle.ts";
@@ -45,7 +46,6 @@ export const timelineCommand = defineCommand({
     const sinceMs = flags.since === undefined
       ? -Infinity
       : requireValue("--since", parseTimeOrDuration(flags.since, Date.now(), "past"));
-    const { gatherTimelines } = await import("./record/timeline_source.ts");
     const all = mergeTimelines(await gatherTimelines(flags, io));
     const entries = all.filter(({ at_ms }) => at_ms >= sinceMs);
     if (flags.json) io.out(jsonText({ entries }));

@@ -8,7 +8,7 @@ import { option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { defineCommand } from "./command/command.ts";
-import { withJobs } from "./job/job_session.ts";
+import { withJobs } from "./job/job_setup.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
@@ -72,11 +72,10 @@ async function runTop(flags: InferValue<typeof topParser>, io: Io): Promise<numb
     throw new UsageError("--web and --once cannot be used together. Remove one of them.");
   }
   checkShareFlags(flags);
-  if (flags.link || flags.revokeLink) {
-    return await (await import("./web/shared_dashboard.ts")).printLink(flags, io);
-  }
-  if (web && flags.share) {
-    return await (await import("./web/shared_dashboard.ts")).shareDashboard(flags, io);
+  const isForLink = flags.link || flags.revokeLink;
+  if (isForLink || (web && flags.share)) {
+    const { printLink, shareDashboard } = await import("./web/shared_dashboard.ts");
+    return await (isForLink ? printLink : shareDashboard)(flags, io);
   }
   if (web) return await (await import("./web/top_web.ts")).serveTop(flags, io);
   if (port !== undefined || flags.readOnly || flags.share) {

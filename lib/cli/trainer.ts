@@ -9,11 +9,15 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { sleapNn } from "../sleap/runner/sleap_nn.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { loadConfig } from "../settings/config.ts";
 import { TORCH_BUILDS } from "../worker/core/torch_build.ts";
+import { planTrainer } from "../worker/install/trainer_plan.ts";
 import { isTrainerInUse, TrainerStore } from "../worker/install/trainer_store.ts";
 import { type ManagedTrainer, managedTrainers } from "../worker/trainer/managed_trainers.ts";
+import { findProgram } from "../worker/trainer/trainer_search.ts";
+import { installedPackage } from "../worker/trainer/trainer_version.ts";
 import { defineCommand } from "./command/command.ts";
 import { installedText, runInstallation } from "./option/trainer_offer.ts";
 import { wordValue } from "./option/typed_value.ts";
@@ -60,9 +64,6 @@ export const trainerCommand = defineCommand({
 });
 
 async function list({ json }: Flags, io: Io): Promise<void> {
-  const { sleapNn } = await import("../sleap/runner/sleap_nn.ts");
-  const { findProgram } = await import("../worker/trainer/trainer_search.ts");
-  const { installedPackage } = await import("../worker/trainer/trainer_version.ts");
   const trainers = await Promise.all((await managedTrainers(io.env)).map(trainerJson));
   const named = (await loadConfig({}, io.env, io.err)).get("worker.sleap_nn")?.value;
   const path = named ?? (sleapNn.program && await findProgram(sleapNn.program, io.env));
@@ -87,7 +88,6 @@ async function list({ json }: Flags, io: Io): Promise<void> {
 }
 
 async function install({ version, build, json }: Flags, io: Io): Promise<void> {
-  const { planTrainer } = await import("../worker/install/trainer_plan.ts");
   const config = await loadConfig({}, io.env, io.err);
   const hasNoGpu = config.get("worker.gpu_memory_mb")?.value === 0;
   const plan = await planTrainer({ version, build, gpus: hasNoGpu ? "none" : [] }, io);

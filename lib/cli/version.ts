@@ -5,12 +5,17 @@ import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import { flag } from "@optique/core/primitives";
 import { UsageError } from "../base/usage_error.ts";
+import { meshBackendName, selectBackend } from "../net/link/webrtc/backend.ts";
 import { sourceCommit } from "../os/source_commit.ts";
+import { PROTOCOL_VERSION, SOFTWARE_VERSION } from "../protocol/name/version.ts";
+import { ConfigError, loadConfig } from "../settings/config.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { defineCommand } from "./command/command.ts";
+import { runnerSetup } from "./setup/worker_setup.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
+import { gpuJson, gpuLines } from "./view/gpu_view.ts";
 
 export const versionCommand = defineCommand({
   examples: ["sleap-rtc version", "sleap-rtc version --verbose", "sleap-rtc version --json"],
@@ -49,8 +54,6 @@ export async function versionJson(io: Io): Promise<Readonly<Record<string, unkno
 }
 
 async function programInfo() {
-  const { PROTOCOL_VERSION, SOFTWARE_VERSION } = await import("../protocol/name/version.ts");
-  const { meshBackendName, selectBackend } = await import("../net/link/webrtc/backend.ts");
   const reasons: string[] = [];
   const backend = await selectBackend("auto", {
     write: (_level, _sentence, { why } = {}) => {
@@ -82,8 +85,6 @@ interface Trainer {
 
 /** Finds the trainer as `worker` does, without running it. */
 async function findTrainer(io: Io): Promise<Trainer> {
-  const { ConfigError, loadConfig } = await import("../settings/config.ts");
-  const { runnerSetup } = await import("./setup/worker_setup.ts");
   try {
     const setup = await runnerSetup(["sleap-nn"], await loadConfig({}, io.env), io.env);
     const found = setup.executables.programs["sleap-nn"];
@@ -106,7 +107,6 @@ function trainerText({ sleap_nn, sleap_nn_version }: Trainer): string {
 
 async function describeGpus(io: Io) {
   const { takeInventory } = await import("../worker/gpu/inventory.ts");
-  const { gpuJson, gpuLines } = await import("./view/gpu_view.ts");
   const inventory = await takeInventory({ env: io.env });
   if (inventory.state === "found") await inventory.source.close();
   return { fields: gpuJson(inventory), lines: gpuLines(inventory) };

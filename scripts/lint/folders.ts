@@ -8,9 +8,10 @@ import type { Fault } from "./rule.ts";
 /** The folders that each folder may import, highest first. Imports only point down. */
 export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   "lib/cli": {
+    worker: ["legacy", "room", "command", "setup", "option", "terminal"],
     legacy: ["job", "option", "terminal"],
     record: ["room", "option", "terminal"],
-    room: ["command", "setup", "option", "view", "terminal"],
+    room: ["watch", "command", "setup", "option", "view", "terminal"],
     service: ["setup", "option", "terminal"],
     pool: ["setup", "option", "terminal"],
     drop_in: ["job", "command", "setup", "option", "view", "terminal"],

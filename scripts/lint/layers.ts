@@ -41,7 +41,7 @@ const ENTRY_POINTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The only files of `lib` that may import the server. */
-const SERVER_DOORS = ["lib/cli/signal.ts", "lib/cli/cleanup_cognito.ts"];
+const SERVER_DOORS = ["lib/cli/setup/server_start.ts", "lib/cli/cleanup_cognito.ts"];
 
 /** Returns a file's layer: its folder in `lib`, or else the first part of its path. */
 export function layerOf(path: string): string {

@@ -39,7 +39,7 @@ testRule("layers", {
   kept: [
     caseOf("main.ts", 'import { run } from "./lib/cli/program.ts";'),
     caseOf("lib/cli/worker.ts", 'import { a } from "../worker/runner.ts";'),
-    caseOf("lib/cli/signal.ts", 'export const app = () => import("../../signaling/app.ts");'),
+    caseOf("lib/cli/setup/server_start.ts", 'import { a } from "../../../signaling/app.ts";'),
     caseOf("lib/cli/cleanup_cognito.ts", 'const a = await import("../../signaling/a.ts");'),
     caseOf("lib/remote/room/session.ts", 'import type { Link } from "../../net/link/link.ts";'),
     caseOf("lib/mesh/node.ts", 'import { a } from "./election.ts";'),

@@ -2,6 +2,7 @@
 
 import { basename, join } from "node:path";
 import { SILENT_LOG } from "../../base/log.ts";
+import { UsageError } from "../../base/usage_error.ts";
 import { count, formatBytes, formatLoss } from "../../text/amount.ts";
 import { addMs, msBetween } from "../../base/time.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
@@ -13,6 +14,8 @@ import type { BackendName } from "../../net/link/lifecycle/link.ts";
 import { systemClock } from "../../os/clock.ts";
 import { delay } from "../../os/pause.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
+import { inspectPackage } from "../../sleap/labels/training_package.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import type { Io } from "../terminal/io.ts";
 import { workerLines } from "../view/worker_table.ts";
 import { DemoTraining } from "./demo_training.ts";
@@ -55,6 +58,7 @@ const STEPS = 7;
  * @throws The interruption's reason, if interrupted.
  */
 export async function showDemo(request: DemoRequest, io: Io): Promise<DemoReport> {
+  if (request.file !== undefined) await requirePackage(request.file);
   const interruption = io.interruption();
   // Trap a second Ctrl-C too, so that this process lives to stop its children.
   io.insistence();
@@ -66,6 +70,20 @@ export async function showDemo(request: DemoRequest, io: Io): Promise<DemoReport
     if (interruption.aborted) {
       io.err("\nStopped all demo processes and removed their temporary files");
     }
+  }
+}
+
+/**
+ * Validates the training package before any process starts.
+ *
+ * @throws {UsageError} If it cannot be trained on.
+ */
+async function requirePackage(path: string): Promise<void> {
+  try {
+    await inspectPackage(path);
+  } catch (cause) {
+    if (!(cause instanceof LabelsRefused)) throw cause;
+    throw new UsageError(cause.message, { cause, kind: "bad_input" });
   }
 }
 

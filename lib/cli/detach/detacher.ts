@@ -15,10 +15,11 @@ import { logIo, newLogName } from "./job_log.ts";
 import { backgroundPid, crashLogOf, keepBackground } from "../../downloader/launch.ts";
 import { PendingDownloads } from "../../downloader/pending_downloads.ts";
 import { handOverJson, handOverNotes } from "./hand_over_text.ts";
-import { notifyTargets } from "./notifier.ts";
+import { notifyTargets, withNotifications } from "./notifier.ts";
 
-/** The flags that the background process needs to know. */
-export interface DetachFlags {
+/** `--detach`, `--notify`, and the other flags that the background process needs. */
+export interface UnattendedFlags {
+  readonly detach: boolean;
   readonly notify: readonly string[];
   readonly json: boolean;
   readonly reattach: number;
@@ -26,12 +27,22 @@ export interface DetachFlags {
   readonly logLevel: LogLevel | undefined;
 }
 
+/** Runs `work` with the notifications and the detacher that the flags request. */
+export function runUnattended(
+  flags: UnattendedFlags,
+  io: Io,
+  work: (io: Io) => Promise<number>,
+): Promise<number> {
+  const run = flags.detach ? (io: Io) => withDetacher(flags, io, work) : work;
+  return withNotifications(flags.notify, io, run);
+}
+
 /**
  * Runs `work` with an `io` that has a {@linkcode Detacher}. Only the job's ID, or JSON, goes to
  * standard output.
  */
-export async function withDetacher(
-  flags: DetachFlags,
+async function withDetacher(
+  flags: UnattendedFlags,
   io: Io,
   work: (io: Io) => Promise<number>,
 ): Promise<number> {

@@ -7,7 +7,7 @@ import { option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import type { Io } from "../terminal/io.ts";
 import { toggle } from "../terminal/toggle.ts";
-import type { DetachFlags } from "./detacher.ts";
+import type { UnattendedFlags } from "./detacher.ts";
 
 /** `--detach` and `--notify TARGET`. */
 export const unattendedOptions = object("Background jobs", {
@@ -21,22 +21,13 @@ export const unattendedOptions = object("Background jobs", {
   })),
 });
 
-/** The parsed {@linkcode unattendedOptions}, and the other flags that they need. */
-export interface UnattendedFlags extends DetachFlags {
-  readonly detach: boolean;
-}
-
 /** Wraps a command's `run` with `io.detacher` and notifications, as its flags request. */
 export function unattended<Flags extends UnattendedFlags>(
   run: (flags: Flags, io: Io) => Promise<number>,
 ): (flags: Flags, io: Io) => Promise<number> {
   return async (flags, io) => {
     if ("dryRun" in flags && flags.dryRun === true) return await run(flags, io);
-    const { withNotifications } = await import("./notifier.ts");
-    return await withNotifications(flags.notify, io, async (io) => {
-      if (!flags.detach) return await run(flags, io);
-      const { withDetacher } = await import("./detacher.ts");
-      return await withDetacher(flags, io, (io) => run(flags, io));
-    });
+    const { runUnattended } = await import("./detacher.ts");
+    return await runUnattended(flags, io, (io) => run(flags, io));
   };
 }

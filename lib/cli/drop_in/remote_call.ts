@@ -22,12 +22,8 @@ import { planSingle } from "../../planning/job_plan.ts";
 import { shellWords } from "../../sleap/runner/exported_prediction.ts";
 import { failureReportOf } from "../command/failure_report.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
-import {
-  planContext,
-  requireOneWait,
-  sendPlanned,
-  submissionOptions,
-} from "../job/job_submission.ts";
+import { planContext, sendPlanned } from "../job/job_planning.ts";
+import { requireOneWait, submissionOptions } from "../job/job_submission.ts";
 import { logOptions } from "../option/log_option.ts";
 import { mapsOf } from "../option/mount_option.ts";
 import { roomOptions } from "../option/room_option.ts";

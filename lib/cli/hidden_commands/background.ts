@@ -4,8 +4,10 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { argument } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import { becomeBackground } from "../../downloader/launch.ts";
 import { PendingDownloads } from "../../downloader/pending_downloads.ts";
 import { defineCommand } from "../command/command.ts";
+import { relayNotifications } from "../downloader/notification_relay.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { toggle } from "../terminal/toggle.ts";
 
@@ -19,10 +21,10 @@ export const backgroundCommand = defineCommand({
   async run({ home, relay }, io) {
     const downloads = new PendingDownloads(home);
     if (relay) {
-      await (await import("../downloader/notification_relay.ts")).relayNotifications(downloads, io);
+      await relayNotifications(downloads, io);
       return EXIT.ok;
     }
-    const lock = await (await import("../../downloader/launch.ts")).becomeBackground(downloads);
+    const lock = await becomeBackground(downloads);
     if (lock === undefined) return EXIT.ok;
     await (await import("../downloader/background_process.ts")).serveDownloads(downloads, lock, io);
     return EXIT.ok;

@@ -4,6 +4,7 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import { trackDemo } from "../../demo/model/tracker.ts";
 import { defineCommand } from "../command/command.ts";
 
 const parser = object({
@@ -25,7 +26,6 @@ export const demoTrackerCommand = defineCommand({
   exits: ["jobFailed", "terminated"],
   parser,
   async run(flags, io) {
-    const { trackDemo } = await import("../../demo/model/tracker.ts");
     return await trackDemo(flags, io);
   },
 });

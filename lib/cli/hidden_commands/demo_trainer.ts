@@ -6,6 +6,7 @@ import { withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
 import { float, integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
+import { runDemoTrainer } from "../../demo/model/trainer.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import { DEMO_DEFAULTS } from "../../sleap/runner/demo.ts";
@@ -55,7 +56,6 @@ export const demoTrainerCommand = defineCommand({
   exits: ["jobFailed", "terminated"],
   parser,
   async run(flags, io) {
-    const { runDemoTrainer } = await import("../../demo/model/trainer.ts");
     const folders = {
       checkpoints: io.env(CHECKPOINTS_VARIABLE),
       resume: io.env(RESUME_VARIABLE),

@@ -4,6 +4,7 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import { runStages } from "../../worker/trainer/job_stages.ts";
 import { defineCommand } from "../command/command.ts";
 import { toggle } from "../terminal/toggle.ts";
 
@@ -22,7 +23,6 @@ export const jobStagesCommand = defineCommand({
   exits: ["jobFailed", "terminated"],
   parser,
   async run(flags, io) {
-    const { runStages } = await import("../../worker/trainer/job_stages.ts");
     return await runStages(flags.plan, io, { isRetry: flags.isRetry });
   },
 });

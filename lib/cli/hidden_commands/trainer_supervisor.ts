@@ -4,6 +4,8 @@ import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { option } from "@optique/core/primitives";
 import { path } from "@optique/run/valueparser";
+import { RunFolder } from "../../files/jobs/run_folder.ts";
+import { runTrainerSupervisor } from "../../worker/trainer/trainer_supervisor.ts";
 import { defineCommand } from "../command/command.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import { toggle } from "../terminal/toggle.ts";
@@ -22,8 +24,6 @@ export const trainerSupervisorCommand = defineCommand({
   exits: [],
   parser,
   async run(flags) {
-    const { RunFolder } = await import("../../files/jobs/run_folder.ts");
-    const { runTrainerSupervisor } = await import("../../worker/trainer/trainer_supervisor.ts");
     await runTrainerSupervisor(new RunFolder(flags.run), flags.takesMore);
     return EXIT.ok;
   },

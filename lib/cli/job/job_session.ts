@@ -1,66 +1,21 @@
-/** Loads what job commands need: the settings, identity, job records and log. */
+/** Gives a command its `Room`. Help and usage errors do not wait for the client code to load. */
 
-import type { RoomOptions } from "../../client/connection/job_context.ts";
 import type { PlanSettings, Room } from "../../api/room.ts";
 import type { Config } from "../../settings/config.ts";
-import { linkSettings } from "../setup/link_setting.ts";
-import { openLog } from "../option/log_option.ts";
-import { type RoomFlags, roomLayer } from "../option/room_option.ts";
-import { rtcLayer } from "../option/rtc_option.ts";
 import type { Io } from "../terminal/io.ts";
+import type { JobSessionFlags } from "./job_setup.ts";
 
-/** The flags that job commands share. */
-export interface JobSessionFlags extends RoomFlags {
-  readonly rtc: Parameters<typeof rtcLayer>[0];
-  /** Whether the command may still need to run a program. See {@linkcode linkSettings}. */
-  readonly keepsRights?: boolean;
-  readonly verbose: boolean;
-  readonly logLevel: Parameters<typeof openLog>[0]["logLevel"];
-}
+export type { JobSessionFlags };
 
-/**
- * Runs `work` with this installation's room options.
- *
- * @throws {ConfigError} If no room is configured.
- */
-export async function withJobs<T>(
-  flags: JobSessionFlags,
-  io: Io,
-  work: (options: RoomOptions, config: Config) => Promise<T>,
-): Promise<T> {
-  const { installationFolder, loadConfig, roomAccessOf } = await import(
-    "../../settings/config.ts"
-  );
-  const { loadIdentity } = await import("../../settings/credentials.ts");
-  const { jobsFolderIn } = await import("../../client/jobs_folder.ts");
-  const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc) };
-  const config = await loadConfig(layer, io.env, io.err);
-  const room = roomAccessOf(config);
-  const home = installationFolder(io.env);
-  const identity = await loadIdentity(home);
-  const { log, stop } = await openLog(flags, io, "warning");
-  try {
-    return await work({
-      room,
-      identity,
-      ...await linkSettings(config, log, flags),
-      jobsFolder: jobsFolderIn(home),
-      log,
-      signal: io.interruption(),
-    }, config);
-  } finally {
-    stop();
-  }
-}
-
-/** Like {@linkcode withJobs}, but passes a `Room` that connects on first use. */
-export function withRoom<T>(
+/** Runs `work` with a `Room` that connects on first use. */
+export async function withRoom<T>(
   flags: JobSessionFlags,
   io: Io,
   work: (room: Room, config: Config) => Promise<T>,
   settings?: PlanSettings,
 ): Promise<T> {
-  return withJobs(flags, io, async (options, config) => {
+  const { withJobs } = await import("./job_setup.ts");
+  return await withJobs(flags, io, async (options, config) => {
     const api = await import("../../api/room.ts");
     await using room = new api.Room(options, settings);
     return await work(room, config);

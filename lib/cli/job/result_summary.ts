@@ -6,6 +6,8 @@ import { requireExports } from "../../client/view/export_failure.ts";
 import { missingText } from "../../client/view/job_models.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
+import { lacksAccuracy, readFindings } from "../../client/view/prediction_accuracy.ts";
+import { readModelQuality } from "../../planning/model_quality.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { recordedOutcomes } from "../../remote/run/provenance.ts";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
@@ -19,7 +21,10 @@ import {
   readTrainings,
   type TrainingRecord,
 } from "../../sleap/labels/result_contents.ts";
+import { countForeignPredictions } from "../../sleap/labels/result_reader.ts";
+import { assessQuality } from "../../sleap/quality/quality_rules.ts";
 import { isAnyMeasured } from "../../sleap/quality/quality_table.ts";
+import { downloadedQuality } from "../../sleap/quality/result_quality.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { marksModelFolder } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
@@ -65,9 +70,7 @@ export async function printResults<Result extends LocalResults>(
 ): Promise<void> {
   const showPath = pathStyle(io);
   const found = await countResultPredictions(result, io);
-  const { readModelQuality } = await import("../../planning/model_quality.ts");
   const metrics = await readModelQuality(result, (reason) => io.err(cleanText(reason)));
-  const { lacksAccuracy, readFindings } = await import("../../client/view/prediction_accuracy.ts");
   const { warnings: saved, accuracy } = await readFindings(result);
   const predictionWarnings = found === undefined
     ? []
@@ -128,7 +131,6 @@ async function countResultPredictions(
 ): Promise<PredictionCount | undefined> {
   const paths = predictionsIn(results);
   if (paths.length === 0) return undefined;
-  const { countForeignPredictions } = await import("../../sleap/labels/result_reader.ts");
   try {
     return await countForeignPredictions(paths);
   } catch (error) {
@@ -138,18 +140,16 @@ async function countResultPredictions(
   }
 }
 
-/** The runs of a sweep have a table of their own. */
+/** Returns the trainings of a model pair. A sweep is skipped, because it has its own table. */
 async function pairTrainings(results: LocalResults, io: Writers): Promise<TrainingRecord[]> {
   if (results.files.some(({ path }) => path.endsWith(SWEEP_TABLE))) return [];
   const trainings = await readTrainings(results, (reason) => io.err(cleanText(reason)));
   return trainings.length > 1 ? trainings : [];
 }
 
-/** The predictions of a training are not measured. */
+/** Returns the quality of a tracking job's predictions, and nothing for a training job. */
 async function resultQuality(results: LocalResults, study: Study): Promise<VideoQuality[]> {
   if (results.files.some(({ path }) => marksModelFolder(path))) return [];
-  const { downloadedQuality } = await import("../../sleap/quality/result_quality.ts");
-  const { assessQuality } = await import("../../sleap/quality/quality_rules.ts");
   const { proofreading } = results.state ?? {};
   const found = { ...await downloadedQuality(results), ...proofreading && { proofreading } };
   return assessQuality([{ video: undefined, taskId: undefined, ...found }], study.ignoredFlags);

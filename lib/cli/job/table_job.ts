@@ -4,9 +4,9 @@ import type { ExportOptions } from "../../api/contract.ts";
 import type { TableJob, TableOutcome } from "../../client/tables/export_contract.ts";
 import { keepPermissionsFor } from "../../os/permissions.ts";
 import type { Io } from "../terminal/io.ts";
+import { planContext } from "./job_planning.ts";
 import { JobScreens } from "./job_screens.ts";
 import { type JobSessionFlags, withRoom } from "./job_session.ts";
-import { planContext } from "./job_submission.ts";
 
 /** The options of `export`. */
 export type ExportFlags = ExportOptions & JobSessionFlags & { readonly json: boolean };
@@ -19,7 +19,7 @@ export async function followTableJob(
 ): Promise<readonly TableOutcome[]> {
   const settings = await planContext({ ...flags, dryRun: false }, io);
   keepPermissionsFor([job.output, ...job.files]);
-  // Standard output has only the outcome, which the job's own events are no part of.
+  // Keep the job's events off standard output, which carries only the export's outcome.
   const screens = new JobScreens(flags.json ? [] : [io], flags, undefined);
   try {
     return await withRoom(flags, io, (room) => room.runTableJob(job, screens), settings);

@@ -22,7 +22,8 @@ export async function serveLegacyRoom(
     readonly inputsMax: number | undefined;
     readonly leaveJobs: boolean;
   },
-  { config, io }: { readonly config: Config; readonly io: Io },
+  config: Config,
+  io: Io,
   serve: (openRoom: OpenRoom) => Promise<number>,
 ): Promise<number> {
   const room = legacyRoomAccess(config);

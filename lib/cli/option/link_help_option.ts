@@ -9,6 +9,8 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../../base/usage_error.ts";
 import { readText } from "../../os/disk/text_file.ts";
 import type { LinkHelp } from "../../protocol/signal/ice_server.ts";
+import { Config, parseLayer } from "../../settings/config.ts";
+import { SETTINGS_FILE } from "../../settings/config_file.ts";
 import { rateValue } from "./typed_value.ts";
 
 /** `--stun-port`, `--ice-servers` and `--relay-rate`. */
@@ -60,8 +62,6 @@ export async function linkHelpOf(
 }
 
 async function readIceServers(file: string): Promise<IceServers> {
-  const { Config, parseLayer } = await import("../../settings/config.ts");
-  const { SETTINGS_FILE } = await import("../../settings/config_file.ts");
   const text = await readText(file, { ...SETTINGS_FILE, what: "file for --ice-servers" });
   const servers = new Config([parseLayer(text, file)])
     .get("ice_servers")?.value ?? [];

@@ -1,10 +1,19 @@
 /** Defines `--install-trainer`, and installs sleap-nn for a worker or pool that finds none. */
 
 import { message } from "@optique/core/message";
+import { sleapNn } from "../../sleap/runner/sleap_nn.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { Config, Environment } from "../../settings/config.ts";
+import { CLUSTER_BUILD } from "../../worker/core/torch_build.ts";
 import type { InstallResult } from "../../worker/install/trainer_installation.ts";
-import type { TrainerPlan, TrainerRequest } from "../../worker/install/trainer_plan.ts";
+import {
+  describeTrainerPlan,
+  planTrainer,
+  type TrainerPlan,
+  type TrainerRequest,
+} from "../../worker/install/trainer_plan.ts";
+import { managedTrainers } from "../../worker/trainer/managed_trainers.ts";
+import { findProgram } from "../../worker/trainer/trainer_search.ts";
 import type { Io } from "../terminal/io.ts";
 import { toggle } from "../terminal/toggle.ts";
 
@@ -29,9 +38,6 @@ export async function lacksTrainer(
   config: Config,
   env: Environment,
 ): Promise<boolean> {
-  const { sleapNn } = await import("../../sleap/runner/sleap_nn.ts");
-  const { managedTrainers } = await import("../../worker/trainer/managed_trainers.ts");
-  const { findProgram } = await import("../../worker/trainer/trainer_search.ts");
   const isNeeded = runners.length === 0 || runners.includes(sleapNn.name);
   return isNeeded && sleapNn.program !== undefined && config.get("worker.sleap_nn") === undefined &&
     (await managedTrainers(env)).length === 0 &&
@@ -46,8 +52,7 @@ export async function offerTrainer(flags: TrainerFlags, config: Config, io: Io):
   const ask = io.isErrTerminal && !flags.json ? io.ask : undefined;
   if (!flags.installTrainer && ask === undefined) return;
   if (!await lacksTrainer(flags.runners, config, io.env)) return;
-  const { describeTrainerPlan, planTrainer } = await import("../../worker/install/trainer_plan.ts");
-  const request = await requestFor(flags, config);
+  const request = requestFor(flags, config);
   const plan = await planTrainer(request, io);
   if (request.build !== undefined) {
     io.err(
@@ -88,8 +93,7 @@ export function installedText({ trainer: { version, build }, outcome }: InstallR
   return cleanText(`sleap-nn ${version} (${build}) ${state} and passed its self-test.`);
 }
 
-async function requestFor({ gpus }: TrainerFlags, config: Config): Promise<TrainerRequest> {
-  const { CLUSTER_BUILD } = await import("../../worker/core/torch_build.ts");
+function requestFor({ gpus }: TrainerFlags, config: Config): TrainerRequest {
   const hasNoGpu = config.get("worker.gpu_memory_mb")?.value === 0 && !gpus?.length;
   if (hasNoGpu) return { gpus: "none" };
   return gpus === undefined ? { gpus: "none", build: CLUSTER_BUILD } : { gpus };

@@ -2,7 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import type { InferValue } from "@optique/core/parser";
-import type { LedgerReading } from "../../remote/record/room_ledger.ts";
+import { type LedgerReading, readLedger } from "../../remote/record/room_ledger.ts";
+import { installationFolder } from "../../settings/config.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { logOptions } from "../option/log_option.ts";
 import { roomOptions } from "../option/room_option.ts";
@@ -30,8 +31,6 @@ export type RecordFlags = InferValue<typeof recordOptions>;
  * @throws {Failure} If neither the room nor a local copy is available.
  */
 export async function ledgerFor(flags: RecordFlags, io: Io): Promise<LedgerReading> {
-  const { readLedger } = await import("../../remote/record/room_ledger.ts");
-  const { installationFolder } = await import("../../settings/config.ts");
   const [room, home] = [await roomAccess(flags, io), installationFolder(io.env)];
   const reading = await withRoomLinks(room, flags, io, (options) => readLedger(home, options));
   if (reading.staleBecause !== undefined) {

@@ -1,7 +1,7 @@
 /** Implements `room forget`: tells the room to stop waiting for permanently offline workers. */
 
 import { UsageError } from "../../base/usage_error.ts";
-import type { Forgotten } from "../../remote/room/gone_workers.ts";
+import { forgetWorkers, type Forgotten } from "../../remote/room/gone_workers.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { withRoomFlags } from "../command/room_hint.ts";
@@ -19,7 +19,6 @@ export async function forget(flags: RoomActionFlags, io: Io): Promise<number> {
       "Name the workers that are permanently offline. See `sleap-rtc discover`.",
     );
   }
-  const { forgetWorkers } = await import("../../remote/room/gone_workers.ts");
   const room = await roomAccess(flags, io);
   const forgotten = await withRoomLinks(room, flags, io, (options) => {
     return forgetWorkers(flags.names, options);

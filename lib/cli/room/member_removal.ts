@@ -6,6 +6,7 @@ import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
+import { sendRemovals } from "../../remote/room/removal_notice.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
@@ -29,7 +30,7 @@ export async function kick(flags: RoomActionFlags, io: Io): Promise<number> {
     );
   }
   const room = await ownedRoomAccess(flags, io);
-  const owner = await roomOwner(room, io);
+  const owner = roomOwner(room, io);
   const { removals, peers, failure } = await owner
     .revokeMembers(flags.names, (members) => findPresentMembers(members, room, flags, io));
   const notified = await notifyWorkersOfRemovals(removals, room, flags, io);
@@ -65,7 +66,7 @@ function partialRemovalError(
 export async function rotate(flags: RoomActionFlags, io: Io): Promise<number> {
   const room = await ownedRoomAccess(flags, io);
   using file = flags.output === undefined ? undefined : new InviteFile(flags.output);
-  const { removals, invite, staying } = await (await roomOwner(room, io)).rotate();
+  const { removals, invite, staying } = await roomOwner(room, io).rotate();
   const text = encodeInvite(invite);
   file?.write(text);
   const place = file === undefined ? { invite: text } : { invite_file: file.path };
@@ -95,7 +96,6 @@ async function notifyWorkersOfRemovals(
   flags: RoomActionFlags,
   io: Io,
 ): Promise<NotifiedWorker> {
-  const { sendRemovals } = await import("../../remote/room/removal_notice.ts");
   try {
     return await withRoomLinks(room, flags, io, (options) => sendRemovals(removals, options));
   } catch (error) {

@@ -1,6 +1,8 @@
 /** Implements `room members`: lists a room's invites and who is online. */
 
 import { SILENT_LOG } from "../../base/log.ts";
+import { fetchMembers } from "../../net/room/member_api.ts";
+import { RoomMemory } from "../../net/room/room_memory.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import type { ConnectedPeer, PresentMembers } from "../../remote/room/linked_clients.ts";
@@ -9,6 +11,7 @@ import { MACHINES_MAX } from "../../protocol/member/pass.ts";
 import { isRevoked } from "../../protocol/member/removal.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { clientName, workerName } from "../../protocol/name/peer_name.ts";
+import { installationFolder } from "../../settings/config.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
@@ -19,9 +22,6 @@ import { findPresentMembers } from "./room_links.ts";
 
 /** Prints each invite with its connected computers, and returns the exit code. */
 export async function members(flags: RoomActionFlags, io: Io): Promise<number> {
-  const { fetchMembers } = await import("../../net/room/member_api.ts");
-  const { RoomMemory } = await import("../../net/room/room_memory.ts");
-  const { installationFolder } = await import("../../settings/config.ts");
   const room = await memberAccess(flags, io);
   const listed = await fetchMembers(room, io.interruption());
   new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(listed);
@@ -39,7 +39,7 @@ interface MemberInfo {
   readonly machines_max: number | null;
   /** The limit that applies. Null for the owner. */
   readonly machines_limit: number | null;
-  /** Whether no further computer can join. One that was removed or has left keeps its place. */
+  /** Whether the invite is used up. Computers that were removed or have left still count. */
   readonly is_full: boolean;
   /** Unix time in seconds. */
   readonly made_at: number | null;

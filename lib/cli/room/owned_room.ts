@@ -1,9 +1,17 @@
 /** Resolves the room that a command refers to, with member or owner credentials. */
 
 import { UsageError } from "../../base/usage_error.ts";
-import type { RoomOwner } from "../../remote/room/room_owner.ts";
+import { legacyRoomAccess } from "../../legacy/room.ts";
+import { RoomOwner } from "../../remote/room/room_owner.ts";
 import type { RoomKey } from "../../protocol/member/room_key.ts";
-import type { RoomAccess } from "../../settings/config.ts";
+import { installationFolder, loadConfig, type RoomAccess } from "../../settings/config.ts";
+import { loadIdentity } from "../../settings/credentials.ts";
+import {
+  LegacyRoomWithoutSecret,
+  NoCurrentRoom,
+  roomAccessOf,
+} from "../../settings/room_access.ts";
+import { SavedRooms } from "../../settings/saved_rooms.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
 import type { Io } from "../terminal/io.ts";
 
@@ -23,17 +31,11 @@ export async function roomAccess(
   io: Io,
   { usesSecret = true }: AccessOptions = {},
 ): Promise<RoomAccess> {
-  const { loadConfig } = await import("../../settings/config.ts");
-  const { LegacyRoomWithoutSecret, NoCurrentRoom, roomAccessOf } = await import(
-    "../../settings/room_access.ts"
-  );
   const config = await loadConfig(await roomLayer(flags, io), io.env, io.err);
   try {
     return roomAccessOf(config);
   } catch (error) {
-    if (error instanceof LegacyRoomWithoutSecret && !usesSecret) {
-      return (await import("../../legacy/room.ts")).legacyRoomAccess(config);
-    }
+    if (error instanceof LegacyRoomWithoutSecret && !usesSecret) return legacyRoomAccess(config);
     // Scripts know this case by the error code `mistake`.
     throw error instanceof NoCurrentRoom ? new UsageError(error.message) : error;
   }
@@ -47,8 +49,6 @@ export async function memberAccess(
   io: Io,
   options: AccessOptions = {},
 ): Promise<RoomAccess & { readonly machine: RoomKey }> {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { loadIdentity } = await import("../../settings/credentials.ts");
   const room = await roomAccess(flags, io, options);
   return { ...room, machine: await loadIdentity(installationFolder(io.env)) };
 }
@@ -59,8 +59,6 @@ export async function memberAccess(
  * @throws {UsageError} If this computer does not have the owner key.
  */
 export async function ownedRoomAccess(flags: RoomFlags, io: Io): Promise<RoomAccess> {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { SavedRooms } = await import("../../settings/saved_rooms.ts");
   const room = await roomAccess(flags, io);
   if (room.roomKey === undefined) return room;
   const own = new SavedRooms(installationFolder(io.env)).ownerKey(room.roomId);
@@ -71,8 +69,6 @@ export async function ownedRoomAccess(flags: RoomFlags, io: Io): Promise<RoomAcc
 }
 
 /** Returns the owner API for `room`, which backs up the member list in this installation. */
-export async function roomOwner(room: RoomAccess, io: Io): Promise<RoomOwner> {
-  const { installationFolder } = await import("../../settings/config.ts");
-  const { RoomOwner } = await import("../../remote/room/room_owner.ts");
+export function roomOwner(room: RoomAccess, io: Io): RoomOwner {
   return new RoomOwner(room, io.interruption(), installationFolder(io.env));
 }

@@ -1,9 +1,10 @@
 /** Sets up links to a room's workers for commands that do not involve a job. */
 
-import type { PresentMembers } from "../../remote/room/linked_clients.ts";
+import { addLinkedClients, type PresentMembers } from "../../remote/room/linked_clients.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
-import type { RoomAccess } from "../../settings/config.ts";
+import { installationFolder, loadConfig, type RoomAccess } from "../../settings/config.ts";
+import { loadIdentity } from "../../settings/credentials.ts";
 import { linkSettings } from "../setup/link_setting.ts";
 import { openLog } from "../option/log_option.ts";
 import { rtcLayer } from "../option/rtc_option.ts";
@@ -19,8 +20,6 @@ export async function withRoomLinks<T>(
   io: Io,
   use: (options: LinkedOptions) => Promise<T>,
 ): Promise<T> {
-  const { installationFolder, loadConfig } = await import("../../settings/config.ts");
-  const { loadIdentity } = await import("../../settings/credentials.ts");
   const config = await loadConfig(rtcLayer(flags.rtc), io.env);
   const { log, stop } = await openLog(flags, io, "warning");
   try {
@@ -44,6 +43,5 @@ export async function findPresentMembers(
   io: Io,
 ): Promise<PresentMembers> {
   if (!members.present.some(({ role }) => role === "worker")) return members;
-  const { addLinkedClients } = await import("../../remote/room/linked_clients.ts");
   return await withRoomLinks(room, flags, io, (options) => addLinkedClients(members, options));
 }

@@ -3,6 +3,9 @@
  */
 
 import type { Log } from "../../base/log.ts";
+import { loadNativeCode } from "../../net/link/webrtc/backend.ts";
+import { dropPermissions, logPermissions } from "../../os/permissions.ts";
+import { enableWakeLock } from "../../os/wake_lock.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { Config } from "../../settings/config.ts";
 
@@ -19,12 +22,10 @@ export async function linkSettings(
   log: Log,
   { willLink = true, keepsRights = false } = {},
 ): Promise<Pick<LinkedOptions, "rtc" | "iceServers">> {
-  const { loadNativeCode } = await import("../../net/link/webrtc/backend.ts");
-  const { dropPermissions, logPermissions } = await import("../../os/permissions.ts");
   const rtc = config.get("rtc")?.value ?? "auto";
   if (willLink) {
     await loadNativeCode(rtc);
-    await (await import("../../os/wake_lock.ts")).enableWakeLock(log);
+    await enableWakeLock(log);
   }
   if (!keepsRights) await dropPermissions();
   await logPermissions(log);

@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import { resolve } from "node:path";
 import { resolvePathArguments } from "../../../lib/cli/option/path_arguments.ts";
 import { trackParser } from "../../../lib/cli/track.ts";
-import { workerParser } from "../../../lib/cli/worker.ts";
+import { workerParser } from "../../../lib/cli/worker/worker_option.ts";
 
 Deno.test("files and folders become absolute, but not names, programs or standard input", () => {
   const track = "day1 --watch --model latest --model=models/a --model . --output out --worker box";

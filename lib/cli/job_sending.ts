@@ -1,0 +1,41 @@
+/** Submits a job, and follows or detaches it. */
+
+import { inForeground } from "../downloader/launch.ts";
+import type { JobDescription } from "../planning/job_description.ts";
+import { planJob } from "../planning/job_plan.ts";
+import { detachJob } from "./detach/detached_job.ts";
+import { Detachment } from "./job/detachment.ts";
+import { planContext, sendPlanned } from "./job/job_planning.ts";
+import type { SubmissionFlags } from "./job/job_submission.ts";
+import { showJob } from "./job/shown_job.ts";
+import type { Io } from "./terminal/io.ts";
+
+/**
+ * Plans a job, submits or dry-runs it, and returns the exit code.
+ *
+ * @throws {UsageError} If an option or input is invalid.
+ * @throws {Failure} If the job does not produce complete results.
+ */
+export async function planAndSendJob(
+  description: JobDescription,
+  flags: SubmissionFlags,
+  io: Io,
+): Promise<number> {
+  await using plan = await planJob(description, await planContext(flags, io));
+  const shown = {
+    ...flags,
+    verbose: flags.verbose || (!plan.isBatch && plan.job.isOutputShown === true),
+  };
+  return await sendPlanned(plan, flags, io, async (prepared, room) => {
+    const job = room.newJob(prepared);
+    const { detacher } = io;
+    if (detacher !== undefined) {
+      const isOutputShown = shown.verbose;
+      return await detachJob(job, { room, detacher, isOutputShown }, shown, io);
+    }
+    const earlier = prepared.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ?? [];
+    using _foreground = earlier.length > 0 ? await inForeground(earlier, io.env) : undefined;
+    const isPrediction = description.kind === "track";
+    return await showJob(job, { detachment: new Detachment(), isPrediction }, shown, io);
+  });
+}

@@ -1,0 +1,158 @@
+/** Queries a room and prints its status, as text or JSON. */
+
+import type { Room } from "../../api/room.ts";
+import { Failure } from "../../base/failure.ts";
+import { hasGpu, isAvailable, onlineGpus, onlineWorkers } from "../../client/view/room_gpus.ts";
+import { isActive, type JobView, stateLabel } from "../../client/view/task_view.ts";
+import { roleOf } from "../../protocol/member/invite_role.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import { namesAmong } from "../../protocol/name/peer_name.ts";
+import { isCapable } from "../../protocol/worker/capability.ts";
+import { appleGpuModel } from "../../protocol/worker/gpu_fit.ts";
+import { isPool } from "../../protocol/worker/pool.ts";
+import { propertyOf } from "../../protocol/worker/property.ts";
+import type { WorkerList } from "../../protocol/worker/query.ts";
+import { cpuJobsOf, slotsOf } from "../../protocol/worker/slots.ts";
+import { gpuMemoryMb, type WorkerView } from "../../protocol/worker/worker.ts";
+import type { Config } from "../../settings/config.ts";
+import { roomSetting } from "../../settings/room_access.ts";
+import { count, formatMemory } from "../../text/amount.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
+import { EXIT } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { jobJson, jobLines } from "../view/job_table.ts";
+import { trainerLines } from "../view/room_trainers.ts";
+import { singleCopies, singleCopyJson, singleCopyLines } from "../view/single_copies.ts";
+import { faultLines, statusText } from "../view/worker_table.ts";
+import { ProgressPoll } from "../watch/progress_poll.ts";
+import { roomLabel, savedRooms } from "./saved_room.ts";
+
+/** Finished jobs to show; `jobs` lists all. */
+const FINISHED_MAX = 5;
+
+export async function printRoomStatus(
+  client: Room,
+  config: Config,
+  isJson: boolean,
+  io: Io,
+): Promise<number> {
+  const { roomId, server } = client.options.room;
+  const source = roomSetting(config)?.from;
+  const rooms = savedRooms(io);
+  const printRoom = (name: string | undefined): void => {
+    io.out(row("Room", roomLabel(roomId, name) + (source ? `, from ${source}` : "")));
+    io.out(row("Server", server));
+  };
+  const session = await client.enter().catch((error: unknown) => {
+    if (!isJson) printRoom(rooms.get(roomId)?.name);
+    throw error;
+  });
+  const { list, roomName } = await session.discover({});
+
+  const { pass } = session.membership;
+  const person = personOf({ client_id: session.peerId, pass });
+  const owner = pass === undefined || rooms.ownerKey(roomId) !== undefined;
+  const role = roleOf(pass);
+  const [all, models] = await Promise.all([
+    client.list({
+      ownFinishedMin: FINISHED_MAX,
+      unread: (reason) => io.err(`Skipped a job record: ${cleanText(reason)}`),
+    }),
+    onlineWorkers(list).some(({ metadata }) => isCapable(metadata, "models"))
+      ? client.publishedModels().catch((error: unknown) => {
+        if (!(error instanceof Failure)) throw error;
+        io.err(cleanText(`Published models were not checked. ${error.message}`));
+        return [];
+      })
+      : [],
+  ]);
+  const queued = all.filter((job) => stateLabel(job) === "waiting").length;
+  const jobs = await client.withFlags(ownJobs(all));
+  const single = singleCopies(models, all, onlineWorkers(list));
+  const now = Date.now();
+  if (isJson) {
+    io.out(jsonText({
+      room_id: roomId,
+      name: roomName ?? null,
+      server,
+      source: source ?? "saved",
+      owner,
+      person,
+      role,
+      ...capacityJson(list),
+      queued,
+      stale: list.stale,
+      jobs: jobs.map((job) => jobJson(job, now)),
+      single_copies: singleCopyJson(single),
+    }));
+    return EXIT.ok;
+  }
+  printRoom(roomName);
+  await using poll = new ProgressPoll(client.options);
+  const table = jobLines(await poll.addTo(jobs), now, io);
+  const lines = [
+    row("You", `${person} (${owner && role !== "owner" ? "owner, " : ""}role: ${role})`),
+    ...capacityLines(list),
+    row("Queue", queued === 0 ? "empty" : count(queued, "job")),
+    ...singleCopyLines(single).map((line, at) => row(at === 0 ? "Copies" : "", line)),
+    "",
+    ...(jobs.length === 0 ? ["You have no jobs in this room."] : table),
+  ];
+  for (const line of lines) io.out(line);
+  return EXIT.ok;
+}
+
+function ownJobs(jobs: readonly JobView[]): JobView[] {
+  const own = jobs.filter(({ isOurs }) => isOurs);
+  return [...own.filter(isActive), ...own.filter((job) => !isActive(job)).slice(0, FINISHED_MAX)];
+}
+
+function gpuModel(metadata: WorkerView["metadata"]): string | null {
+  const model = propertyOf(metadata, "gpu_model");
+  return model !== undefined && model !== "none" ? model : null;
+}
+
+function capacityJson(list: WorkerList): { workers: number; gpus: number; free_gpus: object[] } {
+  const gpus = onlineGpus(list);
+  const free_gpus = gpus.filter(isAvailable).map(({ peer_id, metadata }) => ({
+    worker: peer_id,
+    model: gpuModel(metadata),
+    memory_mb: gpuMemoryMb(metadata),
+  }));
+  return { workers: onlineWorkers(list).length, gpus: gpus.length, free_gpus };
+}
+
+function capacityLines(list: WorkerList): string[] {
+  const workers = onlineWorkers(list);
+  if (workers.length === 0) {
+    return [row("GPUs", "none. Run `sleap-rtc worker` on a computer that has one.")];
+  }
+  const { gpus, free_gpus } = capacityJson(list);
+  const total = gpus === 0 ? "none" : `${free_gpus.length} of ${gpus} free`;
+  const nameOf = namesAmong(workers.map(({ peer_id }) => peer_id));
+  return [
+    row("GPUs", total + (list.stale ? " (may be out of date)" : "")),
+    ...workers.map((worker) => {
+      const slots = [...Map.groupBy(slotsOf(worker), describeSlot)]
+        .map(([text, { length }]) => length === 1 ? text : `${length} x ${text}`);
+      const { length: onCpu } = cpuJobsOf(worker);
+      if (onCpu > 0) slots.push(`${count(onCpu, "task")} finishing on the CPU`);
+      return row("", `${nameOf(worker.peer_id)}: ${slots.join("; ")}`);
+    }),
+    ...trainerLines(workers, nameOf).map((line, at) => row(at === 0 ? "Trainer" : "", line)),
+    ...faultLines(workers, nameOf).map((line, at) => row(at === 0 ? "Faults" : "", line)),
+  ];
+}
+
+function describeSlot(slot: WorkerView): string {
+  if (isPool(slot)) return "pool, starts workers on demand";
+  const { metadata } = slot;
+  const device = hasGpu(slot)
+    ? `${gpuModel(metadata) ?? "GPU"} (${formatMemory(gpuMemoryMb(metadata))})`
+    : appleGpuModel(metadata.properties) ?? "CPU";
+  return `${device}, ${statusText(slot)}`;
+}
+
+function row(label: string, text: string): string {
+  return label.padEnd(8) + cleanText(text);
+}

@@ -1,0 +1,172 @@
+/** Sets up a worker's trainer, GPUs, folder and sandbox, and runs the worker in this process. */
+
+import { join } from "node:path";
+import { Failure } from "../../base/failure.ts";
+import type { PeerId } from "../../base/id.ts";
+import type { Log } from "../../base/log.ts";
+import { openMounts } from "../../files/mounts/configured_mounts.ts";
+import { guardAgainstBrokenConnections } from "../../os/broken_connection.ts";
+import { systemClock } from "../../os/clock.ts";
+import { keepNativeHeapTrimmed } from "../../os/native_heap.ts";
+import { logPermissions } from "../../os/permissions.ts";
+import { selfPlaces } from "../../os/self_command.ts";
+import { enableWakeLock } from "../../os/wake_lock.ts";
+import { LifetimeWatch } from "../../pool/slurm/lifetime_watch.ts";
+import { smallAllocationWarning } from "../../pool/slurm/resource_request.ts";
+import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
+import { discoverWorkers } from "../../remote/room/discovery.ts";
+import { type Config, installationFolder, loadConfig } from "../../settings/config.ts";
+import { loadIdentity } from "../../settings/credentials.ts";
+import { isSavedUser, type RoomAccess, roomAccessOf } from "../../settings/room_access.ts";
+import { cleanText, jsonText } from "../../text/terminal_text.ts";
+import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
+import { type AtExit, ShutdownWaits } from "../../worker/shutdown_waits.ts";
+import { trainerLimitWarning } from "../../worker/trainer/trainer_limits.ts";
+import { withReportedVersion } from "../../worker/trainer/version_query.ts";
+import { runWorker, type WorkerReady } from "../../worker/worker.ts";
+import { printError } from "../command/command.ts";
+import { openLog } from "../option/log_option.ts";
+import { type RoomFlags, roomLayer } from "../option/room_option.ts";
+import { rtcLayer } from "../option/rtc_option.ts";
+import { openSandbox, secretFiles } from "../option/sandbox_option.ts";
+import { offerTrainer } from "../option/trainer_offer.ts";
+import { workerLayer } from "../option/worker_layer.ts";
+import { gpuSetup } from "../setup/gpu_setup.ts";
+import { claimPlace } from "../setup/worker_place.ts";
+import { runnerSetup } from "../setup/worker_setup.ts";
+import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
+import type { Io } from "../terminal/io.ts";
+import { shutdownPolicyOf, type WorkerFlags } from "./worker_option.ts";
+
+/** Runs a worker in the room that the flags or settings name. */
+export async function serveConfiguredRoom(
+  flags: WorkerFlags & { readonly legacy: boolean },
+  io: Io,
+): Promise<number> {
+  const layer = { ...await roomLayer(flags, io), ...rtcLayer(flags.rtc), ...workerLayer(flags) };
+  const config = await loadConfig(layer, io.env, io.err);
+  if (flags.legacy) {
+    const { serveLegacyRoom } = await import("../legacy/worker_command.ts");
+    return await serveLegacyRoom(flags, config, io, (open) => serveRoom(flags, config, io, open));
+  }
+  const room = roomAccessOf(config);
+  if (isSavedUser(config)) throw new Failure("room_refused", USER_CANNOT_WORK);
+  return await serveRoom(flags, config, io, () => Promise.resolve({ room }), room);
+}
+
+/**
+ * Runs a worker until it is stopped.
+ *
+ * @param openRoom Called once the worker's setup is known to be valid. Its `info` is added to
+ * the JSON ready line.
+ * @param existingRoom The same room, if it can be asked for its workers before that.
+ */
+export async function serveRoom(
+  flags: Omit<WorkerFlags, keyof RoomFlags> & Partial<RoomFlags>,
+  config: Config,
+  io: Io,
+  openRoom: (
+    log: Log,
+    worker: PeerId,
+    atExit: AtExit,
+  ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>,
+  existingRoom?: RoomAccess,
+): Promise<number> {
+  const home = installationFolder(io.env);
+  const identity = await loadIdentity(home);
+  const leaving = shutdownPolicyOf(flags);
+  await offerTrainer(flags, config, io);
+  const setup = await runnerSetup(flags.runners, config, io.env);
+  using _trainers = await holdManagedTrainers(setup.executables, io.env);
+  const mounts = await openMounts(config);
+  const { log, stop } = await openLog(flags, io, "info");
+  using _guard = guardAgainstBrokenConnections(log);
+  using _trimming = keepNativeHeapTrimmed();
+  try {
+    await logPermissions(log);
+    await enableWakeLock(log);
+    const smallAllocation = smallAllocationWarning(io.env);
+    if (smallAllocation !== undefined) log.write("warning", smallAllocation);
+    const locks = join(home, "gpus");
+    await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
+    const listWorkers = existingRoom && (async () => {
+      const options = { identity, log, signal: io.interruption() };
+      return (await discoverWorkers(existingRoom, {}, options)).list.workers;
+    });
+    const request = { gpus: flags.gpus, config, home, identity, listWorkers };
+    const { name, folder } = await claimPlace(request, log);
+    io.reportService?.({ phase: { type: "starting" }, worker: { name, folder } });
+    const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
+    const sandbox = await openSandbox(config, { env: io.env, log }, {
+      self: selfPlaces(io.env),
+      commands: setup.executables.commands,
+      gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
+      secrets,
+    });
+    const signal = io.interruption();
+    const waits = new ShutdownWaits(systemClock, log);
+    const serve = async () => {
+      await using services = new AsyncDisposableStack();
+      const atExit: AtExit = (subject, stop, limitMs) =>
+        services.defer(() => waits.step(subject, stop(), limitMs));
+      const query = { log, signal, spareFolder: home };
+      const executables = await withReportedVersion(setup.executables, query);
+      const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
+      if (limits !== undefined) log.write("warning", limits);
+      const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
+      const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name), atExit);
+      // A hung driver must not keep the process alive. Disposing of the GPUs again does nothing.
+      atExit("the GPU driver to close", () => gpus[Symbol.asyncDispose]());
+      await runWorker({
+        room,
+        identity,
+        rtc: config.get("rtc")?.value ?? "auto",
+        name,
+        folder,
+        home,
+        sandbox,
+        slots: gpus.slots,
+        tags: config.get("worker.tags")?.value ?? [],
+        runners: setup.runners,
+        executables: { ...executables, hidesGpus },
+        keepDays: config.get("worker.keep_results_days")?.value,
+        // A pool posts the webhook for its workers, which read the same settings.
+        webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
+        isTrainerTried: !flags.untried,
+        keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
+        usesShortcuts: config.get("worker.shortcuts")?.value !== false,
+        mounts,
+        maps: config.get("maps")?.value ?? [],
+        iceServers: config.get("ice_servers")?.value ?? [],
+        ...(flags.cacheMax === undefined ? {} : { cacheBytesMax: flags.cacheMax }),
+        inputsBytesMax: flags.inputsMax,
+        leaving,
+        manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
+        directPort: flags.noDirect ? undefined : flags.directPort,
+        ready: (ready) => {
+          onReady?.();
+          io.reportService?.({ phase: { type: "ready" } });
+          printReady({ ...ready, ...info }, name, flags.json, io);
+        },
+        log,
+        signal,
+        insistence: io.insistence(),
+        waits,
+        abandon: ({ kind, message }) => {
+          printError(cleanText(message), io);
+          return Deno.exit(exitCodeOf(kind));
+        },
+      });
+    };
+    await waits.guard(serve(), signal);
+    return EXIT.ok;
+  } finally {
+    stop();
+  }
+}
+
+function printReady(info: WorkerReady, name: string, isJson: boolean, io: Io): void {
+  if (isJson) return io.out(jsonText({ event: "ready", ...info }));
+  const room = cleanText(info.room_name ?? info.room_id);
+  io.out(`Worker ${cleanText(name)} ready in room ${room} (${info.rtc})`);
+}
