@@ -8,6 +8,7 @@ import { basename, extname, join, resolve } from "node:path";
 import { z } from "zod";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { videoPattern } from "../base/video_type.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
 import { readConfig } from "../planning/config_option.ts";
@@ -29,7 +30,7 @@ const SCRIPT = { what: "script", bytesMax: 64 * 1024 };
 const TRAIN_LINE = /^[ \t]*sleap-(?:nn[ \t]+)?train[ \t](?:.*[ \t])?--config-name[ \t]+(\S+)/gm;
 const TRACK_LINE = /^[ \t]*sleap-nn[ \t]+track[ \t]+(.+)/gm;
 /** Lists of paths and archives are left out, because `track` would follow them. */
-const TRACKED_FILE = /\.(slp|mp4|avi|mov|mkv|mj2|webm)$/i;
+const TRACKED_FILE = videoPattern("bridged");
 
 const labelsSchema = z.object({
   data_config: z.object({

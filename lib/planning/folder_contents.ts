@@ -4,6 +4,7 @@ import type { Dirent } from "node:fs";
 import { lstat, readdir, realpath, stat } from "node:fs/promises";
 import { join, parse } from "node:path";
 import { UsageError } from "../base/usage_error.ts";
+import { videoPattern } from "../base/video_type.ts";
 import { type HangGuard, UnresponsiveDisk } from "../os/hang_guard.ts";
 import { INVALID_BYTE } from "../os/misnamed_file.ts";
 import { isStorageFolder } from "../os/storage_folder.ts";
@@ -11,11 +12,9 @@ import { isReadableVideo } from "../sleap/labels/conversion_advice.ts";
 import { isRenderedVideo, marksModelFolder } from "../sleap/runner/result_files.ts";
 
 /** Videos that are taken from a folder. A file that is named directly may also be TIFF or HDF5. */
-export const FOLDER_VIDEO = /\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
-/** Files that may be recordings, but are often something else or need converting. */
-const OTHER_RECORDING =
-  /\.(3gp|asf|cine|dav|flv|h26[45]|h5|hdf5|m2ts|mjpe?g|mpe?g|mts|mxf|ogv|tiff?|u?fmf|webm|wmv)$/i;
-const IMAGE = /\.(bmp|jpe?g|png|tiff?)$/i;
+export const FOLDER_VIDEO = videoPattern("scanned");
+const POSSIBLE_RECORDING = videoPattern("movie", "tiff", "hdf5", "foreign");
+const IMAGE = videoPattern("image", "tiff");
 const RESULT_TABLE = /(analysis|predictions)(\.[^.]+)?\.h5$/i;
 /** Minimum number of numbered images in a sequence. Fewer are treated as stills. */
 const SEQUENCE_MIN = 3;
@@ -137,7 +136,9 @@ function levelOf(folder: string, names: readonly string[]): FolderLevel {
     images: images.map((name) => join(folder, name)),
     isSequence: frames.size > images.length / 2,
     others: paths(
-      matching(OTHER_RECORDING).filter((name) => !RESULT_TABLE.test(name) && !isConverted(name)),
+      matching(POSSIBLE_RECORDING).filter((name) =>
+        !FOLDER_VIDEO.test(name) && !RESULT_TABLE.test(name) && !isConverted(name)
+      ),
     ),
   };
 }

@@ -4,10 +4,15 @@
  */
 
 import { unquote } from "../base/text.ts";
+import { videoExtensions } from "../base/video_type.ts";
 
-const MEDIA_PATH = /\.(avi|h5|hdf5|m4v|mj2|mkv|mov|mp4|seq|slp|tiff?|zip)$/i;
+const MEDIA_PATH = new RegExp(`\\.(${videoExtensions("scanned", "tiff", "hdf5")}|slp|zip)$`, "i");
+const COMMON = videoExtensions("common");
 /** A mistyped extension, a video's name followed by a remark, or a folder. */
-const PATH_LIKE = /\S\.[a-z]\w{0,3}$|\S\.(avi|mkv|mov|mp4|slp)\b|^(?![\d/]+(\s|$))\S*[\\/]|[\\/]$/i;
+const PATH_LIKE = new RegExp(
+  String.raw`\S\.[a-z]\w{0,3}$|\S\.(${COMMON})\b|^(?![\d/]+(\s|$))\S*[\\/]|[\\/]$`,
+  "i",
+);
 /** A video's extension, even if it is mistyped or followed by a remark. */
 const VIDEO_LIKE = /\S\.(av|m[4jkopt]|sl|we?b?m)\w{0,2}(\s|$)/i;
 const HEADER =

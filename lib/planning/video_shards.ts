@@ -2,6 +2,7 @@
 
 import { frameRanges } from "../base/frames.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { videoPattern } from "../base/video_type.ts";
 import type { OriginalJob } from "../remote/run/job_request.ts";
 import { readText } from "../os/disk/text_file.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
@@ -46,9 +47,8 @@ export function shardCount(frames: number, gpus: number): number {
 
 /** Returns the frames to predict according to the video's header; 0 if shards cannot use it. */
 export async function framesToPredict({ spec, packagePath }: OriginalJob): Promise<number> {
-  // Shard boundaries cannot be verified in these formats, so the merge would predict everything
-  // again.
-  if (/\.(tiff?|h5|hdf5|seq)$/i.test(packagePath)) return 0;
+  // Without verified boundaries, the merge would predict everything again.
+  if (videoPattern("unsplittable").test(packagePath)) return 0;
   const { readShapes } = await import("../sleap/labels/videos/video_shape.ts");
   const [{ frames: length = 0 } = {}] = await readShapes(packagePath, undefined);
   const { frames } = trackingSchema.parse(spec);

@@ -1,14 +1,14 @@
 /** Chooses the video that the player shows, among the files that this computer has submitted. */
 
 import { dirname, extname, resolve } from "node:path";
+import { videoPattern } from "../base/video_type.ts";
 import type { SubmittedTask } from "../client/view/submission_record.ts";
 import type { FileGroup } from "../remote/run/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
 import { nameOf } from "../sleap/runner/foreign_path.ts";
 
-/** The containers that browsers may play. It also depends on the codec. */
-const PLAYABLE = /\.(mp4|m4v|mov|webm|mkv)$/i;
+const PLAYABLE = videoPattern("playable");
 const LABELS = /\.slp$/i;
 
 /** The files of a task, as this computer recorded them at its submission. */

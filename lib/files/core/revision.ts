@@ -1,5 +1,6 @@
 /** Decides which files may be edited versions of earlier ones, and so are worth chunking. */
 
+import { videoPattern } from "../../base/video_type.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { BLOCK_BYTES } from "./block.ts";
 
@@ -11,7 +12,7 @@ export const CHUNKED_BYTES_MAX = 32 * 1024 ** 3;
 /**
  * People correct labels, not videos, so 100 GB of video is not read twice to find that it is new.
  */
-const VIDEO = /\.(avi|m4v|mkv|mov|mp4|mpe?g|webm|wmv)$/i;
+const VIDEO = videoPattern("movie");
 
 /**
  * Whether a file is worth chunking. Sending a single block is faster than requesting its chunks.

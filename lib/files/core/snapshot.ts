@@ -3,12 +3,13 @@
  * saving labels, configurations and models while a job waits or runs, but not recordings.
  */
 
+import { videoPattern } from "../../base/video_type.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 
 /** The limit for one task. Higher: mounts save less of the workers' disks. */
 export const SNAPSHOT_BYTES_MAX = 1e9;
 
-const RECORDING = /\.(avi|bmp|h5|hdf5|jpe?g|m4v|mj2|mkv|mov|mp4|mpe?g|png|seq|tiff?|webm|wmv)$/i;
+const RECORDING = videoPattern("movie", "image", "tiff", "hdf5");
 
 /** Returns whether people may save an input again, judging by its name. */
 export function isEditable(path: string): boolean {

@@ -1,16 +1,17 @@
 /** Recognizes the videos and poses that SLEAP cannot read, and gives the commands that convert them. */
 
 import { isAbsolute, parse } from "node:path";
+import { videoExtensions } from "../../base/video_type.ts";
 import { shellWord } from "../../os/shell_word.ts";
 
 /** sleap-io 0.9.5 chooses its reader by these endings alone. It needs no dot before most. */
-const READABLE = /(avi|mj2|mkv|mov|mp4|\.seq|h5|hdf5|slp|bmp|jpe?g|png|tiff?)$/i;
-/** These names end like a readable one, but hold a stream of pictures. */
-const MOTION_JPEG = /\.mjpe?g$/i;
+const READABLE = new RegExp(`(${videoExtensions("readable")})$`, "i");
+/** These only end like a readable name: Motion JPEG is a stream, and `seq` does need its dot. */
+const LOOKALIKE = /(\.mjpe?g|(?<!\.)seq)$/i;
 
 /** Returns whether sleap-nn has a reader for a video of this name. */
 export function isReadableVideo(path: string): boolean {
-  return READABLE.test(path) && !MOTION_JPEG.test(path);
+  return READABLE.test(path) && !LOOKALIKE.test(path);
 }
 
 /** Returns the sentence that says how to make a readable video of `path`. */

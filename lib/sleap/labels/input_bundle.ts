@@ -5,6 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { basename, extname, join, resolve } from "node:path";
+import { videoExtensions } from "../../base/video_type.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { isStorageFolder } from "../../os/storage_folder.ts";
@@ -21,7 +22,7 @@ const DEPTH_MAX = 8;
 const LISTED_MAX = 5;
 
 /** In an archive without labels, these are more likely the input than the images next to them. */
-const IS_PACKED_VIDEO = /(^|\/)[^./][^/]*\.(avi|m4v|mj2|mkv|mov|mp4|seq)$/i;
+const IS_PACKED_VIDEO = new RegExp(`(^|/)[^./][^/]*\\.(${videoExtensions("scanned")})$`, "i");
 /** Most of these are archives too. */
 const IS_WORKBOOK = /\.(xls[bmx]?|f?ods|numbers)$/i;
 
@@ -199,7 +200,7 @@ export async function headOf(path: string): Promise<Uint8Array> {
 }
 
 /** sleap-io ignores upper-case extensions. */
-const IS_IMAGE = /.\.(?:png|jpe?g|tiff?|bmp)$/;
+const IS_IMAGE = new RegExp(`.\\.(${videoExtensions("image", "tiff")})$`);
 
 /** A folder of images as one video, in frame order; `undefined` if it has no images. */
 async function readImageFolder(

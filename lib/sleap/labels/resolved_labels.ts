@@ -1,6 +1,7 @@
 /** Writes the labels that a trainer opens: the uploaded ones, with this worker's paths of the videos. */
 
 import { basename, dirname, join } from "node:path";
+import { videoPattern } from "../../base/video_type.ts";
 import { padPathFor, type PathPair } from "../../text/path_translation.ts";
 import { nameOf, parentOf } from "../runner/foreign_path.ts";
 import type { ForeignLabels, IndexedVideo } from "./foreign_labels.ts";
@@ -17,7 +18,7 @@ export interface PlacedVideo extends IndexedVideo {
 
 /** Whether sleap-io can open an empty file in place of the video, and still knows its shape. */
 export function opensWhenEmpty({ files: [first = ""], shape }: ListedVideo): boolean {
-  return shape !== undefined && /\.(?:mp4|avi|mov|mkv|png|jpe?g|bmp)$/i.test(first);
+  return shape !== undefined && videoPattern("opens_empty").test(first);
 }
 
 /**

@@ -8,6 +8,7 @@ import { basename, dirname, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
 import type { PathPair } from "../../text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { videoPattern } from "../../base/video_type.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import { MapMemory } from "../../files/mounts/map_memory.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
@@ -40,7 +41,7 @@ import { RenderCheck } from "../trainer/render_check.ts";
 /** Timeout for the checks at reservation. It is shorter than the time that clients wait. */
 const CHECK_MS = 8 * SECOND_MS;
 /** Extensions of videos that SLEAP opens as HDF5. */
-const IS_HDF5_VIDEO = /\.(?:slp|h5|hdf5)$/i;
+const IS_HDF5_VIDEO = videoPattern("hdf5", "labels");
 /** Timeout for preparing the uploaded labels, when no client waits for an answer. */
 const PREPARE_MS = 5 * 60 * SECOND_MS;
 

@@ -1,5 +1,6 @@
 /** Names each recording of a study after its video, such as `day1/cage1`. Its tables get that name. */
 
+import { videoExtensions } from "../../../base/video_type.ts";
 import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
 
 /** The video of one recording. */
@@ -11,7 +12,7 @@ export interface NamedVideo {
   readonly earlier: string | undefined;
 }
 
-const IMAGE = /\.(bmp|jpe?g|png)$|\d\.tiff?$/i;
+const IMAGE = new RegExp(`\\.(${videoExtensions("image")})$|\\d\\.tiff?$`, "i");
 
 /**
  * Returns a different name for each video, also on a disk that ignores case. A recording keeps its name

@@ -1,6 +1,7 @@
 /** Identifies the pictures that the frames of several labels files show, without decoding any. */
 
 import { dirname, resolve } from "node:path";
+import { videoPattern } from "../../../base/video_type.ts";
 import { foreignPathOf, mappedPaths, nameOf } from "../../runner/foreign_path.ts";
 import { fingerprintFile } from "../fingerprint.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
@@ -138,9 +139,11 @@ function fileOf(files: readonly string[], frame: number): string | undefined {
   return files[files.length > 1 ? frame : 0];
 }
 
+const IMAGE = videoPattern("image");
+
 /** Whether each frame is a file of its own. */
 function isImage(files: readonly string[]): boolean {
-  return files.length > 1 || /\.(png|jpe?g|bmp)$/i.test(files[0] ?? "");
+  return files.length > 1 || IMAGE.test(files[0] ?? "");
 }
 
 function isSameSize(one: ListedVideo["shape"], other: ListedVideo["shape"]): boolean {

@@ -2,6 +2,7 @@
 
 import { Dataset, File } from "h5wasm/node";
 import { z } from "zod";
+import { videoPattern } from "../../../base/video_type.ts";
 import { TEXTS_MAX, textsIn } from "./label_texts.ts";
 import { withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
@@ -73,7 +74,7 @@ export function videosIn(file: File, path: string): ListedVideo[] {
  */
 export function videoEntries(file: File, path: string): Listed[] {
   // An HDF5 video is not labels, and refers to no other file.
-  if (/\.(?:h5|hdf5)$/i.test(path) && !file.keys().includes("videos_json")) return [];
+  if (videoPattern("hdf5").test(path) && !file.keys().includes("videos_json")) return [];
   return textsIn(listOf(file, path)).map((text, index) => decodeVideo(text, index, path));
 }
 

@@ -2,6 +2,7 @@
 
 import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { videoPattern } from "../../../base/video_type.ts";
 import { isWithin } from "../../../os/platform/paths.ts";
 import { startFolder } from "../../../os/start_folder.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
@@ -20,8 +21,7 @@ import {
 } from "./resolver.ts";
 
 /** The formats that SLEAP reads. Labels from someone else could otherwise get any file uploaded. */
-const IS_VIDEO =
-  /\.(?:mp4|m4v|avi|mov|mj2|mkv|mpe?g|wmv|webm|h5|hdf5|slp|seq|png|jpe?g|tiff?|bmp)$/i;
+const IS_VIDEO = videoPattern("movie", "image", "tiff", "hdf5", "labels");
 /** Folders above the labels that may hold the project. Higher: more disk lookups per video. */
 const ANCESTORS_MAX = 4;
 
