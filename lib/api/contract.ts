@@ -3,6 +3,7 @@
 import type { QualityFlagKind, VideoQuality } from "../sleap/quality/video_quality.ts";
 import type { Review, ReviewOptions } from "../client/review/review_types.ts";
 import type { ExportOptions, StudyExport } from "../client/tables/export_types.ts";
+import type { ExportFormat } from "../sleap/runner/prediction_export.ts";
 
 export type { Review, ReviewCopy, ReviewOptions } from "../client/review/review_types.ts";
 export type {
@@ -321,7 +322,7 @@ export interface TrackOptions extends PublicJobOptions {
    * Further formats for the predictions. Without a model or `tracking`, the job is a batch that exports
    * `.slp` files as they are, and skips those whose exports are up to date.
    */
-  readonly exports?: readonly ("csv" | "h5" | "nwb" | "mp4")[];
+  readonly exports?: readonly ExportFormat[];
   /** The quality rules to turn off, in place of the setting `ignore_flags`. */
   readonly ignoreFlags?: readonly QualityFlagKind[];
   /** Tracking options by their sleap-nn names, such as `{ tracking: true, tracker: "bytetrack" }`. */

@@ -1,12 +1,12 @@
 /** The `export` command: writes one current table for each recording of a study. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
+import { message, text } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
 import { argument, option } from "@optique/core/primitives";
 import { integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
-import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
+import { EXPORT_FORMATS, exportChoices } from "../sleap/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
@@ -15,14 +15,15 @@ import { wordValue } from "./option/typed_value.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 
+const FORMAT_CHOICES = exportChoices().replace(/^./, (first) => first.toUpperCase());
+
 const parser = merge(
   object("Tables", {
     study: optional(argument(path({ metavar: "STUDY" }), {
       description: message`Any folder of the study (default: the current one)`,
     })),
     formats: multiple(option("--format", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
-      description:
-        message`A table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated, and is remembered (default: csv)`,
+      description: [text(`${FORMAT_CHOICES}; may be repeated, and is remembered (default: csv)`)],
     })),
     maxTracks: optional(option("--max-tracks", integer({ min: 1, max: 10_000, metavar: "N" }), {
       description:

@@ -1,7 +1,7 @@
 /** The `track` command: runs trained models on workers and downloads the predictions. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message, metavar } from "@optique/core/message";
+import { message, metavar, text } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
@@ -12,7 +12,7 @@ import { type Parsed, refuse } from "../base/parsed.ts";
 import { DEPENDENCIES_MAX } from "../protocol/job/run.ts";
 import type { JobDescription } from "../planning/job_description.ts";
 import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
-import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
+import { EXPORT_FORMATS, exportChoices } from "../sleap/runner/prediction_export.ts";
 import { defineCommand } from "./command/command.ts";
 import { resolveJobId } from "./job/job_option.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
@@ -77,8 +77,10 @@ export const trackParser = merge(
     })),
     exports: multiple(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
-        description:
-          message`Also export the predictions as a table (csv), a SLEAP analysis file (h5), Neurodata Without Borders (nwb) or a video with skeletons (mp4); may be repeated. Without a model or --tracking, exports .slp files as they are`,
+        description: [text(
+          `Also export the predictions as ${exportChoices()}; may be repeated. ` +
+            "Without a model or --tracking, exports .slp files as they are",
+        )],
       }),
     ),
     ignoreFlags: multiple(

@@ -5,7 +5,7 @@ import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
 import { opensWhenEmpty } from "../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../sleap/labels/training_package/video_usage.ts";
-import { rendersVideo } from "../sleap/runner/prediction_export.ts";
+import { exportsRead, rendersVideo } from "../sleap/runner/prediction_export.ts";
 import type { EmbeddedFrames } from "./frame_embedding.ts";
 
 /**
@@ -104,8 +104,7 @@ export function predictionSelection(prediction: unknown): FrameSelection {
       const selected = filter ? frames[filter] : frames.user + frames.predicted + frames.empty;
       if (only !== undefined && index !== only) return "none";
       if (parsed.export_only && (usesPosesOnly || selected === 0)) {
-        // An NWB file takes the times of its frames from the video.
-        return selected > 0 && parsed.export?.includes("nwb") ? "optional" : "none";
+        return selected > 0 && exportsRead("times", parsed) ? "optional" : "none";
       }
       if (only === undefined && selected === 0) return opensWhenEmpty(video) ? "none" : "legacy";
       return usesPosesOnly ? "legacy" : "frames";

@@ -6,7 +6,12 @@
 import { isAbsolute, relative } from "node:path";
 import { z } from "zod";
 import { withSlashes } from "../../os/platform/paths.ts";
-import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
+import {
+  EXPORT_FORMATS,
+  EXPORT_TYPES,
+  type ExportFormat,
+  isRendered,
+} from "../../sleap/runner/prediction_export.ts";
 
 /** The hidden record of a folder that has proofreading copies, or whose files have some elsewhere. */
 export const FOLDER_RECORD = ".sleap-rtc-study.json";
@@ -129,17 +134,10 @@ export const tablesRecordSchema = z.object({
 });
 export type TablesRecord = z.infer<typeof tablesRecordSchema>;
 
-/** An MP4 file needs the ending that keeps `track` from taking it for a recording. */
-const TABLE_ENDINGS: Readonly<Record<ExportFormat, string>> = {
-  csv: ".csv",
-  h5: ".analysis.h5",
-  nwb: ".nwb",
-  mp4: ".predictions.rendered.mp4",
-};
-
 /** Returns the path of a recording's table within the folder of the tables. */
 export function tableName(recording: string, format: ExportFormat): string {
-  return recording + TABLE_ENDINGS[format];
+  // A video needs the name that keeps `track` from taking it for a recording.
+  return recording + (isRendered(format) ? ".predictions" : "") + EXPORT_TYPES[format].ending;
 }
 
 /** Returns whether a job downloads to `path` on behalf of `export`. */

@@ -46,7 +46,7 @@ export interface ExportedRecording {
   /** Its video, or the path that it was tracked at if this computer does not have it. */
   readonly video: string;
   /** Its table in each format. A video without animals has nothing to write in some. */
-  readonly tables: Readonly<Partial<Record<"csv" | "h5" | "nwb" | "mp4", string>>>;
+  readonly tables: Readonly<Partial<Record<ExportFormat, string>>>;
   /** The `.slp` file that they were made from. */
   readonly file: string;
   /** Whether that file differs from the predictions. */

@@ -33,6 +33,7 @@ const EXCUSED_EXPORT =
   /, because (no animal was found|the predictions have no frames to export|the job was stopped)\.$/;
 const REDUCTION =
   /^(.+) ran out of GPU memory at batch size (\d+), and was repeated with batch size (\d+)\.$/;
+/** A newer format is not listed here, because its stage always has a code. */
 const RESULT_TITLE = /^(Restoring the video paths|Measuring the quality|Writing (csv|h5|nwb|mp4))$/;
 
 /** Returns whether a run's end was only presumed by a keeper. */

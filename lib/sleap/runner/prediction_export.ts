@@ -1,9 +1,37 @@
 /** The formats that a worker can export predictions in. */
 
-/** The export formats, besides SLEAP's own file. */
-export const EXPORT_FORMATS = ["csv", "h5", "nwb", "mp4"] as const;
-/** A CSV table, SLEAP's analysis file, Neurodata Without Borders, or the video with skeletons. */
-export type ExportFormat = typeof EXPORT_FORMATS[number];
+interface ExportType {
+  /** Names it in help text. */
+  readonly title: string;
+  /** Replaces the `.slp` of the predictions. `export_predictions.py` has the same endings. */
+  readonly ending: string;
+  /** What it takes from the video. It can do without the frames' `times`, but not their `pictures`. */
+  readonly reads?: "times" | "pictures";
+}
+
+const FORMATS = {
+  csv: { title: "a table", ending: ".csv" },
+  h5: { title: "a SLEAP analysis file", ending: ".analysis.h5" },
+  nwb: { title: "Neurodata Without Borders", ending: ".nwb", reads: "times" },
+  mp4: { title: "a video with skeletons", ending: ".rendered.mp4", reads: "pictures" },
+} satisfies Record<string, ExportType>;
+
+/** A format besides SLEAP's own, named by the extension of its files, such as `csv`. */
+export type ExportFormat = keyof typeof FORMATS;
+export const EXPORT_TYPES: Readonly<Record<ExportFormat, ExportType>> = FORMATS;
+export const EXPORT_FORMATS: readonly ExportFormat[] = Object.keys(FORMATS)
+  .filter((name): name is ExportFormat => name in FORMATS);
+
+/** Lists the formats for help text, as in `a table (csv) or a SLEAP analysis file (h5)`. */
+export function exportChoices(): string {
+  const choices = EXPORT_FORMATS.map((format) => `${EXPORT_TYPES[format].title} (${format})`);
+  return `${choices.slice(0, -1).join(", ")} or ${choices.at(-1)}`;
+}
+
+/** Returns whether a format is a video with skeletons. */
+export function isRendered(format: ExportFormat): boolean {
+  return EXPORT_TYPES[format].reads === "pictures";
+}
 
 /**
  * The revision of the worker's writers. Raise it when a fix means that earlier exports must be renewed.
@@ -16,9 +44,20 @@ export function hasExports({ export: formats }: Readonly<Record<string, unknown>
   return Array.isArray(formats) && formats.length > 0;
 }
 
+/** Returns whether a job's specification asks for an export that reads this from the video. */
+export function exportsRead(
+  part: "times" | "pictures",
+  { export: formats }: Readonly<Record<string, unknown>>,
+): boolean {
+  return Array.isArray(formats) &&
+    EXPORT_FORMATS.some((format) =>
+      EXPORT_TYPES[format].reads === part && formats.includes(format)
+    );
+}
+
 /** Returns whether a job's specification asks for a video with skeletons. */
-export function rendersVideo({ export: formats }: Readonly<Record<string, unknown>>): boolean {
-  return Array.isArray(formats) && formats.includes("mp4");
+export function rendersVideo(spec: Readonly<Record<string, unknown>>): boolean {
+  return exportsRead("pictures", spec);
 }
 
 /** Begins the warning about an export whose process did not finish. */

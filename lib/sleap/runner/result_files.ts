@@ -1,5 +1,7 @@
 /** Recognizes the files among a job's results by their paths, which have forward slashes. */
 
+import { exportFormatOf, isRendered } from "./prediction_export.ts";
+
 /**
  * The file that says where a job that succeeded differs from its request. It sorts after the
  * predictions, because the provenance record is named after the first file.
@@ -23,12 +25,15 @@ export function isPredictionsFile(path: string): boolean {
 
 /** Returns whether the file is an export of predictions. */
 export function isExportedFile(path: string): boolean {
-  return /\.(csv|h5|nwb)$/.test(path) || isRenderedVideo(path);
+  const format = exportFormatOf(path);
+  return format !== undefined && (!isRendered(format) || isRenderedVideo(path));
 }
 
 /** Returns whether the file is a video with drawn skeletons, under any name that it may be saved as. */
 export function isRenderedVideo(path: string): boolean {
-  return /(?:^|[/.])predictions\.(?:[^/]+\.)?rendered(?:\.[^/]+)?\.mp4$/.test(path);
+  const format = exportFormatOf(path);
+  return format !== undefined && isRendered(format) &&
+    /(?:^|[/.])predictions\.(?:[^/]+\.)?rendered(?:\.[^/]+)?\.\w+$/.test(path);
 }
 
 /** The measurements of a prediction. Like {@linkcode WARNINGS_NAME}, it sorts after the predictions. */

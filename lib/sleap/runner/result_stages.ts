@@ -3,7 +3,7 @@
  * every SLEAP format.
  */
 
-import { type ExportFormat, exportLoss } from "./prediction_export.ts";
+import { type ExportFormat, exportLoss, isRendered } from "./prediction_export.ts";
 import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
@@ -63,9 +63,9 @@ export function resultStages(
   });
   return [
     // Rendering reads the extracted frames, which the restored predictions no longer name.
-    ...formats.includes("mp4") ? [exporting("mp4")] : [],
+    ...[...new Set(formats)].filter(isRendered).map(exporting),
     ...restored === false ? [] : [restoring],
-    ...formats.filter((format) => format !== "mp4").map(exporting),
+    ...formats.filter((format) => !isRendered(format)).map(exporting),
   ];
 }
 
@@ -92,7 +92,7 @@ export function resultRefusal(
     return `${wanted} to predict on extracted frames, ${got}; use a .pkg.slp exported from SLEAP`;
   }
   if (formats.length === 0) return undefined;
-  const tool = formats.includes("mp4") ? "render" : "convert";
+  const tool = formats.some(isRendered) ? "render" : "convert";
   return `${wanted} for --export, ${got}; remove --export, and run \`sio ${tool}\` on the ` +
     "downloaded results";
 }

@@ -5,7 +5,13 @@ import { stageInSentence } from "../../../lib/protocol/compat/sentences.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { announcement, decodeLine } from "../../../lib/protocol/job/stage_outcome.ts";
 import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import {
+  EXPORT_FORMATS,
+  EXPORT_TYPES,
+  exportFormatOf,
+} from "../../../lib/sleap/runner/prediction_export.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
+import { isExportedFile } from "../../../lib/sleap/runner/result_files.ts";
 import { stageOf } from "../../../lib/sleap/runner/stage_title.ts";
 import { obstacleTo } from "../../../lib/sleap/runner/tracking_option.ts";
 import { clientStages } from "../../../lib/sleap/runner/warm_command.ts";
@@ -67,6 +73,23 @@ Deno.test("Python declares the fields of each order", { ignore: lacks("python") 
       Object.keys(JSON.parse(stage?.command.args[2] ?? "")).sort()
     ),
   );
+});
+
+Deno.test("Python has the ending of each export format, and a writer for it", () => {
+  const entriesOf = (name: string) => {
+    const dictionary = new RegExp(`^ *${name}\\b.* = \\{([^}]*)`, "m");
+    const [, body = ""] = dictionary.exec(WORKER_MODULES.export_predictions) ?? [];
+    return [...body.matchAll(/"(\w+)": "?([\w.]+)/g)].map(([, key, value]) => [key, value]);
+  };
+  deepEqual(entriesOf("ENDINGS"), EXPORT_FORMATS.map((one) => [one, EXPORT_TYPES[one].ending]));
+  deepEqual(entriesOf("savers").map(([format]) => format), EXPORT_FORMATS);
+});
+
+Deno.test("an exported file is recognized by its ending", () => {
+  for (const format of EXPORT_FORMATS) {
+    const path = `a.predictions${EXPORT_TYPES[format].ending}`;
+    deepEqual([isExportedFile(path), exportFormatOf(path)], [true, format]);
+  }
 });
 
 Deno.test("an option allows only the paths that it declares", () => {

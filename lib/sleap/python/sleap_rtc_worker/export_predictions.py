@@ -36,6 +36,7 @@ from .stage_outcome import record_missing_export
 from .streamed_export import NotStreamable, StreamedPredictions, csv_header
 from .track_conflicts import TrackConflicts
 
+# `prediction_export.ts` has the same endings.
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
 SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}

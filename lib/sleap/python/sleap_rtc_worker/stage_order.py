@@ -99,7 +99,7 @@ class RestoreOrder:
 
 @dataclass(frozen=True)
 class ExportOrder:
-    file_format: Literal["csv", "h5", "nwb", "mp4"]
+    file_format: str
     source: str
     predictions: str
     names: str
