@@ -5,7 +5,6 @@ import { message, metavar, text } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
-import { float, integer, string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { formatFrames, framesNote, parseFrames } from "../base/frames.ts";
 import { type Parsed, refuse } from "../base/parsed.ts";
@@ -22,13 +21,16 @@ import { logOptions } from "./option/log_option.ts";
 import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trackRunnerOption, trainerVersionOption } from "./option/runner_option.ts";
-import { trackingOptions } from "./option/tracking_option.ts";
+import { predictionFlags, trackingOptions } from "./option/tracking_option.ts";
 import { batchSizeValue, requireValue, typedValue, wordValue } from "./option/typed_value.ts";
 import { checkWatchFlags, watchOptions } from "./option/watch_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
+
+// The help lists `--video-index` further down.
+const { videoIndex, ...predictionOptions } = predictionFlags();
 
 /** The options of `track`. */
 export const trackParser = merge(
@@ -60,21 +62,7 @@ export const trackParser = merge(
     batchSize: optional(option("--batch-size", batchSizeValue, {
       description: message`Frames per batch; halved if the GPU runs out of memory`,
     })),
-    peakThreshold: optional(
-      option("--peak-threshold", float({ min: 0, max: 1, metavar: "SCORE" }), {
-        description: message`Minimum score for a predicted point`,
-      }),
-    ),
-    only: optional(
-      option("--only", wordValue(["suggested", "user", "predicted"], { metavar: "FRAMES" }), {
-        description:
-          message`Only suggested, user-labelled or previously predicted frames. user also measures the accuracy`,
-      }),
-    ),
-    excludeUserLabeled: toggle("--exclude-user-labeled", message`Skip user-labelled frames`),
-    frames: optional(option("--frames", string({ metavar: "FRAMES" }), {
-      description: message`Only these frames, such as 0-99,150`,
-    })),
+    ...predictionOptions,
     exports: multiple(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description: [text(
@@ -88,9 +76,7 @@ export const trackParser = merge(
         description: message`Turn off a quality rule, such as lost_animal; may be repeated`,
       }),
     ),
-    videoIndex: optional(option("--video-index", integer({ min: 0, max: 1_000, metavar: "N" }), {
-      description: message`Only this video in the labels file (the first is 0)`,
-    })),
+    videoIndex,
     shards: optional(option("--shards", typedValue<number | "off">("N|off", 1, parseShards), {
       description:
         message`Split one video into N ranges for several GPUs (default: when it is long and GPUs are free)`,

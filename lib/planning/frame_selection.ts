@@ -6,6 +6,7 @@ import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
 import { opensWhenEmpty } from "../sleap/labels/resolved_labels.ts";
 import type { VideoUsage } from "../sleap/labels/training_package/video_usage.ts";
 import { exportsRead, rendersVideo } from "../sleap/runner/prediction_export.ts";
+import { predictionShape } from "../sleap/runner/tracking_option.ts";
 import type { EmbeddedFrames } from "./frame_embedding.ts";
 
 /**
@@ -79,7 +80,7 @@ export function trainingSelection(
 const predictionSchema = z.object({
   kind: z.string().optional(),
   models: z.array(z.string()).optional(),
-  frame_filter: z.enum(["suggested", "user", "predicted"]).optional(),
+  frame_filter: predictionShape("field").frame_filter,
   frames: z.string().optional(),
   video_index: z.number().optional(),
   export: z.array(z.string()).optional(),

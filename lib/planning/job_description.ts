@@ -9,6 +9,7 @@ import { prioritySchema } from "../protocol/worker/shares.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
+import { predictionShape } from "../sleap/runner/tracking_option.ts";
 
 const path = z.string().min(1);
 const paths = z.array(path).readonly();
@@ -63,11 +64,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     trainerVersion: trainerVersionSchema.optional(),
     runner: z.string().default("sleap-nn"),
     batchSize: batchSize.optional(),
-    peakThreshold: z.number().min(0).max(1).optional(),
-    only: z.enum(["suggested", "user", "predicted"]).optional(),
-    excludeUserLabeled: z.boolean().default(false),
-    frames: z.string().optional(),
-    videoIndex: z.int().min(0).optional(),
+    ...predictionShape("key"),
     exports: z.array(z.enum(EXPORT_FORMATS)).readonly().default([]),
     options: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional())
       .default({}),

@@ -4,17 +4,17 @@ import { UsageError } from "../base/usage_error.ts";
 import { ignoredOptionWarnings } from "../sleap/runner/ignored_option.ts";
 import { type FlagSpelling, type GivenOptions, trackFlag } from "../sleap/runner/option_group.ts";
 import { appearanceOption, detectionFault, trackerFault } from "../sleap/runner/tracker_fault.ts";
+import {
+  optionName,
+  PREDICTION_OPTIONS,
+  type PredictionValues,
+} from "../sleap/runner/tracking_option.ts";
 import { type PredictionInputs, readPredictionFacts } from "./prediction_facts.ts";
 
 /** The options of a prediction that sleap-nn reads. */
-export interface PredictionOptions {
+export interface PredictionOptions extends PredictionValues {
   /** A prediction always lowers its batch size if it must, so `auto` equals the default. */
   readonly batchSize?: number | "auto" | undefined;
-  readonly peakThreshold?: number | undefined;
-  readonly only?: "suggested" | "user" | "predicted" | undefined;
-  readonly excludeUserLabeled: boolean;
-  readonly frames?: string | undefined;
-  readonly videoIndex?: number | undefined;
   /** Keyed by the names in `TRACKING_OPTIONS`. `false` and `undefined` are omitted from the job. */
   readonly options: GivenOptions;
 }
@@ -71,11 +71,7 @@ export async function checkOptions(
 export function namedOptions(given: PredictionOptions): GivenOptions {
   return {
     batch_size: given.batchSize,
-    peak_threshold: given.peakThreshold,
-    only: given.only,
-    exclude_user_labeled: given.excludeUserLabeled,
-    frames: given.frames,
-    video_index: given.videoIndex,
+    ...Object.fromEntries(PREDICTION_OPTIONS.map((one) => [optionName(one), given[one.key]])),
     ...given.options,
   };
 }

@@ -12,6 +12,7 @@ import { frameFields } from "../sleap/runner/frame_selection.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
 import { PREDICTIONS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 import { detectionFault, trackerFault } from "../sleap/runner/tracker_fault.ts";
+import { optionFields } from "../sleap/runner/tracking_option.ts";
 import { predictLineSpelling, readPredictLine } from "./predict_line.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
 
@@ -84,10 +85,8 @@ function predictionFields(flags: TrackingOptions): Record<string, unknown> {
   const options = Object.entries(flags.options)
     .filter(([name, value]) => name !== "gui" && value !== undefined && value !== false);
   return {
-    peak_threshold: flags.peakThreshold,
-    frame_filter: flags.only,
-    exclude_user_labeled: flags.excludeUserLabeled || undefined,
-    video_index: flags.videoIndex,
+    // The frames come last, as in the specifications that are already recorded.
+    ...optionFields({ ...flags, frames: undefined }),
     ...frameFields(flags.frames),
     options: options.length === 0 ? undefined : Object.fromEntries(options),
   };

@@ -5,15 +5,14 @@ import { formatFrames, frameRanges, parseFrames } from "../base/frames.ts";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
 import type { FlagSpelling } from "../sleap/runner/option_group.ts";
-import { OPTION_KINDS } from "../sleap/runner/tracking_option.ts";
+import {
+  OPTION_KINDS,
+  type OptionKind,
+  PREDICTION_OPTIONS,
+  sleapNnNames,
+} from "../sleap/runner/tracking_option.ts";
 import { type ClickLine, readClickLine, RUN_LOCALLY } from "./click_line.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
-
-const FRAME_FILTERS = [
-  ["only_suggested_frames", "suggested"],
-  ["only_labeled_frames", "user"],
-  ["only_predicted_frames", "predicted"],
-] as const;
 
 /** Flags that have a `--no-` form. */
 const SWITCHES = [
@@ -28,12 +27,15 @@ const SWITCHES = [
 const GRAMMAR = {
   options: {
     ...{ data_path: 1, model_paths: 1, output_path: 1, output_format: 1 },
-    ...{ batch_size: 1, peak_threshold: 1, frames: 1, video_index: 1, exclude_user_labeled: 0 },
-    ...{ stream_to_file: 1, write_interval: 1 },
+    ...{ batch_size: 1, stream_to_file: 1, write_interval: 1 },
     ...Object.fromEntries(SWITCHES.map((name) => [`no-${name}`, 0])),
     // These describe the caller's hardware. The worker chooses its own.
     ...{ device: 1, queue_maxsize: 1, cpu_workers: 1, paf_workers: 1 },
-    ...Object.fromEntries(FRAME_FILTERS.map(([name]) => [name, 0])),
+    ...Object.fromEntries(
+      PREDICTION_OPTIONS.flatMap((one) =>
+        sleapNnNames(one).map((name) => [name, one.kind === "flag" || one.choiceFlags ? 0 : 1])
+      ),
+    ),
     ...Object.fromEntries([...OPTION_KINDS].map(([name, kind]) => [name, kind === "flag" ? 0 : 1])),
   },
   aliases: {
@@ -55,7 +57,8 @@ const GRAMMAR = {
 
 /** Spells the options of a prediction as sleap-nn does. `only` is the kind of frames that it selects. */
 export function predictLineSpelling(only: TrackingOptions["only"]): FlagSpelling {
-  const [filter = ""] = FRAME_FILTERS.find(([, kind]) => kind === only) ?? [];
+  const flags = PREDICTION_OPTIONS.find(({ key }) => key === "only")?.choiceFlags;
+  const filter = (only && flags?.[only]) ?? "";
   return (name) => `--${name === "only" ? filter : name === "model" ? "model_paths" : name}`;
 }
 
@@ -75,6 +78,14 @@ function flagsOf({ options, positionals: [stray] }: ClickLine): TrackingOptions 
     if (text(name)?.trim() && Number.isFinite(Number(text(name)))) return Number(text(name));
     throw new UsageError(`--${name} takes a number, not ${quote(text(name) ?? "")}.`);
   };
+  const value = (name: string, kind: OptionKind) => {
+    if (kind === "flag") return options.has(name);
+    if (kind === "pairs") return options.get(name)?.join(" ");
+    if (kind === "frames") return framesOf(text(name) ?? "");
+    return kind === "count" || kind === "part" ? number(name) : text(name);
+  };
+  const choice = (flags: Readonly<Record<string, string>>) =>
+    Object.entries(flags).find(([, name]) => options.has(name))?.[0];
   const file = text("data_path");
   if (stray !== undefined) {
     throw new UsageError(
@@ -99,9 +110,9 @@ function flagsOf({ options, positionals: [stray] }: ClickLine): TrackingOptions 
   if (/^[a-z][a-z0-9]+:\/\//i.test(file)) {
     throw new UsageError(`Workers do not read URLs. Download the input first, or ${RUN_LOCALLY}.`);
   }
-  const filters = FRAME_FILTERS.filter(([name]) => options.has(name));
-  if (filters.length > 1) {
-    throw new UsageError(`Use only one of ${filters.map(([name]) => `--${name}`).join(" and ")}.`);
+  for (const option of PREDICTION_OPTIONS) {
+    const given = sleapNnNames(option).filter((name) => options.has(name));
+    if (given.length > 1) throw new UsageError(`Use only one of --${given.join(" and --")}.`);
   }
   return {
     file,
@@ -110,17 +121,12 @@ function flagsOf({ options, positionals: [stray] }: ClickLine): TrackingOptions 
     models: (options.get("model_paths") ?? [])
       .map((path) => /(\.ya?ml|\.json|\bbest\.ckpt)$/.test(path) ? dirname(path) : path),
     batchSize: number("batch_size"),
-    peakThreshold: number("peak_threshold"),
-    only: filters[0]?.[1],
-    excludeUserLabeled: options.has("exclude_user_labeled"),
-    frames: framesOf(text("frames") ?? ""),
-    videoIndex: number("video_index"),
+    ...Object.fromEntries(PREDICTION_OPTIONS.map(({ key, field, kind, choiceFlags }) => [
+      key,
+      choiceFlags ? choice(choiceFlags) : value(field, kind),
+    ])),
     exports: formats.includes("analysis_h5") ? ["h5"] : [],
-    options: Object.fromEntries([...OPTION_KINDS].map(([name, kind]) => {
-      if (kind === "flag") return [name, options.has(name)];
-      if (kind === "pairs") return [name, options.get(name)?.join(" ")];
-      return [name, kind === "count" || kind === "part" ? number(name) : text(name)];
-    })),
+    options: Object.fromEntries([...OPTION_KINDS].map(([name, kind]) => [name, value(name, kind)])),
     runName: undefined,
     maps: [],
   };

@@ -18,13 +18,12 @@ import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { indexedFrames } from "../sleap/labels/videos/frame_index.ts";
 import { predictsOnLabels } from "../sleap/runner/accuracy_stage.ts";
 import { demo } from "../sleap/runner/demo.ts";
-import { frameFields } from "../sleap/runner/frame_selection.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
 import type { ExportFormat } from "../sleap/runner/prediction_export.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
-import { OPTION_KINDS } from "../sleap/runner/tracking_option.ts";
+import { OPTION_KINDS, optionFields } from "../sleap/runner/tracking_option.ts";
 import { predictionSelection } from "./frame_selection.ts";
 import {
   checkedSpec,
@@ -110,11 +109,7 @@ export async function prepareTracking(
       batch_size: flags.batchSize === "auto" ? undefined : flags.batchSize,
       models: models.paths,
       maps: maps.length === 0 ? undefined : maps,
-      peak_threshold: flags.peakThreshold,
-      frame_filter: flags.only,
-      exclude_user_labeled: flags.excludeUserLabeled ? true : undefined,
-      ...frameFields(flags.frames),
-      video_index: flags.videoIndex,
+      ...optionFields(flags),
       export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
       export_only: isExportOnly,
       options: setOptions(flags.options),

@@ -9,7 +9,11 @@ import type { RunnerPaths } from "./runner_command.ts";
 import type { Tracking, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
 import { predictionProgramOf } from "./sleap_nn_version.ts";
-import { trackingOptionArgs } from "./tracking_option.ts";
+import {
+  PREDICTION_OPTIONS,
+  type PredictionValues,
+  trackingOptionArgs,
+} from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import { offlineOverrides } from "../config/wandb.ts";
@@ -184,16 +188,9 @@ function keepsNoModel({ config: { text }, replaced }: ModelRun): boolean {
 }
 
 /** The options of one prediction. */
-export type PredictionSettings = Pick<
-  Tracking,
-  | "batch_size"
-  | "peak_threshold"
-  | "frame_filter"
-  | "exclude_user_labeled"
-  | "video_index"
-  | "frames"
-  | "options"
->;
+export type PredictionSettings =
+  & PredictionValues<"field">
+  & Pick<Tracking, "batch_size" | "options">;
 
 /**
  * Returns the prediction subcommand for that version, with its options in the original's order. It
@@ -230,20 +227,16 @@ export function numberedName(name: string, index: number): string {
 
 /** Converts prediction options to sleap-nn's arguments. */
 export function predictionOptionArgs(settings: PredictionSettings): string[] {
-  const { batch_size: batch, peak_threshold: peak, frame_filter: filter, frames } = settings;
+  const { batch_size: batch, frames } = settings;
   return [
     ...(batch === undefined ? [] : ["--batch_size", String(batch)]),
-    ...(peak === undefined ? [] : ["--peak_threshold", String(peak)]),
-    ...(filter === undefined ? [] : [FRAME_FLAGS[filter]]),
-    ...(settings.exclude_user_labeled === true ? ["--exclude_user_labeled"] : []),
-    ...(settings.video_index === undefined ? [] : ["--video_index", String(settings.video_index)]),
+    ...PREDICTION_OPTIONS.flatMap(({ field, choiceFlags }) => {
+      const value = settings[field] ?? false;
+      if (value === false || field === "frames") return [];
+      if (choiceFlags !== undefined) return [`--${choiceFlags[String(value)]}`];
+      return value === true ? [`--${field}`] : [`--${field}`, String(value)];
+    }),
     ...(frames === undefined ? [] : ["--frames", framesArgument(frames)]),
     ...trackingOptionArgs(settings.options ?? {}),
   ];
 }
-
-const FRAME_FLAGS = {
-  suggested: "--only_suggested_frames",
-  user: "--only_labeled_frames",
-  predicted: "--only_predicted_frames",
-} as const;

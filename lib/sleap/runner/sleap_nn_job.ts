@@ -2,13 +2,12 @@
 
 import { z } from "zod";
 import { utf8Length } from "../../base/utf8.ts";
-import { jobFields, runNameSchema, VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
+import { jobFields, runNameSchema } from "../../protocol/job/job_spec.ts";
 import { relativePathSchema } from "../../protocol/job/manifest.ts";
 import { DEPENDENCIES_MAX, trainerVersionSchema } from "../../protocol/job/run.ts";
 import { SENT_KEYS } from "../config/config_files.ts";
-import { framesSchema } from "./frame_selection.ts";
 import { EXPORT_FORMATS } from "./prediction_export.ts";
-import { trackingOptionsSchema } from "./tracking_option.ts";
+import { predictionShape, trackingOptionsSchema } from "./tracking_option.ts";
 import { trainingFields } from "./training_field.ts";
 
 /** Maximum size of an inline configuration. Higher: reservations grow; lower: long ones fail. */
@@ -34,14 +33,7 @@ const configSchema = z.string({ error: CONFIG_WANTED }).refine(
 
 /** The options of one prediction. */
 const predictionFields = {
-  peak_threshold: z.number().min(0).max(1).optional(),
-  /** Restricts prediction to suggested, user-labelled or already predicted frames. */
-  frame_filter: z.enum(["suggested", "user", "predicted"]).optional(),
-  exclude_user_labeled: z.boolean().optional(),
-  frames: framesSchema.optional(),
-  /** See `frameFields`. */
-  long_frames: z.literal(true).optional(),
-  video_index: z.int().min(0).max(VIDEOS_MAX).optional(),
+  ...predictionShape("field"),
   /** Tracking options, and others that are passed through to sleap-nn. */
   options: trackingOptionsSchema.optional(),
 };

@@ -1,13 +1,20 @@
 /**
- * sleap-nn's tracking options, as `sleap-rtc track` offers them and jobs carry them. The flags, the
- * schema and the arguments are all generated from one table.
+ * sleap-nn's prediction and tracking options, as `sleap-rtc track` offers them and jobs carry them.
+ * An option's flag, schemas and argument are all generated from its row.
  */
 
 import { z } from "zod";
+import { VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
+import { frameFields, framesSchema } from "./frame_selection.ts";
 import { FLOW_OPTIONS, KALMAN_OPTIONS, MODEL_OPTIONS } from "./option_group.ts";
 
-/** An option's type: a flag, an integer, a fraction from 0 to 1, or a list of choices. */
-export type TrackingOptionKind = "flag" | "count" | "part" | readonly [string, ...string[]];
+/** An option's type: a flag, an integer, a fraction from 0 to 1, ranges of frames, or its choices. */
+export type TrackingOptionKind =
+  | "flag"
+  | "count"
+  | "part"
+  | "frames"
+  | readonly [string, ...string[]];
 
 /**
  * A faster way to the same result: splitting a video among GPUs, keeping the model loaded between
@@ -29,13 +36,95 @@ export interface TrackingOption {
   readonly needsTracker?: true;
   /** Its help text. */
   readonly purpose: string;
+  /** Names its value in the help, if its kind does not. */
+  readonly metavar?: "SCORE" | "FRAMES";
+  /** The largest count that its flag accepts. */
+  readonly flagMax?: number;
+}
+
+/** An option that has a field of its own in a job, instead of an entry in `options`. */
+interface FieldOption extends Omit<TrackingOption, "neutral" | "needsTracker"> {
+  /** Its name in the TypeScript API. Its flag has the same words. */
+  readonly key: string;
+  /** Its name in a job's specification, and for sleap-nn unless it has `choiceFlags`. */
+  readonly field: string;
+  /** sleap-nn's flag for each choice. */
+  readonly choiceFlags?: Readonly<Record<string, string>>;
+  /** The largest count that a worker accepts. */
+  readonly max?: number;
+}
+
+const FIELD_ROWS = [{
+  key: "peakThreshold",
+  field: "peak_threshold",
+  kind: "part",
+  metavar: "SCORE",
+  allows: ALL_PATHS,
+  purpose: "Minimum score for a predicted point",
+}, {
+  key: "only",
+  field: "frame_filter",
+  kind: ["suggested", "user", "predicted"],
+  choiceFlags: {
+    suggested: "only_suggested_frames",
+    user: "only_labeled_frames",
+    predicted: "only_predicted_frames",
+  },
+  metavar: "FRAMES",
+  allows: ["shards", "blocks"],
+  purpose:
+    "Only suggested, user-labelled or previously predicted frames. user also measures the accuracy",
+}, {
+  key: "excludeUserLabeled",
+  field: "exclude_user_labeled",
+  kind: "flag",
+  allows: ["shards", "blocks"],
+  purpose: "Skip user-labelled frames",
+}, {
+  key: "frames",
+  field: "frames",
+  kind: "frames",
+  allows: ALL_PATHS,
+  purpose: "Only these frames, such as 0-99,150",
+}, {
+  key: "videoIndex",
+  field: "video_index",
+  kind: "count",
+  max: VIDEOS_MAX,
+  flagMax: 1_000,
+  allows: ALL_PATHS,
+  purpose: "Only this video in the labels file (the first is 0)",
+}] as const satisfies readonly FieldOption[];
+
+type FieldRow = typeof FIELD_ROWS[number];
+export type PredictionOption = FieldOption & Pick<FieldRow, "key" | "field">;
+/** The options that say what a model predicts. */
+export const PREDICTION_OPTIONS: readonly PredictionOption[] = FIELD_ROWS;
+
+type ValueOf<Kind> = Kind extends readonly (infer Choice)[] ? Choice
+  : Kind extends "flag" ? boolean
+  : Kind extends "frames" ? string
+  : number;
+/** The values of those options, by their keys or by their fields. */
+export type PredictionValues<Name extends "key" | "field" = "key"> = {
+  readonly [Row in FieldRow as Row[Name]]?: ValueOf<Row["kind"]> | undefined;
+};
+
+/** Returns the words of an option's flag, joined like the names in {@linkcode TRACKING_OPTIONS}. */
+export function optionName({ key }: PredictionOption): string {
+  return key.replace(/[A-Z]/g, "_$&").toLowerCase();
+}
+
+/** Returns the names of an option's flags in sleap-nn. */
+export function sleapNnNames({ field, choiceFlags }: PredictionOption): string[] {
+  return choiceFlags === undefined ? [field] : Object.values(choiceFlags);
 }
 
 /** The trackers that match by position, and those that also need appearance vectors. */
 export const GEOMETRY_TRACKERS = ["sort", "bytetrack", "ocsort"] as const;
 export const APPEARANCE_TRACKERS = ["deepsort", "strongsort", "botsort", "deepocsort"] as const;
 
-/** The options, by their sleap-nn names. */
+/** The tracker's options, by their sleap-nn names. */
 export const TRACKING_OPTIONS: Readonly<Record<string, TrackingOption>> = {
   tracking: {
     kind: "flag",
@@ -182,7 +271,7 @@ const PASSED_VALUES = `max_height max_width input_scale crop_size anchor_part ru
   min_match_similarity merge_thresholds embed`;
 
 /** `pairs` is a repeatable KEY=VALUE option, whose values a job joins with spaces. */
-type OptionKind = TrackingOptionKind | "text" | "pairs";
+export type OptionKind = TrackingOptionKind | "text" | "pairs";
 
 const PASSED_KINDS = new Map<string, OptionKind>([
   ...PASSED_FLAGS.split(/\s+/).map((name) => [name, "flag"] as const),
@@ -208,11 +297,8 @@ export const ALLOWED_PATHS: ReadonlyMap<string, readonly FastPath[]> = new Map([
     filter_min_mean_node_score filter_min_instance_score`,
   ),
   // Those that have fields of their own in a job.
-  ...allowing(ALL_PATHS, "data_path model_paths batch_size peak_threshold frames video_index"),
-  ...allowing(
-    ["shards", "blocks"],
-    "exclude_user_labeled only_suggested_frames only_labeled_frames only_predicted_frames",
-  ),
+  ...allowing(ALL_PATHS, "data_path model_paths batch_size"),
+  ...PREDICTION_OPTIONS.flatMap((one) => allowing(one.allows ?? [], sleapNnNames(one).join(" "))),
   ...Object.entries(TRACKING_OPTIONS).flatMap(([name, { allows = [] }]) => allowing(allows, name)),
 ]);
 
@@ -243,14 +329,41 @@ export const trackingOptionsSchema = z.strictObject(
 /** The options that are set, by their names. */
 export type TrackerSettings = Readonly<Record<string, string | number | true | undefined>>;
 
-function schemaOf(kind: OptionKind): z.ZodType<string | number | true> {
+/**
+ * Returns the schemas of {@linkcode PREDICTION_OPTIONS}, for a job's description (`key`) or its
+ * specification (`field`). The first signature restores the names that `Object.fromEntries` loses.
+ */
+export function predictionShape<Name extends "key" | "field">(
+  name: Name,
+): { [Row in FieldRow as Row[Name]]: z.ZodOptional<z.ZodType<ValueOf<Row["kind"]>>> };
+export function predictionShape(name: "key" | "field"): Record<string, z.ZodType> {
+  return Object.fromEntries(PREDICTION_OPTIONS.flatMap(name === "key" ? described : specified));
+}
+
+/** A worker's limits are checked later, in the specification. */
+function described({ key, kind }: PredictionOption): [string, z.ZodType][] {
+  if (kind === "flag") return [[key, z.boolean().default(false)]];
+  const open = kind === "count" ? z.int().min(0) : kind === "frames" ? z.string() : schemaOf(kind);
+  return [[key, open.optional()]];
+}
+
+function specified({ field, kind, max }: PredictionOption): [string, z.ZodType][] {
+  const schema = (kind === "flag" ? z.boolean() : schemaOf(kind, max)).optional();
+  if (kind !== "frames") return [[field, schema]];
+  // See `frameFields`.
+  return [[field, schema], ["long_frames", z.literal(true).optional()]];
+}
+
+function schemaOf(kind: OptionKind, max = COUNT_MAX): z.ZodType<string | number | true> {
   switch (kind) {
     case "flag":
       return z.literal(true);
     case "count":
-      return z.int().min(0).max(COUNT_MAX);
+      return z.int().min(0).max(max);
     case "part":
       return z.number().min(0).max(1);
+    case "frames":
+      return framesSchema;
     case "text":
       return z.string().max(100).regex(/^(?!-\D)[\w ,./+-]+$/, "Must be a number or a simple name");
     case "pairs":
@@ -258,6 +371,14 @@ function schemaOf(kind: OptionKind): z.ZodType<string | number | true> {
     default:
       return z.enum(kind);
   }
+}
+
+/** Returns the fields of a job for the options that are set. An older worker refuses unknown ones. */
+export function optionFields(values: PredictionValues): Record<string, unknown> {
+  return Object.fromEntries(PREDICTION_OPTIONS.flatMap(({ key, field }): [string, unknown][] => {
+    if (key === "frames") return Object.entries(frameFields(values.frames));
+    return [[field, values[key] === false ? undefined : values[key]]];
+  }));
 }
 
 /**

@@ -1,7 +1,13 @@
-/** Tests translating multi-animal tracking options into sleap-nn's arguments. */
+/** Tests translating prediction and tracking options into sleap-nn's arguments. */
 
 import { deepEqual } from "node:assert/strict";
+import { z } from "zod";
+import type { TrackOptions } from "../../../lib/api/contract.ts";
+import { predictionOptionArgs } from "../../../lib/sleap/runner/sleap_nn_command.ts";
 import {
+  optionFields,
+  predictionShape,
+  type PredictionValues,
   type TrackerSettings,
   trackingOptionArgs,
 } from "../../../lib/sleap/runner/tracking_option.ts";
@@ -25,3 +31,24 @@ for (const [what, options, args] of cases) {
     deepEqual(trackingOptionArgs(options), args);
   });
 }
+
+Deno.test("each prediction option of the API reaches the job and sleap-nn, in a fixed order", () => {
+  // This compiles only if the public API has every option of the table.
+  const given: Pick<TrackOptions, keyof PredictionValues> = {
+    videoIndex: 0,
+    frames: "0-1,5",
+    excludeUserLabeled: true,
+    only: "user",
+    peakThreshold: 0,
+  };
+  const fields = optionFields(given);
+  deepEqual(
+    JSON.stringify(fields),
+    '{"peak_threshold":0,"frame_filter":"user","exclude_user_labeled":true,"frames":"0-1,5","video_index":0}',
+  );
+  deepEqual(
+    predictionOptionArgs(z.strictObject(predictionShape("field")).parse(fields)).join(" "),
+    "--peak_threshold 0 --only_labeled_frames --exclude_user_labeled --video_index 0 --frames 0,1,5",
+  );
+  deepEqual(JSON.stringify(optionFields({ excludeUserLabeled: false })), "{}");
+});
