@@ -4,6 +4,7 @@ import type { JobId } from "../base/id.ts";
 import type { RecordedStatus } from "../remote/core/job_state.ts";
 import type { SavedResults } from "../remote/run/result_folder.ts";
 import { pathKind } from "../os/folder_content.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
@@ -69,7 +70,7 @@ export class LocalJobs {
   async video(id: JobId): Promise<string | undefined> {
     const submission = await this.#store.submission(parentJobId(id));
     const task = submission?.tasks.find((task) => task.id === jobOfRunId(id));
-    if (task?.request_facts?.options["kind"] !== "track") return undefined;
+    if (!task || !kindTraits(task.request_facts?.options["kind"]).predicts) return undefined;
     return submission?.is_batch ? task.name : task.package;
   }
 

@@ -1,6 +1,7 @@
 /** Works out which videos and frames of a labels file sleap-nn reads for a job. */
 
 import { z } from "zod";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { VALIDATION_FRACTION } from "../sleap/config/saved_training.ts";
 import { opensWhenEmpty } from "../sleap/labels/resolved_labels.ts";
@@ -96,9 +97,9 @@ export function predictionSelection(prediction: unknown): FrameSelection {
   const parsed = predictionSchema.parse(prediction);
   const { kind, models, frame_filter: filter, frames: ranges, video_index: only, options = {} } =
     parsed;
-  const usesPosesOnly = kind === "track" && models?.length === 0 && !options["use_flow"] &&
+  const usesPosesOnly = kindTraits(kind).predicts && models?.length === 0 && !options["use_flow"] &&
     options["features"] !== "image" && !rendersVideo(parsed);
-  const other = kind === "track" ? undefined : "all";
+  const other = kindTraits(kind).predicts ? undefined : "all";
   const packed = filter === "user" ? "user" : filter === "suggested" ? "suggestions" : other;
   return {
     need: ({ frames, ...video }, index) => {

@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
+import type { JobKind } from "../protocol/job/job_kind.ts";
 import { DEPENDENCIES_MAX, trainerVersionSchema } from "../protocol/job/run.ts";
 import { jobIdSchema } from "../protocol/name/name.ts";
 import { prioritySchema } from "../protocol/worker/shares.ts";
@@ -76,7 +77,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     skip: paths.optional(),
   }),
   commonSchema.extend({ kind: z.literal("run"), command: z.string(), files: paths }),
-]);
+]) satisfies z.ZodType<{ kind: JobKind }>;
 /** A training, a prediction or a custom command. */
 export type JobDescription = z.infer<typeof descriptionSchema>;
 

@@ -12,6 +12,7 @@ import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
 import { isMisnamed, MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { startFolder } from "../os/start_folder.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { loneCentroidModel, selectModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
@@ -397,7 +398,7 @@ export function failoverMsOf(
   kind: string,
 ): number | undefined {
   if (failoverAfter === undefined) {
-    const stays = noFailover || worker !== undefined || kind === "run";
+    const stays = noFailover || worker !== undefined || kindTraits(kind).isCustom;
     return stays ? undefined : FAILOVER_AFTER_S * SECOND_MS;
   }
   if (!noFailover) return failoverAfter * SECOND_MS;

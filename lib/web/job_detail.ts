@@ -8,6 +8,7 @@ import { parentJobId } from "../protocol/job/task.ts";
 import { namesAmong } from "../protocol/name/peer_name.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { parseJobOptions } from "../planning/job_description.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { isTraining } from "./model_progress.ts";
 import type { PageAction, PageDetail, ResultSource } from "./page/job_model.ts";
 import { pageJobsOf } from "./page_jobs.ts";
@@ -66,7 +67,7 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
     actions: row.isOurs && info.mayAct ? actionsFor(row, isTask, info) : [],
     maySave: row.isOurs && info.maySave && hasResults(shown),
     qualityVersion:
-      row.isOurs && row.kind === "track" && row.role === undefined && hasResults(shown)
+      row.isOurs && kindTraits(row.kind).predicts && row.role === undefined && hasResults(shown)
         ? `${shown.tasks.filter((task) => !isActive(task)).length} finished`
         : "",
   };
@@ -75,7 +76,7 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
 function sourceOf(task: JobView, { room, downloads }: DetailInfo): ResultSource {
   const { state, isOurs, kind = "train" } = task;
   const taskId = jobOfRunId(task.jobId);
-  const isOwnTraining = isOurs && kind === "train" && isTraining(task, room);
+  const isOwnTraining = isOurs && kindTraits(kind).trains && isTraining(task, room);
   return {
     taskId,
     isActive: isActive(task),
@@ -107,7 +108,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
 
 function actionsFor(row: JobView, isTask: boolean, info: DetailInfo): PageAction[] {
   const { state, counts, kind } = row;
-  if (state === "running") return kind === "run" ? ["cancel"] : ["stop", "cancel"];
+  if (state === "running") return kindTraits(kind).isCustom ? ["cancel"] : ["stop", "cancel"];
   if (state === "queued") return ["cancel"];
   if (isTask) return [];
   const hasSucceeded = counts === undefined ? state === "succeeded" : counts.succeeded > 0;

@@ -4,6 +4,7 @@ import type { Room } from "../api/room.ts";
 import type { StudyStep } from "../client/study/study_jobs.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { Proofreading } from "../sleap/quality/proofreading.ts";
@@ -82,7 +83,8 @@ export class JobSource {
   /** Returns the state of a downloaded prediction's files. */
   async proofreading(id: JobId): Promise<Proofreading | undefined> {
     const job = this.#computer.jobWithId(id);
-    if ((await this.#room.jobWithId(id).watchedView())?.kind !== "track") return undefined;
+    const view = await this.#room.jobWithId(id).watchedView();
+    if (!kindTraits(view?.kind).predicts) return undefined;
     return (await job.quality())[0]?.proofreading;
   }
 
@@ -94,7 +96,7 @@ export class JobSource {
 
   async #readSteps(jobs: readonly JobView[]): Promise<void> {
     const unknown = jobs.filter(({ jobId, isOurs, kind }) =>
-      isOurs && kind === "track" && !this.#steps.has(jobId)
+      isOurs && kindTraits(kind).predicts && !this.#steps.has(jobId)
     );
     if (unknown.length === 0) return;
     const steps = await this.#computer.studySteps();

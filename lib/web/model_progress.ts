@@ -2,6 +2,7 @@
 
 import type { JobModel } from "../client/view/job_models.ts";
 import type { JobView } from "../client/view/task_view.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { share } from "../text/amount.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import type { ProgressSummary } from "../protocol/link/progress_message.ts";
@@ -18,7 +19,8 @@ export type TaskLabels = Pick<PageJobModel, "state" | "worker">;
 /** Returns whether a task trains. The kind of other people's tasks and of old jobs is unknown. */
 export function isTraining(task: JobView, room: ShownRoom): boolean {
   const { curve = [], epochs_max = null } = summaryOf(task, room) ?? {};
-  return task.kind === "train" || Boolean(task.epochs) || curve.length > 0 || epochs_max !== null;
+  return kindTraits(task.kind).trains || Boolean(task.epochs) || curve.length > 0 ||
+    epochs_max !== null;
 }
 
 /** Returns the models of a job in order. A job that does not train has none. */

@@ -11,6 +11,7 @@ import {
 import type { JobId, PeerId } from "../base/id.ts";
 import { share } from "../text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { WantedRun } from "../remote/monitor/room_monitor.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
@@ -53,7 +54,9 @@ export function hasCurves({ state }: JobView, index: number): boolean {
 /** Returns the runs whose progress is shown for a job. Finished videos and shards have none. */
 export function shownRuns(shown: ShownJob): WantedRun[] {
   return shown.tasks
-    .filter((task) => task === shown.job || task.state === "running" || task.kind === "train")
+    .filter((task) =>
+      task === shown.job || task.state === "running" || kindTraits(task.kind).trains
+    )
     .flatMap(({ jobId, worker, state }) =>
       worker === undefined || state === "queued" ? [] : { runId: jobId, worker }
     );

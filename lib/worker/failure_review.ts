@@ -15,6 +15,7 @@ import { QUOTA_ADVICE } from "../base/disk_shortage.ts";
 import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
 import {
@@ -143,7 +144,7 @@ function memoryAdvice(spec: JobSpec, reason: string): string {
   const size = isAtSmallestBatch(reason) ? 1 : runnerJobOf(spec).batchSize?.();
   const larger = "a larger GPU with --min-gpu-memory";
   if (size === undefined) return `The GPU ran out of memory. Ask for ${larger}.`;
-  const auto = spec.kind === "train" ? ", --batch-size auto" : "";
+  const auto = kindTraits(spec.kind).trains ? ", --batch-size auto" : "";
   const smaller = size > 1
     ? `--batch-size ${Math.floor(size / 2)}${auto}`
     : "a smaller input scale";

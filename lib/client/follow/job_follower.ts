@@ -7,6 +7,7 @@ import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
 import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { blockedTask } from "./core/blocked_task.ts";
@@ -136,7 +137,7 @@ export class JobFollower implements AsyncDisposable {
   #review(id: JobId): void {
     const [entry, task] = [this.#open.get(id), this.#context.keeper.scheduler.get(id)];
     if (entry === undefined || task === undefined) return;
-    this.#hasTrainings ||= task.info.kind === "train";
+    this.#hasTrainings ||= kindTraits(task.info.kind).trains;
     if (task.hasInputs && awaitsResend(task)) this.#reportEviction();
     const isWaiting = taskState(task) === "queued" && task.record.runs.length === 0;
     if (isWaiting) entry.follower.wait();
@@ -157,7 +158,7 @@ export class JobFollower implements AsyncDisposable {
     const task = this.#context.keeper.scheduler.get(id);
     if (task === undefined || this.#working.has(entry)) return;
     // Running trainings are exempt from the limit: each has a progress row, and a job has few.
-    const isExempt = task.info.kind === "train" && taskState(task) === "running";
+    const isExempt = kindTraits(task.info.kind).trains && taskState(task) === "running";
     if (this.#working.size >= FOLLOWED_MAX && !isExempt) return;
     // A download decides which result of a task is authoritative, so dependencies come first.
     if (task.info.after.some((one) => this.#open.has(one))) return;

@@ -18,6 +18,7 @@ import {
   type Task,
   taskState,
 } from "../../keeper/core/task_record.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { parentJobId, type TaskInfo, type TaskState } from "../../protocol/job/task.ts";
 import { PREDICTION_TITLE, trainingTitle } from "../../sleap/runner/stage_title.ts";
 import type { JobContext } from "../connection/job_context.ts";
@@ -95,7 +96,7 @@ export class JoinedDelivery implements Delivery {
     const tasks = this.#tasks;
     if (this.#isSplit) this.#requireParts(tasks);
     const entries = (await store.submission(parentJobId(this.#id)))?.tasks;
-    const isTraining = !this.#isSplit && tasks[0]?.info.kind === "train";
+    const isTraining = !this.#isSplit && kindTraits(tasks[0]?.info.kind).trains;
     this.#begin(
       taskIds(tasks),
       entries?.[0]?.request_facts ??
@@ -253,7 +254,7 @@ export class JoinedDelivery implements Delivery {
     for (const id of this.#isSplit ? taskIds(parts) : ids) this.#outcomes.set(id, undefined);
     const titleOf = ({ id, kind, name }: TaskInfo): PartTitle | undefined => {
       const index = this.#models.findIndex(({ taskId }) => taskId === id);
-      if (kind === "train") {
+      if (kindTraits(kind).trains) {
         const text = trainingTitle(index, this.#models.length, name);
         return { text, stage: { code: "training", model: index } };
       }

@@ -15,6 +15,7 @@ import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
 import { decodeFileName } from "../../text/name_encoding.ts";
 import type { SweepRun } from "../../planning/sweep_table.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 
 /**
@@ -26,10 +27,11 @@ export function partTarget(
   { outputFolder, layout }: ResultTarget,
   count: number,
 ): ResultTarget {
-  if (count === 1 || (layout !== undefined && kind !== "train")) return { outputFolder, layout };
+  const { trains } = kindTraits(kind);
+  if (count === 1 || (layout !== undefined && !trains)) return { outputFolder, layout };
   const own = resolve(outputFolder);
   const [folder, prefix] = layout === undefined ? [dirname(own), `${basename(own)}/`] : [own, ""];
-  if (kind !== "train") return { outputFolder: folder, layout: [{ from: "", to: prefix }] };
+  if (!trains) return { outputFolder: folder, layout: [{ from: "", to: prefix }] };
   const from = `${run_name}/`;
   const to = layout === undefined ? prefix + decodeFileName(from) : placeOfResult(from, layout);
   // Some runners write a model without a folder.

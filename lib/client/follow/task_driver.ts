@@ -23,6 +23,7 @@ import { resultsDigest } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
 import { requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { isOver } from "../../protocol/link/job_message.ts";
 import { isCapable } from "../../protocol/worker/capability.ts";
@@ -413,7 +414,7 @@ async function backUpCheckpoints(
 ): Promise<void> {
   const task = keeper.scheduler.get(id);
   const worker = keeper.scheduler.presence.get(run.worker);
-  const isWanted = task?.hasInputs === true && task.info.kind === "train" &&
+  const isWanted = task?.hasInputs === true && kindTraits(task.info.kind).trains &&
     task.info.runs_max > 1 && run.end === undefined;
   if (!isWanted || worker === undefined || !isCapable(worker.metadata, "copies")) return;
   const options = { job: { job_id: keeper.store.runId(id, run) }, isLastResort: true };

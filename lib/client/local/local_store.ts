@@ -18,6 +18,7 @@ import { appendFlushedSync } from "../../os/platform/flushing.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import {
   type Submission,
   type SubmissionHeader,
@@ -168,16 +169,16 @@ export class LocalStore {
   async summaries(onUnreadable: (reason: string) => void): Promise<Map<JobId, SubmissionSummary>> {
     const summarize = async (id: JobId) => {
       const job = await this.#asSubmitted(id);
+      const first = job?.tasks[0];
+      const { trains, predicts } = kindTraits(first?.request_facts?.options["kind"]);
       return job && {
         runName: job.run_name,
         submittedAtMs: job.submitted_at_ms,
         tasks: job.tasks.length,
-        isTraining: job.tasks[0]?.request_facts?.options["kind"] === "train",
+        isTraining: trains,
         isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
-        exportedFolder: job.tasks[0]?.is_export ? dirname(resolve(job.tasks[0].package)) : null,
-        singleFolder: !job.is_batch && job.tasks[0]?.request_facts?.options["kind"] === "track"
-          ? resolve(job.tasks[0].output_folder)
-          : null,
+        exportedFolder: first?.is_export ? dirname(resolve(first.package)) : null,
+        singleFolder: first && predicts && !job.is_batch ? resolve(first.output_folder) : null,
         folders: [
           ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
         ],

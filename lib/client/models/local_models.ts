@@ -8,6 +8,7 @@ import type { JobId } from "../../base/id.ts";
 import { modelTypes, PROVENANCE_NAME } from "../../remote/run/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { findModels } from "../../sleap/labels/model_folder.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
@@ -160,7 +161,7 @@ export class LocalModels {
     const projects = new Set(project === undefined ? [] : [project]);
     const roots = new Set<string>();
     for (const { run } of await this.#store.tasks.followed(this.#warn)) {
-      const isTraining = (run.request_facts?.options["kind"] ?? "train") === "train";
+      const isTraining = kindTraits(run.request_facts?.options["kind"] ?? "train").trains;
       if (run.saved === undefined || !isTraining) continue;
       const { folder, layout } = run.saved;
       if (layout === undefined && isWithin(project ?? folder, folder)) roots.add(folder);

@@ -10,6 +10,7 @@ import {
   trackingRecord,
 } from "../../remote/run/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "../study/study_state.ts";
 
@@ -73,7 +74,7 @@ export async function trainingLabels(
     saved.push(...names.map((name) => join(folder, name)));
     const record = await readProvenance(join(folder, PROVENANCE_NAME)) ??
       await readProvenance(join(dirname(folder), PROVENANCE_NAME));
-    if (record?.request.options["kind"] === "train") trainings.push(record.request);
+    if (record && kindTraits(record.request.options["kind"]).trains) trainings.push(record.request);
   }
   for (const { path } of trainings.flatMap((training) => training?.inputs.files ?? [])) {
     const project = /\.slp$/i.test(path) ? await study.search.locate({ path }, near) : undefined;

@@ -6,6 +6,7 @@ import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { readFolderContents } from "../../planning/folder_contents.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { recordedPath } from "./study_records.ts";
@@ -67,7 +68,7 @@ async function resultNames(predictions: string, { folders }: StudyState): Promis
   const unrecorded = isPredictionsFile(name)
     ? [name.replace(/predictions\.slp$/, QUALITY_NAME)]
     : [];
-  const listed = records.filter((record) => record?.request.options["kind"] !== "train")
+  const listed = records.filter((record) => !kindTraits(record?.request.options["kind"]).trains)
     .flatMap((record) => record?.results.map(({ path }) => path) ?? []);
   return [...listed, ...unrecorded].filter((path) => folders.has(join(folder, path)));
 }

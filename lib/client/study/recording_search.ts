@@ -5,6 +5,7 @@ import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { Provenance } from "../../remote/run/provenance.ts";
 import { ancestorsOf, commonFolder, isWithin } from "../../os/platform/paths.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { foreignPathOf, nameOf, sharedTail } from "../../sleap/runner/foreign_path.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
@@ -104,7 +105,7 @@ export class RecordingSearch {
   readonly tracking = memoized(async (predictions: string): Promise<FoundTracking | undefined> => {
     const record = await this.#folders.tracking(predictions);
     const { kind, frame_filter: filter } = record?.request.options ?? {};
-    if (kind === "train" || filter !== undefined) return undefined;
+    if (kindTraits(kind).trains || filter !== undefined) return undefined;
     const video = await this.#videoOf(predictions, record);
     const task = taskOf(record);
     const [folder, job] = [dirname(predictions), task && parentJobId(task)];

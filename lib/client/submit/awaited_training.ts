@@ -24,6 +24,7 @@ import {
   joinedModels,
   type TrainingModels,
 } from "../../planning/training_models.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { RoomConnection } from "../connection/job_context.ts";
 import type { LocalTask, SavedRun } from "../local/local_tasks.ts";
 import { modelFault, modelOf, OUTCOME_FAULTS } from "../models/core/local_model.ts";
@@ -70,7 +71,7 @@ export async function findTrainingModels(
   if (jobAccess(task.info.owner, { client_id: peerId, pass }) !== "full") {
     throw new UsageError(`${id} belongs to someone else. Name one of your own trainings.`);
   }
-  if (task.info.kind !== "train") {
+  if (!kindTraits(task.info.kind).trains) {
     throw new UsageError(`${id} is not a training. Name a training with --after.`);
   }
   if (task.info.id !== id) return await partModels(room, id, runner);
@@ -104,7 +105,7 @@ export async function findTrainingFault(
 ): Promise<string | undefined> {
   const context = await room.open();
   await subscribeToJobs([id], context);
-  const tasks = context.keeper.tasksOf(id).filter(({ info }) => info.kind === "train");
+  const tasks = context.keeper.tasksOf(id).filter(({ info }) => kindTraits(info.kind).trains);
   if (tasks.length === 0) return "no worker in this room keeps it";
   const faults: (string | undefined)[] = [];
   for (const { info } of tasks) {
@@ -149,7 +150,7 @@ async function partModels(
   runner: string,
 ): Promise<TrainingModels> {
   const trainings = (await room.open()).keeper.tasksOf(id).map(({ info }) => info)
-    .filter(({ kind }) => kind === "train");
+    .filter(({ kind }) => kindTraits(kind).trains);
   if (trainings[0]?.part?.role === "variant") {
     throw new UsageError(
       `${id} is a sweep. Name one of its runs with --after; \`sleap-rtc jobs ${id}\` lists them.`,

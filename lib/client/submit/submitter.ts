@@ -32,6 +32,7 @@ import { isPublicationId } from "../../protocol/job/publication.ts";
 import { parentJobId, taskIdIn, type TaskRecord } from "../../protocol/job/task.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import { withAbsolutePaths } from "../../planning/job_description.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
@@ -378,7 +379,7 @@ async function requireKeeperForParts(
   ) return;
   const { obstacle } = await awaitHandOver(ids.slice(0, 1), keeper, signal);
   if (obstacle === undefined) return;
-  const option = tasks[0]?.request.spec.kind === "train" ? "--sequential" : "--shards off";
+  const option = kindTraits(tasks[0]?.request.spec.kind).trains ? "--sequential" : "--shards off";
   throw new UnkeptParts(
     "no_worker",
     `No worker can keep the parts of this job together: ${obstacle}. Add ${option}.`,

@@ -22,6 +22,7 @@ import { JobCopy } from "../../keeper/job_copy.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { signMandate } from "../../protocol/job/mandate.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { RUNS_MAX, type TaskTerms } from "../../protocol/job/run.ts";
@@ -86,7 +87,8 @@ export async function signTask(
   );
   const info = jobInfo ?? await describeRequest(request, inputs);
   const note = JSON.stringify(info);
-  const model = spec.kind === "track" && modelName(info, (job) => keeper.tasksOf(job)[0]?.info);
+  const model = kindTraits(spec.kind).predicts &&
+    modelName(info, (job) => keeper.tasksOf(job)[0]?.info);
   const run = {
     number: 1,
     mandate,

@@ -22,6 +22,7 @@ import {
 } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { systemClock } from "../../os/clock.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId, type Run } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
@@ -208,7 +209,8 @@ async function endTask(
   const signal = operationSignal(context, observer);
   const [source] = sourcesOf(task, keeper);
   const state = taskState(task);
-  const isResumed = how === "stop" && task.info.kind === "train" && (source?.run.number ?? 2) > 1;
+  const isResumed = how === "stop" && kindTraits(task.info.kind).trains &&
+    (source?.run.number ?? 2) > 1;
   if (source !== undefined && (isFinished(state) || !isResumed)) {
     try {
       return await endRun(id, source, how, context, signal);
@@ -233,7 +235,7 @@ async function endTask(
       `${id} is still queued, so it has no results to keep. ${cancel}`,
     );
   }
-  if (task.info.kind !== "train" || !mayRestart(task)) {
+  if (!kindTraits(task.info.kind).trains || !mayRestart(task)) {
     throw new Failure(
       "worker_lost",
       `${id} has lost its worker, and there are no results to keep. ${cancel}`,

@@ -12,6 +12,7 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { studyOf } from "../../planning/study.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import {
@@ -183,7 +184,7 @@ export class JobQuality {
     const [first, last] = [parts[0], parts.at(-1)];
     if (first === undefined || last === undefined) throw stillQueued(id);
     const kind = submission?.tasks[0]?.request_facts?.options["kind"] ?? tasks[0]?.info.kind;
-    if (kind !== undefined && kind !== "track") {
+    if (kind !== undefined && !kindTraits(kind).predicts) {
       throw new UsageError(`${id} is not a \`track\` job, so it has no quality table.`);
     }
     return [{ video: submission?.tasks[0]?.package ?? last.name, taskId: id, source: last.id }];

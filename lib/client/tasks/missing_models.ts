@@ -6,6 +6,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { wasStopped } from "../../keeper/core/job_summary.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { JobContext } from "../connection/job_context.ts";
@@ -26,7 +27,7 @@ export async function findJobModels(
 ): Promise<JobModel[]> {
   const tasks = knownTasks(id, context.keeper);
   const info = tasks[0]?.info;
-  if (info?.kind !== "train") return [];
+  if (info === undefined || !kindTraits(info.kind).trains) return [];
   const details = given ??
     (await context.store.submission(parentJobId(id)))?.tasks[0]?.request_facts ??
     (info.part ? undefined : await recordedInfo(id, context, context.options.signal));

@@ -1,13 +1,14 @@
 /** Adds quality flags to the views of jobs. */
 
 import type { JobId } from "../../base/id.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { orderedKinds, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import type { JobView, TaskView } from "./task_view.ts";
 
 /** Returns the IDs under which a job's finished predictions are measured. */
 export function measuredIds(job: JobView): JobId[] {
-  if (!job.isOurs || job.kind !== "track") return [];
+  if (!job.isOurs || !kindTraits(job.kind).predicts) return [];
   return (isBatch(job) ? job.tasks : [job]).filter(hasPredictions)
     .map(({ jobId }) => jobOfRunId(jobId));
 }

@@ -4,6 +4,7 @@ import type { JobId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { modelTypes, type RequestInfo } from "../../remote/run/provenance.ts";
 import { type Task, taskState } from "../../keeper/core/task_record.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 
 /** One model of a job. */
@@ -32,7 +33,7 @@ export function jobModels(
   if (tasks[0]?.info.part === undefined) {
     return modelTypes(details).map((name, at) => ({ name, taskId: id, epochsMax: epochsMax(at) }));
   }
-  return tasks.filter(({ info }) => info.kind === "train").map(({ info }, index) => ({
+  return tasks.filter(({ info }) => kindTraits(info.kind).trains).map(({ info }, index) => ({
     name: info.name,
     taskId: info.id,
     epochsMax: info.part?.role === "model" && info.id !== id ? epochsMax(index) : undefined,

@@ -4,6 +4,7 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { runNameOf } from "../../protocol/given_name.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
 
 /** The names that are kept of an absolute path, as in `…/ctrl/day1/top.mp4`. */
@@ -41,7 +42,7 @@ export function predictionTitle(
 ): string | undefined {
   const [first] = tasks;
   const [path] = paths ?? (first?.part ? [] : [first?.name]);
-  if (first?.kind !== "track" || path === undefined) return undefined;
+  if (!first || !kindTraits(first.kind).predicts || path === undefined) return undefined;
   const runName = first.part?.job_name ?? first.run_name;
   if (![path, first.name].some((one) => runNameOf(pathNames(one).at(-1) ?? "") === runName)) {
     return undefined;

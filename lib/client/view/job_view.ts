@@ -21,6 +21,7 @@ import {
   taskState,
   validResults,
 } from "../../keeper/core/task_record.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { compareTaskIds, parentJobId, type Run, type TaskState } from "../../protocol/job/task.ts";
 import type { JobParty } from "../../protocol/member/job_access.ts";
@@ -159,7 +160,7 @@ function taskView(
     position: live?.position,
     ...ownership(info.owner, sources.self),
     runName: info.run_name,
-    title: info.kind === "track" && !info.part ? videoTitle(info.name) : undefined,
+    title: kindTraits(info.kind).predicts && !info.part ? videoTitle(info.name) : undefined,
     model: info.model_name,
     startedAtMs: isQueued ? info.submitted_at_ms : run?.at_ms ?? info.submitted_at_ms,
     epochs: seen?.epochs,

@@ -10,6 +10,7 @@ import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import type { FileDigest, ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { FileEntry, Manifest, Origin } from "../../protocol/job/manifest.ts";
 import type { Publication } from "../../protocol/job/publication.ts";
@@ -214,7 +215,7 @@ export function constraintsOf(
   { durationMs, failoverMs, worker, workers, minGpuMemoryMb, priority, spec }: PlacedRequest,
 ): WorkerConstraints {
   const { kind, runner, gpus } = spec;
-  const canResume = kind === "train" && failoverMs !== undefined;
+  const canResume = kindTraits(kind).trains && failoverMs !== undefined;
   return {
     runner,
     ...(durationMs !== undefined && !canResume && { durationMs }),

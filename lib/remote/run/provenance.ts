@@ -9,6 +9,7 @@ import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { type StageOutcome, stageOutcomesSchema } from "../../protocol/job/stage_outcome.ts";
 import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
@@ -188,7 +189,7 @@ export async function saveProvenance(
     ...(stageOutcomes && { stage_outcomes: stageOutcomes }),
   } as const;
   if (save !== undefined) return await save({ ...info, results: [...files] });
-  const isTraining = request.options["kind"] === "train";
+  const isTraining = kindTraits(request.options["kind"]).trains;
   const depth = ({ path }: FileEntry) => path.split("/").length;
   const groups = isShared ? groupByRecord(files) : new Map([[PROVENANCE_NAME, files]]);
   for (const [name, group] of groups) {

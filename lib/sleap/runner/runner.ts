@@ -7,6 +7,7 @@ import type { z } from "zod";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { StageCode } from "../../protocol/job/stage_outcome.ts";
 import { decode } from "../../protocol/decoding/decode.ts";
+import type { JobKind } from "../../protocol/job/job_kind.ts";
 import type { BatchRetry } from "./out_of_memory.ts";
 import type { Executables, RunnerCommand, RunnerPaths } from "./runner_command.ts";
 
@@ -125,7 +126,7 @@ export interface Runner {
   readonly name: string;
   /** A description for `--help`. */
   readonly purpose: string;
-  /** The kinds of jobs that it runs: `train`, `track` or `run`. */
+  /** The kinds of jobs that it runs. */
   readonly kinds: readonly string[];
   /** Absent if the runner uses this program or a custom command. */
   readonly program?: RunnerProgram;
@@ -157,6 +158,7 @@ export interface Runner {
 
 /** The definition of a runner. */
 interface RunnerRecord<Spec> extends Omit<Runner, "faultOf" | "jobOf"> {
+  readonly kinds: readonly JobKind[];
   /** Validates new jobs. Unknown fields are refused: a misspelt limit must not run for a week. */
   readonly schema: z.ZodType<Spec>;
   /** The same schema, but it strips unknown fields. */
@@ -165,7 +167,9 @@ interface RunnerRecord<Spec> extends Omit<Runner, "faultOf" | "jobOf"> {
 }
 
 /** Builds a runner from its definition, hiding the type of its specifications. */
-export function defineRunner<Spec>(record: RunnerRecord<Spec>): Runner {
+export function defineRunner<Spec extends { readonly kind: JobKind }>(
+  record: RunnerRecord<Spec>,
+): Runner {
   const { schema, takenSchema, job, ...runner } = record;
   return {
     ...runner,

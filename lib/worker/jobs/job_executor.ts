@@ -17,6 +17,7 @@ import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { stayAwake } from "../../os/wake_lock.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { type EndRequest, jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -32,7 +33,6 @@ import {
   trainersOf,
   withTrainer,
 } from "../../sleap/runner/trainer_choice.ts";
-import { activityOf } from "../core/jobs/activity.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
 import type { JobInput } from "../core/jobs/job_input.ts";
 import { WORKER_STOPPED } from "../core/jobs/verdict.ts";
@@ -335,7 +335,7 @@ export class JobExecutor {
     const reader = borrowResultReader(job);
     const executables = this.#executablesOn(slots, boundVersion(spec));
     const { gpuUuids = [] } = executables;
-    const mayFork = PLATFORM.forksTrainers && spec.kind === "track" &&
+    const mayFork = PLATFORM.forksTrainers && kindTraits(spec.kind).predicts &&
       !isShortcutOff(executables, "warm_fork");
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
     const isExport = isExportOnly(spec);
@@ -351,7 +351,7 @@ export class JobExecutor {
       else slot.claim(jobId, warmJob);
     }
     const share = { slots: this.#options.gpus?.length ?? 1, gpus: slots.length };
-    const cache = spec.kind === "train" &&
+    const cache = kindTraits(spec.kind).trains &&
       { frameCacheBytes: frameCacheBytes(readMemory(), share) };
     const remark = (text: string) => this.#dispatch({ type: "remarked", jobId, text });
     const run = new JobRun(folder, spec, {
@@ -367,7 +367,7 @@ export class JobExecutor {
       supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
       handlers: {
         started: (pid) =>
-          log.write("info", `${activityOf(spec.kind)} started for ${ownerName(owner)}`, {
+          log.write("info", `${kindTraits(spec.kind).activity} started for ${ownerName(owner)}`, {
             job_id: jobId,
             pid,
             runner: spec.runner,

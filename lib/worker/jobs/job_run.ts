@@ -12,6 +12,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkpoint.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
@@ -333,7 +334,7 @@ export class JobRun {
           this.#trainerPid = pid;
           if (!this.#needsGpu || this.#folder.run.hasMark("gpu_unneeded")) this.#giveUpGpu();
           // It loads while the trainer runs, so that neither the GPU nor the results wait for it.
-          if (spec.kind === "track" || isRealTrainer) labels.begin();
+          if (kindTraits(spec.kind).predicts || isRealTrainer) labels.begin();
         },
         printed: (line, reported) => {
           this.#heardAt = clock.now();
@@ -416,7 +417,8 @@ export class JobRun {
       : await this.#options.trainerChanges?.check(spec);
     if (change !== undefined && request === undefined) {
       // The change may have caused a failure. A finished training is too costly to discard.
-      const isPinnedPrediction = spec.kind === "track" && pinnedVersion(spec) !== undefined;
+      const isPinnedPrediction = kindTraits(spec.kind).predicts &&
+        pinnedVersion(spec) !== undefined;
       if (judged.type === "failed" || isPinnedPrediction) return this.#lost(change);
     }
     if (judged.type !== "cancelled") await this.#warnOfChangedInputs();
@@ -425,7 +427,7 @@ export class JobRun {
       await this.#warnInResults(`${change}, so parts of this job may have run on either version`);
     }
     // A model is useful with any paths, but SLEAP cannot open predictions without their video.
-    if (crash !== undefined && spec.kind === "track" && request === undefined) {
+    if (crash !== undefined && kindTraits(spec.kind).predicts && request === undefined) {
       return failedToRead(crash);
     }
     try {

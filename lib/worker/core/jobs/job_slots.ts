@@ -18,6 +18,7 @@ import {
   mandatedOwner,
   type ReportedOutput,
 } from "../../../files/core/job_record.ts";
+import { kindTraits } from "../../../protocol/job/job_kind.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { rankGpus } from "../../../protocol/worker/gpu_fit.ts";
 import { CPU_SLOTS_MAX } from "../../../protocol/worker/slots.ts";
@@ -28,7 +29,6 @@ import { refusalMessage, type Refused } from "../slot/refusal.ts";
 import { JobSlot } from "../slot/slot.ts";
 import type { SlotEffect } from "../slot/slot_effect.ts";
 import type { SlotInput, Verdict } from "../slot/slot_input.ts";
-import { activityOf } from "./activity.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import type { JobConditions, JobInquiry, JobPresence } from "./pending_request.ts";
@@ -232,7 +232,7 @@ export class JobSlots {
     const reason = "reason" in verdict && verdict.reason !== undefined
       ? { reason: verdict.reason }
       : {};
-    const activity = activityOf(this.#slotOf(jobId)?.kind);
+    const { activity } = kindTraits(this.#slotOf(jobId)?.kind);
     this.#log(`${activity} ended: ${verdict.type}`, { job_id: jobId, ...reason });
     this.step(jobId, { type: "ended", verdict }, now);
     this.#held.delete(jobId);
