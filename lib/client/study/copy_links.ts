@@ -43,9 +43,7 @@ export class CopyLinks {
 
   /** Returns the copies that a folder's records list. */
   readonly listedIn = memoized((folder: string): FolderCopies => {
-    const old = Object.entries(this.#folders.oldCopies(folder))
-      .map(([source, name]): [string, CopyRecord] => [name, { source }]);
-    const copies = [...new Map([...old, ...Object.entries(this.#folders.record(folder).copies)])]
+    const copies = Object.entries(this.#folders.copies(folder))
       .map(([name, record]) => ({ path: join(folder, name), folder, record }));
     return {
       byPath: new Map(copies.map((copy) => [copy.path, copy])),

@@ -20,6 +20,7 @@ import { isStorageFolder } from "../../os/storage_folder.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { MODEL_LOG_NAME } from "../../sleap/labels/model_log.ts";
+import { OLD_COPY_RECORD, oldCopyRecordSchema } from "./compat/old_copies.ts";
 import {
   CORRECTION_ENDING,
   type CorrectionRecord,
@@ -27,8 +28,6 @@ import {
   FOLDER_RECORD,
   type FolderRecord,
   folderRecordSchema,
-  OLD_COPY_RECORD,
-  oldCopyRecordSchema,
   TABLES_RECORD,
   type TablesRecord,
   tablesRecordSchema,
@@ -152,9 +151,10 @@ export class StudyFolders {
     )
   );
 
-  /** Returns the name of the copy of each predictions file, as version 0.3.0 has recorded it. */
-  oldCopies(folder: string): Record<string, string> {
-    return this.#read(join(folder, OLD_COPY_RECORD), oldCopyRecordSchema) ?? {};
+  /** Returns the copies that any release has recorded in a folder, by their names. */
+  copies(folder: string): FolderRecord["copies"] {
+    const old = this.#read(join(folder, OLD_COPY_RECORD), oldCopyRecordSchema);
+    return { ...old, ...this.record(folder).copies };
   }
 
   /** Returns whether its folder lists a file. */

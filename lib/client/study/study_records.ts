@@ -15,8 +15,6 @@ import {
 
 /** The hidden record of a folder that has proofreading copies, or whose files have some elsewhere. */
 export const FOLDER_RECORD = ".sleap-rtc-study.json";
-/** Version 0.3.0 maps the absolute path of predictions to the name of their copy. It is only read. */
-export const OLD_COPY_RECORD = ".sleap-rtc-copies.json";
 /** Follows the name of a file whose corrections are in another file. */
 export const CORRECTION_ENDING = ".provenance.corrected.json";
 
@@ -30,7 +28,7 @@ export const TABLES_WORK = ".sleap-rtc-tables";
 const innerPathSchema = z.string().refine((name) =>
   !isAbsolute(name) && !name.split(/[\\/]/).includes("..")
 );
-const copyNameSchema = innerPathSchema.refine((name) => /\.slp$/i.test(name));
+export const copyNameSchema = innerPathSchema.refine((name) => /\.slp$/i.test(name));
 
 const copySchema = z.object({
   /** The predictions. */
@@ -70,8 +68,6 @@ export const folderRecordSchema = z.object({
   rejected: z.record(z.string(), z.object({ poses: z.string(), chosen: z.string() })).optional(),
 });
 export type FolderRecord = z.infer<typeof folderRecordSchema>;
-
-export const oldCopyRecordSchema = z.record(z.string(), copyNameSchema);
 
 export const correctionSchema = z.object({
   format: z.literal(1),

@@ -5,12 +5,9 @@ import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { ExportPlace } from "../../../lib/client/local/export_place.ts";
+import { OLD_COPY_RECORD } from "../../../lib/client/study/compat/old_copies.ts";
 import { StudyFolders } from "../../../lib/client/study/study_folders.ts";
-import {
-  FOLDER_RECORD,
-  OLD_COPY_RECORD,
-  recordedPath,
-} from "../../../lib/client/study/study_records.ts";
+import { FOLDER_RECORD, recordedPath } from "../../../lib/client/study/study_records.ts";
 import { readPoseSignature } from "../../../lib/sleap/labels/pose_hashing.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
