@@ -2,16 +2,12 @@
 
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
-import { infoIfPresent, namesIn } from "./folder_content.ts";
+import { infoIfPresent, namesIn, unlessMissing } from "./folder_content.ts";
 import { removePath } from "./platform/removing.ts";
 
 /** @throws {Error} If the file exists and cannot be removed. */
 export async function removeIfPresent(path: string, options?: Deno.RemoveOptions): Promise<void> {
-  try {
-    await removePath(path, options);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
+  await unlessMissing(removePath(path, options));
 }
 
 /** Removes `path` if it is an empty folder. A link to one stays. */

@@ -1,7 +1,27 @@
-/** Lists, measures and removes folders that may not exist. */
+/** Reads, lists, measures and removes files and folders that may not exist. */
 
 import { join } from "node:path";
 import { removePath } from "./platform/removing.ts";
+
+/** Returns the result of `access`, or `undefined` if its file or folder does not exist. */
+export async function unlessMissing<T>(access: Promise<T>): Promise<T | undefined> {
+  try {
+    return await access;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+/** The synchronous form of {@linkcode unlessMissing}. */
+export function unlessMissingSync<T>(access: () => T): T | undefined {
+  try {
+    return access();
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
 
 /** Lists up to `max` names in `folder`. Empty if it does not exist. */
 export async function namesIn(folder: string, max = Infinity): Promise<string[]> {
@@ -16,21 +36,12 @@ export async function namesIn(folder: string, max = Infinity): Promise<string[]>
 
 /** Like {@linkcode namesIn}, at a fraction of the cost for a large folder on a local disk. */
 export function namesInSync(folder: string): string[] {
-  try {
-    return Array.from(Deno.readDirSync(folder), ({ name }) => name);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return [];
-    throw error;
-  }
+  return unlessMissingSync(() => Array.from(Deno.readDirSync(folder), ({ name }) => name)) ?? [];
 }
 
 /** Removes a file or folder, if it exists, without following links. */
 export async function removeTree(path: string): Promise<void> {
-  try {
-    await removePath(path, { recursive: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
+  await unlessMissing(removePath(path, { recursive: true }));
 }
 
 /** When `path` was last modified; `undefined` if it does not exist. */
@@ -78,12 +89,7 @@ export async function bytesIn(path: string): Promise<number> {
 
 /** Describes `path` without following a link; `undefined` if it does not exist. */
 export async function infoIfPresent(path: string): Promise<Deno.FileInfo | undefined> {
-  try {
-    return await Deno.lstat(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  return await unlessMissing(Deno.lstat(path));
 }
 
 /** Returns what `path` leads to, following links, or `undefined` if it leads nowhere. */

@@ -2,6 +2,7 @@
 
 import type { z } from "zod";
 import { decodeJson } from "../protocol/decoding/decode.ts";
+import { unlessMissing, unlessMissingSync } from "./folder_content.ts";
 
 /**
  * Returns the decoded file, or `undefined` if it does not exist.
@@ -14,14 +15,8 @@ export async function readJsonFile<T>(
   schema: z.ZodType<T>,
   description: string,
 ): Promise<T | undefined> {
-  let text: string;
-  try {
-    text = await Deno.readTextFile(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
-  return decodeJsonFile(text, schema, description);
+  const text = await unlessMissing(Deno.readTextFile(path));
+  return text === undefined ? undefined : decodeJsonFile(text, schema, description);
 }
 
 /**
@@ -33,12 +28,7 @@ export function readJsonFileSync<T>(
   schema: z.ZodType<T>,
   description: string,
 ): T | undefined {
-  try {
-    return decodeJsonFile(Deno.readTextFileSync(path), schema, description);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  return unlessMissingSync(() => decodeJsonFile(Deno.readTextFileSync(path), schema, description));
 }
 
 /** Decodes the text of a file, with the same error. */

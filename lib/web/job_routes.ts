@@ -11,6 +11,7 @@ import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import { count, formatPixels } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { unlessMissing } from "../os/folder_content.ts";
 import { previewIdSchema } from "../protocol/job/live_folder.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../text/terminal_text.ts";
@@ -279,9 +280,7 @@ function refusal(status: 403 | 404 | 409, message: string): HTTPException {
 
 /** Serves an image or video, whole or in the requested byte range; 404 if it is gone. */
 async function fileResponse(path: string, range: string | null): Promise<Response> {
-  const info = await Deno.stat(path).catch((error: unknown) => {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  });
+  const info = await unlessMissing(Deno.stat(path));
   if (!info?.isFile || info.size === 0) return new Response("No such file", { status: 404 });
   const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(range ?? "") ?? [];
   const [start, end] = [Number(from ?? 0), Math.min(to ? Number(to) : Infinity, info.size - 1)];

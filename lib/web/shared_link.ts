@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import type { RoomId } from "../base/id.ts";
 import { createWhole, writeWhole } from "../os/disk/whole_file.ts";
+import { unlessMissingSync } from "../os/folder_content.ts";
 import { newPageToken } from "./page_token.ts";
 
 /** The files of one room's shared dashboard. */
@@ -42,11 +43,7 @@ export class SharedLink {
   }
 
   #read(name: string): string | undefined {
-    try {
-      return Deno.readTextFileSync(join(this.folder, name)).trim() || undefined;
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return undefined;
-      throw error;
-    }
+    const text = unlessMissingSync(() => Deno.readTextFileSync(join(this.folder, name)));
+    return text?.trim() || undefined;
   }
 }

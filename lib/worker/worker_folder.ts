@@ -7,7 +7,7 @@ import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { namesIn, removeTree } from "../os/folder_content.ts";
+import { namesIn, removeTree, unlessMissing } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { linkFolder } from "../os/platform/links.ts";
 import { renamePath } from "../os/platform/renaming.ts";
@@ -114,7 +114,7 @@ async function move(source: string, target: string): Promise<void> {
 
 /** Returns the incarnation of the last start in that folder, or 0 if there was none. */
 export async function lastIncarnation(path: string): Promise<number> {
-  return Number(await readIfPresent(join(path, "incarnation")) ?? "0");
+  return Number(await unlessMissing(Deno.readTextFile(join(path, "incarnation"))) ?? "0");
 }
 
 /** The number is saved before it is used, so it is never reused. */
@@ -123,13 +123,4 @@ async function nextIncarnation(path: string, nowMs: number): Promise<number> {
   const incarnation = Math.max(Number.isSafeInteger(last) ? last + 1 : 0, Math.floor(nowMs));
   await writeWhole(join(path, "incarnation"), `${incarnation}\n`);
   return incarnation;
-}
-
-async function readIfPresent(path: string): Promise<string | undefined> {
-  try {
-    return await Deno.readTextFile(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
 }

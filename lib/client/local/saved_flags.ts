@@ -9,6 +9,7 @@ import type { JobId } from "../../base/id.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { jobFileStamps, type JobStamps } from "../../files/job_file_index.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
@@ -45,13 +46,9 @@ export class SavedFlags {
   }
 
   async read(jobId: JobId): Promise<TaskFlags> {
-    try {
-      const saved = decodeJson(await Deno.readTextFile(this.#pathOf(jobId)), savedSchema);
-      return new Map(saved.ok ? saved.value : []);
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return new Map();
-      throw error;
-    }
+    const text = await unlessMissing(Deno.readTextFile(this.#pathOf(jobId)));
+    const saved = decodeJson(text ?? "[]", savedSchema);
+    return new Map(saved.ok ? saved.value : []);
   }
 
   /**

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
+import { unlessMissingSync } from "../../os/folder_content.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 
@@ -30,13 +31,9 @@ export class SeenResults {
 
   /** Returns the sightings of a job's tasks, by their IDs. A damaged file is replaced by the next save. */
   read(job: JobId): Readonly<Record<string, Sighting>> {
-    try {
-      const saved = decodeJson(Deno.readTextFileSync(this.#pathOf(job)), savedSchema);
-      return saved.ok ? saved.value : {};
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return {};
-      throw error;
-    }
+    const text = unlessMissingSync(() => Deno.readTextFileSync(this.#pathOf(job)));
+    const saved = decodeJson(text ?? "{}", savedSchema);
+    return saved.ok ? saved.value : {};
   }
 
   /**

@@ -10,6 +10,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { readAtSync } from "../../os/file_bytes.ts";
+import { unlessMissingSync } from "../../os/folder_content.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
 import { flushFileSync, flushPathSync } from "../../os/platform/flushing.ts";
 import { type JobEvent, jobEventSchema } from "../../protocol/link/job_message.ts";
@@ -244,14 +245,9 @@ export class EventLog {
 
   /** Finds the last valid event in the log, and truncates whatever follows it. */
   #recoverLastEvent(): LogPosition & { readonly line: string } {
-    let file: Deno.FsFile;
-    try {
-      file = Deno.openSync(join(this.#folder, EVENTS_NAME), { read: true, write: true });
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return { ...EMPTY_LOG, line: "" };
-      throw error;
-    }
-    using log = file;
+    const path = join(this.#folder, EVENTS_NAME);
+    using log = unlessMissingSync(() => Deno.openSync(path, { read: true, write: true }));
+    if (log === undefined) return { ...EMPTY_LOG, line: "" };
     const { size } = log.statSync();
     const start = Math.max(0, size - TAIL_BYTES);
     log.seekSync(start, Deno.SeekMode.Start);

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId, type RoomId } from "../../base/id.ts";
 import { CLIENTS_MAX } from "../../base/limits.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobOwnership, RecordedJob, VerdictEvent } from "../core/job_record.ts";
 import { setAside } from "../transfer/file_destination.ts";
@@ -84,7 +85,8 @@ export class JobArchive {
   /** The folders of all jobs. */
   async all(): Promise<readonly JobFolder[]> {
     const folders: JobFolder[] = [];
-    for await (const { name, isDirectory } of entriesOf(this.#jobsFolder)) {
+    const entries = await unlessMissing(Array.fromAsync(Deno.readDir(this.#jobsFolder))) ?? [];
+    for (const { name, isDirectory } of entries) {
       if (!isDirectory || !isJobId(name)) continue;
       if (await isOwnEntry("jobs", this.#jobsFolder, name)) folders.push(this.folderOf(name));
     }
@@ -119,14 +121,5 @@ export class JobArchive {
     this.#found.delete(jobId);
     if (jobsFolder !== undefined) this.#found.set(jobId, jobsFolder);
     for (const old of [...this.#found.keys()].slice(0, -CLIENTS_MAX)) this.#found.delete(old);
-  }
-}
-
-/** Lists a folder's entries, or none if it does not exist. */
-async function* entriesOf(folder: string): AsyncGenerator<Deno.DirEntry> {
-  try {
-    yield* Deno.readDir(folder);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
 }

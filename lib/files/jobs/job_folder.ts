@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
-import { modifiedMs, removeTree } from "../../os/folder_content.ts";
+import { modifiedMs, removeTree, unlessMissing } from "../../os/folder_content.ts";
 import { CHECKPOINT_FOLDER } from "../../protocol/job/checkpoint.ts";
 import { type JobSpec, jobSpecSchema } from "../../protocol/job/job_spec.ts";
 import { type Manifest, manifestSchema } from "../../protocol/job/manifest.ts";
@@ -228,13 +228,7 @@ export class JobFolder {
 
   async #isUnused(client: PeerId): Promise<boolean> {
     if ((await this.owner())?.client_id !== client) return false;
-    try {
-      await Deno.stat(join(this.path, EVENTS_NAME));
-      return false;
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return true;
-      throw error;
-    }
+    return await unlessMissing(Deno.stat(join(this.path, EVENTS_NAME))) === undefined;
   }
 
   get #texts(): string {

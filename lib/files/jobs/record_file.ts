@@ -3,6 +3,7 @@
 import { statSync } from "node:fs";
 import { z } from "zod";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
+import { unlessMissingSync } from "../../os/folder_content.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 
@@ -39,14 +40,9 @@ export function recordText(path: string): string | undefined {
   if (version === undefined) return undefined;
   if (known?.version === version) return known.text;
   remembered.delete(path);
-  try {
-    const text = Deno.readTextFileSync(path);
-    // Some file systems keep the size of a file whose data they have lost, and fill it with zeros.
-    return text.includes("\0") || isCutShort(text) ? undefined : text;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  const text = unlessMissingSync(() => Deno.readTextFileSync(path));
+  // Some file systems keep the size of a file whose data they have lost, and fill it with zeros.
+  return text === undefined || text.includes("\0") || isCutShort(text) ? undefined : text;
 }
 
 /**

@@ -11,6 +11,7 @@ import { firstDayKept, type Ledger, RECORDS_MAX } from "../../mesh/ledger/ledger
 import { systemClock } from "../../os/clock.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import {
@@ -18,7 +19,7 @@ import {
   type SignedRecord,
   signedRecordSchema,
 } from "../../protocol/record/ledger_record.ts";
-import { namesMatching, unlessMissing } from "./record_folder.ts";
+import { namesMatching } from "./record_folder.ts";
 
 /** The least time between two writes. Higher: a crash loses more of the last records. */
 const REST_MS = 500;

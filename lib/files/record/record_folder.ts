@@ -5,6 +5,7 @@
 
 import { join } from "node:path";
 import { isRoomId, type RoomId } from "../../base/id.ts";
+import { namesIn } from "../../os/folder_content.ts";
 
 /** The folder for one kind of record of one room. */
 export function recordFolder(home: string, roomId: RoomId, kind: "ledger" | "timelines"): string {
@@ -16,18 +17,7 @@ export async function recordedRooms(home: string): Promise<RoomId[]> {
   return (await namesMatching(join(home, "records"), /./)).filter(isRoomId);
 }
 
-/** The result of `reading`; `undefined` if its file or folder does not exist. */
-export async function unlessMissing<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
-}
-
 /** The names in `folder` that match `pattern`; none if there is no such folder. */
 export async function namesMatching(folder: string, pattern: RegExp): Promise<string[]> {
-  const entries = await unlessMissing(Array.fromAsync(Deno.readDir(folder))) ?? [];
-  return entries.map(({ name }) => name).filter((name) => pattern.test(name));
+  return (await namesIn(folder)).filter((name) => pattern.test(name));
 }

@@ -6,11 +6,12 @@ import type { PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { DAY_MS } from "../../base/time.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { type TimelineEntry, timelineEntrySchema } from "../../protocol/record/timeline_entry.ts";
 import { type ClockRecord, hasExpired } from "../core/clock_gaps.ts";
-import { namesMatching, recordedRooms, recordFolder, unlessMissing } from "./record_folder.ts";
+import { namesMatching, recordedRooms, recordFolder } from "./record_folder.ts";
 
 /** The size at which a file is rotated. Higher: a longer history, but a slower start. */
 const FILE_BYTES_MAX = 1024 * 1024;

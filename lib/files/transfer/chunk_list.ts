@@ -2,6 +2,7 @@
 
 import { crc32 } from "node:zlib";
 import { readParts } from "../../os/file_bytes.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import { type Chunk, CHUNKS_PER_MESSAGE } from "../../protocol/link/transfer_message.ts";
 import { ChunkCutter } from "../core/chunk_cutter.ts";
 
@@ -76,11 +77,6 @@ export async function writeChunks(path: string, chunks: readonly Chunk[]): Promi
  * validated, since a damaged list only yields wrong or fewer matches.
  */
 export async function readChunks(path: string): Promise<Uint32Array> {
-  try {
-    const { buffer, byteLength } = await Deno.readFile(path);
-    return new Uint32Array(buffer, 0, Math.floor(byteLength / Uint32Array.BYTES_PER_ELEMENT));
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return new Uint32Array();
-    throw error;
-  }
+  const { buffer, byteLength } = await unlessMissing(Deno.readFile(path)) ?? new Uint8Array();
+  return new Uint32Array(buffer, 0, Math.floor(byteLength / Uint32Array.BYTES_PER_ELEMENT));
 }

@@ -17,7 +17,7 @@ import {
   shortageOf,
 } from "../../os/disk_space.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
-import { namesInSync } from "../../os/folder_content.ts";
+import { infoIfPresent, namesInSync, unlessMissing } from "../../os/folder_content.ts";
 import { type LinkCalls, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { renamePath, renamePathSync } from "../../os/platform/renaming.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
@@ -372,13 +372,8 @@ function wholePathOf(partsFolder: string, { sha256 }: FileEntry): string {
 }
 
 async function infoIfFile(path: string): Promise<Deno.FileInfo | undefined> {
-  try {
-    const info = await Deno.lstat(path);
-    return info.isFile ? info : undefined;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  const info = await infoIfPresent(path);
+  return info?.isFile ? info : undefined;
 }
 
 /** Whether the file at `path` matches `entry`. The size is compared first, which is cheap. */
@@ -397,11 +392,7 @@ async function matchesEntry(
 }
 
 async function removeUnlessCopied(copying: Promise<boolean>, to: string): Promise<boolean> {
-  try {
-    if (await copying) return true;
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
+  if (await unlessMissing(copying)) return true;
   await removeIfPresent(to);
   return false;
 }

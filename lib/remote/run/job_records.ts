@@ -8,6 +8,7 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId, type PeerId, type RoomId } from "../../base/id.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
+import { namesIn } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
 import { manifestSchema } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -120,13 +121,7 @@ export class JobRecords {
   }
 
   async #jobIds(): Promise<readonly JobId[]> {
-    try {
-      const entries = await Array.fromAsync(Deno.readDir(this.#folder));
-      return entries.map(({ name }) => name.replace(/\.json$/, "")).filter(isJobId);
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return [];
-      throw error;
-    }
+    return (await namesIn(this.#folder)).map((name) => name.replace(/\.json$/, "")).filter(isJobId);
   }
 
   #pathOf(jobId: JobId): string {

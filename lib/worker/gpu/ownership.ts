@@ -1,5 +1,7 @@
 /** Determines whether the processes on a GPU belong to this worker. */
 
+import { readProcFile } from "../../os/platform/proc_file.ts";
+
 /** A process's parent, group and session IDs. */
 export interface ProcessRelations {
   readonly parent: number;
@@ -62,17 +64,8 @@ async function ownerOf(
 
 /** Reads `/proc/PID/stat` (proc(5)). On systems without it, every process is invisible. */
 export async function linuxProcessLookup(pid: number): Promise<ProcessRelations | undefined> {
-  let text: string;
-  try {
-    text = await Deno.readTextFile(`/proc/${pid}/stat`);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    if (error instanceof Deno.errors.PermissionDenied) return undefined;
-    // ESRCH: the process exited during the read.
-    if (error instanceof Error && /os error 3\b/.test(error.message)) return undefined;
-    throw error;
-  }
-  return parseStat(text);
+  const text = await readProcFile(`/proc/${pid}/stat`);
+  return text === undefined ? undefined : parseStat(text);
 }
 
 /** Reads `PID (NAME) STATE PARENT GROUP SESSION …`. A name may hold spaces and parentheses. */

@@ -7,6 +7,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { within } from "../../os/deadline.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
 import { readJsonFileSync } from "../../os/json_file.ts";
 
 /** The deadline for one file. Higher: a hung mount holds up a finished run for longer. */
@@ -53,11 +54,6 @@ export async function changedInputsWarning(folder: InputFolder): Promise<string 
 }
 
 async function versionOf(link: string): Promise<string | undefined> {
-  try {
-    const { size, mtime } = await Deno.stat(link);
-    return `${size} ${mtime?.getTime()}`;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  const info = await unlessMissing(Deno.stat(link));
+  return info && `${info.size} ${info.mtime?.getTime()}`;
 }

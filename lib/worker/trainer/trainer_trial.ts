@@ -9,7 +9,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { isOwnEntry } from "../../files/jobs/own_entries.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
-import { namesIn } from "../../os/folder_content.ts";
+import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
 import { errorQuote, READER_ADVICE } from "../../sleap/runner/machine_fault.ts";
@@ -94,7 +94,7 @@ function resultOf(attempt: Attempt): TrialResult {
 
 async function attempt(options: Trial): Promise<Attempt> {
   const { folder } = options;
-  await removeFolder(folder);
+  await removeTree(folder);
   await Deno.mkdir(join(folder, "output"), { recursive: true, mode: 0o700 });
   try {
     // Their imports take as long as the training, so they run beside it.
@@ -109,7 +109,7 @@ async function attempt(options: Trial): Promise<Attempt> {
     const faults = shortcutFaults.length > 0 && { shortcutFaults };
     return { ...trained, ...predicted, ...faults, device: trained.device };
   } finally {
-    await removeFolder(folder);
+    await removeTree(folder);
   }
 }
 
@@ -143,13 +143,5 @@ async function tryReader(labels: string): Promise<Failed | undefined> {
     return undefined;
   } catch (error) {
     return fails(errorQuote(errorMessage(error)), READER_ADVICE);
-  }
-}
-
-async function removeFolder(folder: string): Promise<void> {
-  try {
-    await Deno.remove(folder, { recursive: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
 }
