@@ -1,5 +1,6 @@
 /** Implements token bucket rate limits. */
 
+import { setNewest } from "./bounded_map.ts";
 import { type Instant, msBetween, SECOND_MS } from "./time.ts";
 
 export interface BucketLimits {
@@ -79,12 +80,7 @@ export class Buckets {
 
   #bucketFor(name: string, now: Instant): Bucket {
     const bucket = this.#buckets.get(name) ?? new Bucket(this.#limits, now);
-    this.#buckets.delete(name);
-    this.#buckets.set(name, bucket);
-    for (const oldest of this.#buckets.keys()) {
-      if (this.#buckets.size <= this.#namesMax) break;
-      this.#buckets.delete(oldest);
-    }
+    setNewest(this.#buckets, name, bucket, this.#namesMax);
     return bucket;
   }
 }

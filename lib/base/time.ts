@@ -56,6 +56,11 @@ export function latest(...instants: readonly Instant[]): Instant {
   return instant(Math.max(...instants as readonly (number & Instant)[]));
 }
 
+/** Converts a date to Unix time in whole seconds. */
+export function unixSeconds(wallMs: number): number {
+  return Math.floor(wallMs / SECOND_MS);
+}
+
 function toReading(at: Instant): number {
   return at as number & Instant;
 }

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
-import { SECOND_MS } from "../base/time.ts";
+import { SECOND_MS, unixSeconds } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { makeWhole } from "../os/disk/whole_file.ts";
@@ -187,7 +187,7 @@ async function explainExit(service: Service, sinceMs: number, host: Host): Promi
   if (service.manager !== "systemd") return "It is not running.";
   const { ok, output } = await run(host, [
     ...["journalctl", `--${service.scope}`, "--unit", serviceName(service), "--quiet"],
-    ...["--since", `@${Math.floor(sinceMs / SECOND_MS)}`, "--lines=5", "--output=cat"],
+    ...["--since", `@${unixSeconds(sinceMs)}`, "--lines=5", "--output=cat"],
   ]);
   const log = ok ? output.replace(/\.?\n/g, "; ") : "";
   return log === "" ? "It has exited." : `It has exited, and its log ends with: ${log}`;

@@ -5,6 +5,7 @@
  */
 
 import { join } from "node:path";
+import { setNewest } from "../base/bounded_map.ts";
 import { Bucket } from "../base/bucket.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
@@ -110,8 +111,7 @@ export class LabWebhook {
     const notice = noticeOf(mergeShares(own, heard));
     this.#shares.delete(jobId);
     if (notice !== undefined) return this.#post(notice);
-    const [oldest] = this.#shares.set(jobId, heard).keys();
-    if (oldest !== undefined && this.#shares.size > SHARES_MAX) this.#shares.delete(oldest);
+    setNewest(this.#shares, jobId, heard, SHARES_MAX);
   }
 
   /** Aborts the posts in progress. */

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { setNewest } from "../../base/bounded_map.ts";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import type { StreamPart, StreamReply } from "./digest_thread.ts";
 import { startDigestThread, THREADED_BYTES_MIN } from "./threaded_digest.ts";
@@ -68,10 +69,7 @@ export class StreamDigest implements Disposable {
     await this.#until(() => this.#hex !== undefined);
     const sha256 = this.#hex ?? "";
     if (!isSha256(sha256)) throw new Error(`The digest ${sha256} is not 64 hexadecimal digits`);
-    crcs.delete(sha256);
-    crcs.set(sha256, this.#crc);
-    const [oldest] = crcs.keys();
-    if (crcs.size > REMEMBERED_MAX && oldest !== undefined) crcs.delete(oldest);
+    setNewest(crcs, sha256, this.#crc, REMEMBERED_MAX);
     return sha256;
   }
 

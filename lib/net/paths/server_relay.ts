@@ -78,9 +78,7 @@ class RelayedLink implements Link {
   }
 
   info(): LinkInfo {
-    const { phase, bytesSent, bytesReceived } = this.#life;
-    const path = phase === "open" ? "relay" : "unknown";
-    return { path, rttMs: undefined, bytesSent, bytesReceived };
+    return this.#life.info("relay");
   }
 
   close(reason: string): void {

@@ -123,9 +123,7 @@ class StreamLink implements Link {
   }
 
   info(): LinkInfo {
-    const { phase, bytesSent, bytesReceived } = this.#life;
-    const path = phase === "open" ? this.#stream.path : "unknown";
-    return { path, rttMs: undefined, bytesSent, bytesReceived };
+    return this.#life.info(this.#stream.path);
   }
 
   close(reason: string): void {

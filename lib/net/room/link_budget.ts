@@ -3,6 +3,7 @@
  * that exceeds its budget is blocked for a while, so that it cannot slow down the others.
  */
 
+import { setNewest } from "../../base/bounded_map.ts";
 import { Bucket } from "../../base/bucket.ts";
 import type { PeerId } from "../../base/id.ts";
 import { addMs, type Clock, FAR_PAST, type Instant, MINUTE_MS } from "../../base/time.ts";
@@ -122,11 +123,7 @@ export class LinkBudget {
   #account(holder: PublicKey | PeerId, now: Instant): Account {
     const account = this.#accounts.get(holder) ??
       { work: new Bucket(WORK, now), blockedUntil: FAR_PAST };
-    // Reinsert, so that the least recently used account is evicted first.
-    this.#accounts.delete(holder);
-    this.#accounts.set(holder, account);
-    const [oldest] = this.#accounts.keys();
-    if (this.#accounts.size > MACHINES_MAX && oldest !== undefined) this.#accounts.delete(oldest);
+    setNewest(this.#accounts, holder, account, MACHINES_MAX);
     return account;
   }
 }

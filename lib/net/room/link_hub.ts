@@ -3,6 +3,7 @@
  * closes them.
  */
 
+import { setNewest } from "../../base/bounded_map.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
@@ -268,9 +269,7 @@ export class LinkHub {
   /** Adds a path through the server's relay, or keeps its ticket until the link starts. */
   relayed(linkId: LinkId, ticket: string): void {
     if (this.#links.has(linkId)) return this.#addPath(linkId, this.#relay.by(ticket));
-    this.#tickets.set(linkId, ticket);
-    const [oldest] = this.#tickets.keys();
-    if (this.#tickets.size > TICKETS_MAX && oldest !== undefined) this.#tickets.delete(oldest);
+    setNewest(this.#tickets, linkId, ticket, TICKETS_MAX);
   }
 
   /** Handles a peer's message about paths. */

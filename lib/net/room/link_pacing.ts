@@ -1,5 +1,6 @@
 /** Keeps what this process sends to each worker within that worker's budget (`link_budget.ts`). */
 
+import { setNewest } from "../../base/bounded_map.ts";
 import { Bucket } from "../../base/bucket.ts";
 import type { Clock } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -46,9 +47,6 @@ export function allowanceAt(
   if (role !== "worker") return undefined;
   const key = `${self.role === "worker" ? self.peerId : self.publicKey} ${peer_id} ${incarnation}`;
   const allowance = allowances.get(key) ?? new WorkerAllowance(systemClock);
-  allowances.delete(key);
-  allowances.set(key, allowance);
-  const [oldest] = allowances.keys();
-  if (allowances.size > ALLOWANCES_MAX && oldest !== undefined) allowances.delete(oldest);
+  setNewest(allowances, key, allowance, ALLOWANCES_MAX);
   return allowance;
 }

@@ -6,7 +6,7 @@
 import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween, unixSeconds } from "../../base/time.ts";
 import type { MeshNode } from "../../mesh/node.ts";
 import type { Effect } from "../../mesh/step/effect.ts";
 import type { Asker, Input } from "../../mesh/step/input.ts";
@@ -143,7 +143,7 @@ export class MeshRunner {
   #reply(asker: Asker, { requestId, list }: Extract<Effect, { type: "reply" }>): void {
     const answer = { type: "worker_list", request_id: requestId, list } as const;
     if (asker.by === "server") {
-      const timestamp = Math.floor(this.#runtime.clock.wallMs() / SECOND_MS);
+      const timestamp = unixSeconds(this.#runtime.clock.wallMs());
       this.#runtime.tellServer({ ...answer, to_peer_id: asker.peerId, timestamp });
     } else {
       this.#send(asker.linkId, JSON.stringify(answer satisfies WorkerListMessage));

@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { RoomId } from "../../base/id.ts";
-import { formatDuration, SECOND_MS } from "../../base/time.ts";
+import { formatDuration, SECOND_MS, unixSeconds } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { authorizationOf, type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { TOKEN_PROOF_HEADER, tokenProof } from "../../protocol/member/token_proof.ts";
@@ -62,7 +62,7 @@ export interface ApiResponse {
  * server's time.
  */
 export async function post(request: ApiRequest): Promise<ApiResponse> {
-  const atSeconds = Math.floor(systemClock.wallMs() / SECOND_MS);
+  const atSeconds = unixSeconds(systemClock.wallMs());
   const answer = await send(request, atSeconds);
   const isSkewed = Math.abs(answer.atSeconds - atSeconds) > CLOCK_SECONDS_MAX;
   return request.token !== undefined && answer.status === 403 && isSkewed
@@ -98,7 +98,7 @@ async function send(
     const serverMs = Date.parse(response.headers.date ?? "");
     return {
       status: response.status,
-      atSeconds: Number.isNaN(serverMs) ? atSeconds : Math.floor(serverMs / SECOND_MS),
+      atSeconds: Number.isNaN(serverMs) ? atSeconds : unixSeconds(serverMs),
       text: response.text,
     };
   } catch (cause) {

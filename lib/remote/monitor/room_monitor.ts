@@ -5,6 +5,7 @@
  */
 
 import pLimit from "p-limit";
+import { setNewest } from "../../base/bounded_map.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_PAST, msBetween, SECOND_MS } from "../../base/time.ts";
@@ -195,10 +196,7 @@ export class RoomMonitor {
   /** Keeps a worker's entries after it leaves, and evicts the least recently updated timeline. */
   #record(worker: PeerId, entries: readonly TimelineEntry[]): void {
     const kept = [...this.#timelines.get(worker) ?? [], ...entries].slice(-ENTRIES_MAX);
-    this.#timelines.delete(worker);
-    this.#timelines.set(worker, kept);
-    const [oldest = worker] = this.#timelines.keys();
-    if (this.#timelines.size > WORKERS_LISTED_MAX) this.#timelines.delete(oldest);
+    setNewest(this.#timelines, worker, kept, WORKERS_LISTED_MAX);
     this.#timeline = [...this.#timelines.values()].flat();
   }
 }

@@ -7,7 +7,7 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { WORKERS_MAX } from "../../base/limits.ts";
 import { SILENT_LOG } from "../../base/log.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { unixSeconds } from "../../base/time.ts";
 import { addPass, fetchMembers, removeMembers, sendMembers } from "../../net/room/member_api.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -272,5 +272,5 @@ function sponsoredKeys(
 }
 
 function nowSeconds(): number {
-  return Math.floor(systemClock.wallMs() / SECOND_MS);
+  return unixSeconds(systemClock.wallMs());
 }

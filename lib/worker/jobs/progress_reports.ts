@@ -3,6 +3,7 @@
  * someone asks, and covers the time before a restart.
  */
 
+import { setNewest } from "../../base/bounded_map.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -74,9 +75,7 @@ export class ProgressReports {
     if (known?.file === file && known.offset <= size) return known;
     const tally = new ProgressTally((await folder.spec())?.run_name ?? "unnamed");
     const cursor = { tally, lines: new EventLines(), file, offset: 0 };
-    const [oldest] = this.#cursors.keys();
-    if (oldest !== undefined && this.#cursors.size >= LOGS_MAX) this.#cursors.delete(oldest);
-    this.#cursors.set(folder.jobId, cursor);
+    setNewest(this.#cursors, folder.jobId, cursor, LOGS_MAX);
     return cursor;
   }
 }

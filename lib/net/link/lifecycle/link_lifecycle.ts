@@ -5,7 +5,7 @@
 
 import { errorMessage } from "../../../base/error_message.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
-import type { LinkHandlers } from "./link.ts";
+import type { LinkHandlers, LinkInfo } from "./link.ts";
 
 /** What a {@linkcode LinkLifecycle} needs from its backend. */
 export interface LifecycleBackend {
@@ -54,6 +54,12 @@ export class LinkLifecycle {
 
   get bytesReceived(): number {
     return this.#bytesReceived;
+  }
+
+  /** Describes a link that takes `route` while it is open, and measures no round trip. */
+  info(route: LinkInfo["path"]): LinkInfo {
+    const path = this.#phase === "open" ? route : "unknown";
+    return { path, rttMs: undefined, bytesSent: this.bytesSent, bytesReceived: this.bytesReceived };
   }
 
   /** Emits a signal for the peer. */
