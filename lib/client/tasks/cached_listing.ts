@@ -83,7 +83,11 @@ export async function listJobRows(
     .toSorted(compareJobs);
 }
 
-/** Removes the rows that the room outdates, and loads all jobs without one. Returns the workers' digest. */
+/**
+ * Loads the jobs that have no cached row, and returns the digest of the room's workers. A row is stale
+ * if its job is active or loaded, or if it depends on workers that have changed. Stale rows are deleted
+ * from `rows`, and their jobs are loaded in another round.
+ */
 async function subscribeToOthers(rows: Map<JobId, Entry>, { keeper }: JobContext): Promise<string> {
   while (true) {
     const skipped = new Set(rows.keys());

@@ -7,7 +7,10 @@ import type { RoomDraft } from "./room_draft.ts";
 import { queueKey } from "./row_key.ts";
 import { type HistorySize, withChange } from "./state_limits.ts";
 
-/** It must be freed. */
+/**
+ * The part of the room state that one worker writes. Call `free` before dropping it, because
+ * Automerge keeps the document in WebAssembly memory.
+ */
 export class AuthorDocument {
   /** How many times the author's history has been compacted. */
   readonly generation: number;

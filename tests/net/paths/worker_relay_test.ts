@@ -70,6 +70,7 @@ Deno.test("worker relay: there is a limit for each worker, and a relayed link is
   equal(refusals(), 2);
   for (let count = 0; count < 100; count++) ann.relay.ask(ann.to(middle), LINK, bob.self.peerId);
   await settled();
+  // A worker gets 64 paths (`LINKS_PER_WORKER_MAX`). The other 36 requests add to the 2 refusals above.
   deepEqual([ann.arrived.length, refusals()], [64, 38]);
   for (const path of ann.arrived) await path.dispose();
   await settled();
