@@ -19,3 +19,8 @@ export class UsageError extends Error {
     this.kind = options.kind ?? "usage";
   }
 }
+
+/** Returns the error for an input file that cannot be used. */
+export function badInput(message: string): UsageError {
+  return new UsageError(message, { kind: "bad_input" });
+}

@@ -1,4 +1,27 @@
-/** Adds timeouts to promises. A timeout does not cancel the work. */
+/** Ends waits at a timeout or an abort. A timeout on a promise does not cancel its work. */
+
+/** Calls `react` when `signal` is aborted, or now if it already is. Disposal stops listening. */
+export function onAbort(signal: AbortSignal, react: () => void): Disposable {
+  signal.addEventListener("abort", react, { once: true });
+  if (signal.aborted) react();
+  return { [Symbol.dispose]: () => signal.removeEventListener("abort", react) };
+}
+
+/** Like {@linkcode onAbort}, but also calls `end` after `limitMs`, and then sets `isLate`. */
+export function onDeadline(
+  limitMs: number,
+  signal: AbortSignal,
+  end: () => void,
+): Disposable & { readonly isLate: boolean } {
+  const deadline = Object.assign(new DisposableStack(), { isLate: false });
+  const timer = setTimeout(() => {
+    deadline.isLate = true;
+    end();
+  }, limitMs);
+  deadline.defer(() => clearTimeout(timer));
+  deadline.use(onAbort(signal, end));
+  return deadline;
+}
 
 /**
  * Returns the result of `work`, unless the time runs out or `ended` is aborted first. A later

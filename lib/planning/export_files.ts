@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
@@ -109,8 +109,4 @@ function noModel(problem: string): UsageError {
     `No model was given, and ${problem} to export. Add --model FOLDER or --model latest, or name ` +
       "existing predictions.",
   );
-}
-
-function badInput(message: string): UsageError {
-  return new UsageError(message, { kind: "bad_input" });
 }

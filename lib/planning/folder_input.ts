@@ -2,7 +2,7 @@
 
 import { basename, win32 } from "node:path";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput } from "../base/usage_error.ts";
 import { MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { pathKey } from "../os/platform/paths.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
@@ -55,7 +55,7 @@ export async function readFolderInput(
 ): Promise<FolderInput> {
   const contents = await readFolderContents(folder, recursive ? "recursive" : "survey");
   const { top, below, isComplete } = contents;
-  if (recursive && !isComplete) throw refusal(`${folder} has too many subfolders. Name fewer.`);
+  if (recursive && !isComplete) throw badInput(`${folder} has too many subfolders. Name fewer.`);
   const deeper = below.flatMap(({ videos }) => videos);
   const videos = recursive ? [...top.videos, ...deeper] : top.videos;
   if (!recursive && await isProject(contents, needsLabels)) {
@@ -95,7 +95,7 @@ export async function readFolderInput(
         deeper.length === 0 && !hasStacks && levels.some(({ slpFiles }) => slpFiles.length > 0));
   if (hasOwnInput) return { videos: undefined, leftOut, notes };
   const problem = `${folder} has no video to track${recursive ? "" : " at its top level"}.`;
-  throw refusal([problem, ...leftOutNotes(leftOut, new Set())].join(" "));
+  throw badInput([problem, ...leftOutNotes(leftOut, new Set())].join(" "));
 }
 
 /**
@@ -196,8 +196,4 @@ function nameOf(path: string): string {
 async function isTiffStack(path: string): Promise<boolean> {
   const layout = await readTiffLayout(path, 1);
   return layout !== undefined && layout.pages !== 1;
-}
-
-function refusal(message: string): UsageError {
-  return new UsageError(message, { kind: "bad_input" });
 }

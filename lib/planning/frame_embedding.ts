@@ -5,6 +5,7 @@
 
 import { join, resolve } from "node:path";
 import { formatDuration } from "../base/time.ts";
+import { onDeadline } from "../os/deadline.ts";
 import { explainStartError } from "../os/executable.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { type GroupLeader, signalGroup, startGroup } from "../os/platform/process_group.ts";
@@ -95,22 +96,10 @@ async function run(
     if (error instanceof Deno.errors.NotCapable) throw error;
     return { code: WITHOUT_SLEAP_IO, complaint: await explainStartError(python, error) };
   }
-  const end = () => signalGroup(child.pid, "SIGKILL");
-  let isLate = false;
-  const timer = setTimeout(() => {
-    isLate = true;
-    end();
-  }, limitMs);
-  signal.addEventListener("abort", end, { once: true });
-  if (signal.aborted) end();
+  using deadline = onDeadline(limitMs, signal, () => signalGroup(child.pid, "SIGKILL"));
   const complaint = new FailureLine();
   const output = new TrainerOutput(child.stderr, ({ text }) => complaint.push(text));
-  try {
-    const [{ code }] = await Promise.all([child.status, output.read()]);
-    if (isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
-    return { code, complaint: complaint.text || `exit code ${code}` };
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener("abort", end);
-  }
+  const [{ code }] = await Promise.all([child.status, output.read()]);
+  if (deadline.isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
+  return { code, complaint: complaint.text || `exit code ${code}` };
 }

@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import { isMisnamed } from "../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { fromStartFolder } from "../os/start_folder.ts";
@@ -218,8 +218,4 @@ function filesIn(folder: string): string[] {
 
 function isFolder(path: string): boolean {
   return existsSync(path) && statSync(path).isDirectory();
-}
-
-function badInput(message: string): UsageError {
-  return new UsageError(message, { kind: "bad_input" });
 }

@@ -6,7 +6,7 @@ import { dirname, resolve } from "node:path";
 import { CsvError, parse } from "csv-parse/sync";
 import { quote, unquote } from "../base/text.ts";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { INVALID_BYTE, isMisnamed } from "../os/misnamed_file.ts";
 import { deepLabCutConversion, isDeepLabCutTable } from "../sleap/labels/conversion_advice.ts";
@@ -30,17 +30,17 @@ export async function readVideoList(
 ): Promise<string[]> {
   await refusePoseTable(list);
   const text = await readText(list, LIST).catch((error: unknown) => {
-    throw error instanceof TextFileError ? badList(error.message) : error;
+    throw error instanceof TextFileError ? badInput(error.message) : error;
   });
   const lines = text.match(/\S.*/g) ?? [];
   // Leaves room for a header and comments. The caller counts the files.
   if (lines.length > 2 * filesMax) {
-    throw badList(
+    throw badInput(
       `${list} has ${lines.length} lines. Split it into lists of up to ${filesMax} videos.`,
     );
   }
   if (lines.some(({ length }) => length > LINE_LENGTH_MAX)) {
-    throw badList(`${list} has a line that is too long for a path. Write one path per line.`);
+    throw badInput(`${list} has a line that is too long for a path. Write one path per line.`);
   }
   const entries = /\.[ct]sv$/i.test(list) ? pathColumn(text, list, tell) : lines;
   const rows = entries.map((entry) => ({ entry, file: locate(entry.trim(), list) }));
@@ -51,12 +51,12 @@ export async function readVideoList(
   const unclear = rows.filter(({ file }) => file === undefined).flatMap(({ entry }) => {
     const kind = entry.startsWith("#") ? hashRow(entry.trim()) : "missing_video";
     if (kind !== "missing_video") return kind === "unclear" ? entry.trim() : [];
-    throw badList(`${list} names ${quote(unquote(entry))}, which does not exist. Check the path.`);
+    throw badInput(`${list} names ${quote(unquote(entry))}, which does not exist. Check the path.`);
   });
   tellSkipped(unclear, list, tell);
   const files = rows.flatMap(({ file }) => file ?? []);
   if (files.length > 0) return files;
-  throw badList(`${list} names no videos. Write one path per line.`);
+  throw badInput(`${list} names no videos. Write one path per line.`);
 }
 
 /** Reads only the start, because such a table is often larger than any list. */
@@ -64,7 +64,7 @@ async function refusePoseTable(list: string): Promise<void> {
   // `readText` reports a list that cannot be read.
   const head = await headOf(list).catch(() => new Uint8Array());
   if (!isDeepLabCutTable(new TextDecoder().decode(head))) return;
-  throw badList(
+  throw badInput(
     `${list} is a table of DeepLabCut, not a list of videos. ${deepLabCutConversion(list)}.`,
   );
 }
@@ -76,7 +76,7 @@ function pathColumn(text: string, list: string, tell: (note: string) => void): s
     rows.flatMap((row) => [...row.keys()].filter((at) => isMediaPath(row[at] ?? ""))),
   );
   if (columns.size > 1) {
-    throw badList(`${list} has ${columns.size} columns of files. Keep only the column to track.`);
+    throw badInput(`${list} has ${columns.size} columns of files. Keep only the column to track.`);
   }
   const [column = 0] = columns;
   const { paths, skipped, doubtful } = sortListRows(
@@ -85,7 +85,7 @@ function pathColumn(text: string, list: string, tell: (note: string) => void): s
     (cell) => locate(cell, list) !== undefined,
   );
   if (doubtful !== undefined) {
-    throw badList(
+    throw badInput(
       `${list} has ${quote(doubtful)} in its column of videos, which is not an existing path. ` +
         "Correct it if it is a video, or else remove it or put # before it.",
     );
@@ -112,7 +112,7 @@ function parseTable(text: string, list: string): string[][] {
   }
   const rows = splitTable(text, likeliest);
   if (rows !== undefined) return rows;
-  throw badList(`${list} is not a valid table. Check its quotes, or save it again as CSV.`);
+  throw badInput(`${list} is not a valid table. Check its quotes, or save it again as CSV.`);
 }
 
 function splitTable(text: string, delimiter: string): string[][] | undefined {
@@ -140,15 +140,11 @@ function locate(entry: string, list: string): string | undefined {
     const [one, other] = [path, resolve(dirname(list), path)].filter(existsSync);
     if (one === undefined) continue;
     if (other === undefined || realpathSync(one) === realpathSync(other)) return one;
-    throw badList(
+    throw badInput(
       `${quote(path)} in ${list} could be ${resolve(one)} or ${other}. Write the full path.`,
     );
   }
   // The list of a folder with Latin-1 names is in Latin-1 too.
   const invalid = unquote(entry).replace(/[^\p{ASCII}]/gu, INVALID_BYTE);
   return [invalid, resolve(dirname(list), invalid)].find(isMisnamed);
-}
-
-function badList(message: string): UsageError {
-  return new UsageError(message, { kind: "bad_input" });
 }

@@ -14,6 +14,7 @@ import {
   msBetween,
   SECOND_MS,
 } from "../base/time.ts";
+import { onAbort } from "../os/deadline.ts";
 import { pause } from "../os/pause.ts";
 
 /** The limit of a step that normally takes a moment. Lower: a slow disk looks like a hang. */
@@ -82,14 +83,8 @@ export class ShutdownWaits {
    * that was interrupted, and the release of resources.
    */
   async guard(life: Promise<unknown>, stop: AbortSignal): Promise<void> {
-    const begin = () => this.#begun.resolve();
-    stop.addEventListener("abort", begin, { once: true });
-    if (stop.aborted) begin();
-    try {
-      await Promise.race([life, this.#begun.promise]);
-    } finally {
-      stop.removeEventListener("abort", begin);
-    }
+    using _abort = onAbort(stop, () => this.#begun.resolve());
+    await Promise.race([life, this.#begun.promise]);
     this.#lastActiveAt = this.#clock.now();
     const subject = "the worker's disks and devices to respond";
     await this.#race(

@@ -5,7 +5,7 @@ import { findSimilar } from "@optique/core/suggestion";
 import { Failure } from "../../base/failure.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { shownPath } from "../../os/shown_path.ts";
@@ -283,8 +283,4 @@ function folderProblem(text: string): string {
   return isModelName(text)
     ? `The model folder ${text} does not exist`
     : `${text} contains no trained model`;
-}
-
-function badInput(message: string): UsageError {
-  return new UsageError(message, { kind: "bad_input" });
 }

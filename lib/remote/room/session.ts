@@ -20,6 +20,7 @@ import type { RoomMembership } from "../../net/room/room_membership.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { SignalClient } from "../../net/room/signal_client.ts";
 import { systemClock } from "../../os/clock.ts";
+import { onAbort } from "../../os/deadline.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { type LinkSignal, signalOf } from "../../protocol/signal/link_signal.ts";
 import type { FromServer, Presence, ToServer } from "../../protocol/signal/signal_message.ts";
@@ -257,13 +258,8 @@ export class Session {
     ended.throwIfAborted();
     using _warning = warnIfSlow(this.#options);
     const aborted = Promise.withResolvers<never>();
-    const abort = () => aborted.reject(ended.reason);
-    ended.addEventListener("abort", abort, { once: true });
-    try {
-      await Promise.race([this.#registered.promise, aborted.promise]);
-    } finally {
-      ended.removeEventListener("abort", abort);
-    }
+    using _abort = onAbort(ended, () => aborted.reject(ended.reason));
+    await Promise.race([this.#registered.promise, aborted.promise]);
   }
 
   get #isRegistered(): boolean {

@@ -9,6 +9,7 @@ import { type Instant, msBetween } from "../../base/time.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
 import { systemClock } from "../../os/clock.ts";
+import { onAbort } from "../../os/deadline.ts";
 import { newRequestId } from "../../os/random_ids.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "../core/client_effect.ts";
@@ -66,26 +67,21 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
   const { signal } = job.options;
   signal.throwIfAborted();
   const driver = new JobDriver(worker, job);
-  const abort = () => driver.push({ type: "given_up", reason: signal.reason });
-  signal.addEventListener("abort", abort, { once: true });
-  try {
-    driver.push({ type: "started" });
-    const end = await driver.ended;
-    switch (end.type) {
-      case "failed":
-        throw end.reason;
-      case "unsure":
-        throw unconfirmedStartFailure(job.jobId, rejectionBy(worker, end.cause).failure);
-      case "done":
-        return { type: "done", brought: driver.brought };
-      case "suitable":
-      case "rejected":
-        return end;
-      default:
-        return end satisfies never;
-    }
-  } finally {
-    signal.removeEventListener("abort", abort);
+  using _abort = onAbort(signal, () => driver.push({ type: "given_up", reason: signal.reason }));
+  driver.push({ type: "started" });
+  const end = await driver.ended;
+  switch (end.type) {
+    case "failed":
+      throw end.reason;
+    case "unsure":
+      throw unconfirmedStartFailure(job.jobId, rejectionBy(worker, end.cause).failure);
+    case "done":
+      return { type: "done", brought: driver.brought };
+    case "suitable":
+    case "rejected":
+      return end;
+    default:
+      return end satisfies never;
   }
 }
 

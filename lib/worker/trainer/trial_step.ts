@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
+import { onDeadline } from "../../os/deadline.ts";
 import { explainStartError } from "../../os/executable.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
@@ -200,32 +201,20 @@ export async function runOnce(
     })
   );
   const reading = Promise.all(outputs.map((output) => output.read()));
-  let isLate = false;
-  const end = () => process.kill();
-  const timer = setTimeout(() => {
-    isLate = true;
-    end();
-  }, limitMs);
-  ended.addEventListener("abort", end, { once: true });
-  if (ended.aborted) end();
-  try {
-    const { code } = await process.status;
-    end();
-    await reading;
-    return {
-      exitCode: code,
-      hasStarted,
-      isLate,
-      complaint: complaint.text,
-      device,
-      notice,
-      survivedCrash,
-      shortcutFaults: [...faults.values()],
-    };
-  } finally {
-    clearTimeout(timer);
-    ended.removeEventListener("abort", end);
-  }
+  using deadline = onDeadline(limitMs, ended, () => process.kill());
+  const { code } = await process.status;
+  process.kill();
+  await reading;
+  return {
+    exitCode: code,
+    hasStarted,
+    isLate: deadline.isLate,
+    complaint: complaint.text,
+    device,
+    notice,
+    survivedCrash,
+    shortcutFaults: [...faults.values()],
+  };
 }
 
 export function fails(quote: string, advice?: string): Failed {

@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { formatDuration, MINUTE_MS } from "../../base/time.ts";
+import { onDeadline } from "../../os/deadline.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import {
   type Executables,
@@ -120,30 +121,19 @@ export async function askVersion(
     return { reason: `it cannot be started (${errorMessage(error)})` };
   }
   let version: string | undefined;
-  let isLate = false;
   const reading = [process.stdout, process.stderr].map((stream) =>
     new TrainerOutput(stream, ({ text }) => version = ANSWER.exec(text.trim())?.[1] ?? version)
   );
   const read = Promise.all(reading.map((output) => output.read()));
   // A daemon that the wrapper has started may hold the streams open.
-  const end = () => {
+  using deadline = onDeadline(limitMs, signal, () => {
     process.kill();
     for (const output of reading) output.stop();
-  };
-  const timer = setTimeout(() => {
-    isLate = true;
-    end();
-  }, limitMs);
-  signal.addEventListener("abort", end);
-  stack.defer(() => {
-    clearTimeout(timer);
-    signal.removeEventListener("abort", end);
   });
-  if (signal.aborted) end();
   await process.status;
   process.kill();
   await read;
   if (version !== undefined) return { version };
-  const what = isLate ? `took more than ${formatDuration(limitMs)}` : "printed no version";
+  const what = deadline.isLate ? `took more than ${formatDuration(limitMs)}` : "printed no version";
   return { reason: `\`--version\` ${what}` };
 }
