@@ -69,7 +69,12 @@ Deno.test("a pull request runs only the gate, and the nightly run has all tests"
 
 Deno.test("every Python package of the gate has one version, and no address", () => {
   for (
-    const name of ["lib/worker/install/tested/packages", ".ci/python/tools", ".ci/python/moto"]
+    const name of [
+      "lib/worker/install/tested/packages",
+      ".ci/python/tools",
+      ".ci/python/moto",
+      ".ci/python/site",
+    ]
   ) {
     const lines = (kind: string) => read(`${name}.${kind}`).match(/^[^#\n].*/gm) ?? [];
     const pins = lines("txt").map((line) => line.split(" ; ")[0] ?? "");
