@@ -5,6 +5,7 @@ import { marked, type Token, type Tokens } from "marked";
 
 /** Mermaid's path in the site. Zensical would load it from a CDN if a page had not loaded it. */
 export const MERMAID_SCRIPT = "assets/mermaid.js";
+const WIDE_DIAGRAM = /^(flowchart LR|sequenceDiagram)/;
 
 /** Where a page's links lead in the site. */
 export interface SiteLinks {
@@ -36,7 +37,8 @@ export function siteMarkdown(markdown: string, { relink, mermaid }: SiteLinks): 
     if (block.type === "heading") return `${text} {#${slugger.slug(plainText(block))}}`;
     if (block.type !== "code" || block.lang !== "mermaid") return text;
     hasDiagram = true;
-    return `<div class="diagram" markdown>\n\n${text}\n\n</div>`;
+    if (!WIDE_DIAGRAM.test(block.text)) return text;
+    return `<div class="wide-diagram" markdown>\n\n${text}\n\n</div>`;
   }
 
   const page = convertBlocks(marked.lexer(markdown));

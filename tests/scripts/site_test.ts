@@ -18,7 +18,7 @@ const CONVERSIONS: Readonly<Record<string, readonly [github: string, site: strin
   "an HTML image is a link": ['<img src="a.png">', '<img src="new/a.png">'],
   "a diagram loads the site's own Mermaid": [
     "```mermaid\na\n```",
-    '<div class="diagram" markdown>\n\n```mermaid\na\n```\n\n</div>\n\n<script src="m.js"></script>',
+    '```mermaid\na\n```\n\n<script src="m.js"></script>',
   ],
 };
 
