@@ -13,6 +13,7 @@ import { SECOND_MS } from "../base/time.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { systemClock } from "../os/clock.ts";
 import { UNKEPT } from "../protocol/compat/sentences.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { mandateProof } from "../protocol/job/mandate.ts";
 import type { FileEntry, Manifest } from "../protocol/job/manifest.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
@@ -261,7 +262,7 @@ export class RunningOperation {
     const { info, record } = this.#task;
     const run = newestRun(record);
     const isReachable = run !== undefined && this.#parts.scheduler.presence.isAlive(run.worker);
-    if (!isReachable || info.kind !== "train" || run.end?.state !== "lost") return;
+    if (!isReachable || !kindTraits(info.kind).trains || run.end?.state !== "lost") return;
     try {
       await this.#mirror(run);
     } catch (error) {
@@ -551,7 +552,7 @@ export class RunningOperation {
   #end(run: Run, how: Extract<TaskOperation, { type: "end" }>["how"]): Promise<void> {
     const job = { job_id: this.#runId(run), ...this.#proof };
     return this.#parts.sessions.withLink(run.worker, this.#signal, async (link) => {
-      if (how === "stop" && run.number > 1 && this.#task.info.kind === "train") {
+      if (how === "stop" && run.number > 1 && kindTraits(this.#task.info.kind).trains) {
         await ownEpoch(link, job);
       }
       const answer = await link.follow(

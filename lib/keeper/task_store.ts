@@ -16,6 +16,7 @@ import { readAtSync } from "../os/file_bytes.ts";
 import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { appendFlushedSync } from "../os/platform/flushing.ts";
+import { kindTraits } from "../protocol/job/job_kind.ts";
 import { runIdFrom } from "../protocol/job/run.ts";
 import { parentJobId, type Run, taskInfoSchema, taskRecordSchema } from "../protocol/job/task.ts";
 import { compiledForMany, decodeJson } from "../protocol/decoding/decode.ts";
@@ -284,7 +285,7 @@ export class TaskStore {
   /** Only a training's copy knows more than its file. The many of a batch stay in memory while in use. */
   #remember(id: JobId, copy: JobCopy | undefined): void {
     if (copy === undefined || copy.info.is_released === true) return void this.#copies.delete(id);
-    const isOfBatch = copy.info.spec.kind !== "train" && id !== parentJobId(id);
+    const isOfBatch = !kindTraits(copy.info.spec.kind).trains && id !== parentJobId(id);
     this.#copies.set(id, isOfBatch ? new WeakRef(copy) : Promise.resolve(copy));
   }
 

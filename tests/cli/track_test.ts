@@ -3,7 +3,7 @@
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "@optique/core/parser";
-import { planContext } from "../../lib/cli/job/job_submission.ts";
+import { planContext } from "../../lib/cli/job/job_planning.ts";
 import { describeTracking, trackParser } from "../../lib/cli/track.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { planFolders, planJob } from "../../lib/planning/job_plan.ts";

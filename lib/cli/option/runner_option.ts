@@ -3,6 +3,7 @@
 import { message, text } from "@optique/core/message";
 import { optional, withDefault } from "@optique/core/modifiers";
 import { option } from "@optique/core/primitives";
+import type { JobKind } from "../../protocol/job/job_kind.ts";
 import { trainerVersionSchema } from "../../protocol/job/run.ts";
 import { RUNNERS } from "../../sleap/runner/registry.ts";
 import { typedValue, wordValue } from "./typed_value.ts";
@@ -33,7 +34,7 @@ export const trainerVersionOption = optional(option("--trainer-version", version
 }));
 
 /** Offers the runners that support `kind`. The first is the default. */
-function runnerOption(kind: string) {
+function runnerOption(kind: JobKind) {
   const runners = RUNNERS.filter(({ kinds }) => kinds.includes(kind));
   const [first] = runners;
   if (first === undefined) throw new Error(`No runner supports ${kind} jobs`);

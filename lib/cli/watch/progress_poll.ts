@@ -5,6 +5,7 @@ import type { JobView } from "../../client/view/task_view.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { type LinkedOptions, LinkedSession } from "../../remote/room/linked_session.ts";
 import { WorkerClient } from "../../remote/room/worker_client.ts";
 import type { WantedRun } from "../../remote/monitor/room_monitor.ts";
@@ -50,7 +51,7 @@ export class ProgressPoll implements AsyncDisposable {
   async addTo(jobs: readonly JobView[]): Promise<JobView[]> {
     const found = await this.read(
       jobs.flatMap(({ tasks }) => tasks).flatMap(({ jobId, runId = jobId, worker, state, kind }) =>
-        worker && state === "running" && (kind ?? "train") === "train" ? { runId, worker } : []
+        worker && state === "running" && kindTraits(kind ?? "train").trains ? { runId, worker } : []
       ),
     );
     return jobs.map((job) => withProgress(job, ({ jobId, runId = jobId }) => found.get(runId)));

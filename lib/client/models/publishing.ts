@@ -5,6 +5,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { quote } from "../../base/text.ts";
+import { LAPTOP_ROLE } from "../../keeper/core/keeper_role.ts";
 import { formatBytes } from "../../text/amount.ts";
 import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
@@ -219,7 +220,7 @@ async function handOver(copy: JobCopy, context: JobContext): Promise<void> {
   for (;;) {
     requireFreeName(copy, context);
     const { workers } = keeper.scheduler.presence;
-    const worker = chooseKeeper(workers, { info, self: undefined, keepers: [], isExcluded });
+    const worker = chooseKeeper(workers, { info, role: LAPTOP_ROLE, keepers: [], isExcluded });
     if (worker === undefined) throw noKeeper(refusals);
     const offer = { hasInputs: true, hasCheckpoints: false, progress() {} };
     try {

@@ -3,6 +3,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { LAPTOP_ROLE } from "../../keeper/core/keeper_role.ts";
 import { uploadEarly } from "../../remote/run/early_upload.ts";
 import { holdersFirst, previousWorkerOf } from "../../remote/run/input_holders.ts";
 import type { InputProgress, InputReading } from "../../remote/run/input_reading.ts";
@@ -135,7 +136,7 @@ export async function uploadWhileHashing(
   const workers = keeper.list.workers.filter(({ alive }) => alive);
   const chosen = candidates[0]?.peer_id ?? chooseKeeper(workers, {
     info: { id, after: [], needs: needsOf(constraintsOf(request)), runs_max: 1 },
-    self: undefined,
+    role: LAPTOP_ROLE,
     keepers: [],
     isExcluded: () => false,
   });

@@ -8,6 +8,7 @@ import { unfitReason } from "../../protocol/worker/fitness.ts";
 import { isLeaving } from "../../protocol/worker/leaving.ts";
 import { isPool, poolOf } from "../../protocol/worker/pool.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
+import type { KeeperRole } from "./keeper_role.ts";
 import type { SeenWorker } from "./presence.ts";
 
 /** Keepers of each task, on different machines if possible. A record lists up to `HOLDERS_MAX`. */
@@ -18,8 +19,8 @@ export interface KeeperInfo {
   readonly info: Pick<TaskInfo, "id" | "after" | "needs" | "runs_max"> & {
     readonly owner?: TaskInfo["owner"];
   };
-  /** The worker that chooses; undefined on the owner's computer. */
-  readonly self: PeerId | undefined;
+  /** The keeper that chooses. */
+  readonly role: KeeperRole;
   /** The workers that keep the task and are not gone. */
   readonly keepers: readonly PeerId[];
   /** Set if no file follows the offer. A task that must not move can still tell how it has ended. */
@@ -47,7 +48,7 @@ export function isTemporary({ metadata }: Pick<SeenWorker, "metadata">): boolean
  */
 export function chooseKeeper(
   workers: readonly SeenWorker[],
-  { info, self, keepers, isEnding = false, isExcluded }: KeeperInfo,
+  { info, role, keepers, isEnding = false, isExcluded }: KeeperInfo,
 ): PeerId | undefined {
   const byId = new Map(workers.map((worker) => [worker.peer_id, worker]));
   const machineOf = (id: PeerId) => {
@@ -60,10 +61,9 @@ export function chooseKeeper(
     return worker === undefined || !isTemporary(worker);
   });
   const isFirst = staying.length === 0;
-  if (!isFirst && (self === undefined || info.runs_max === 1 || machines.size >= KEEPERS_WANTED)) {
-    return undefined;
-  }
-  const own = self === undefined ? undefined : byId.get(self);
+  const needsOne = role.name === "laptop" || info.runs_max === 1;
+  if (!isFirst && (needsOne || machines.size >= KEEPERS_WANTED)) return undefined;
+  const own = role.name === "worker" ? byId.get(role.self) : undefined;
   const trusted = [null, info.owner?.pass?.name, own?.invite];
   const qualifies = (worker: SeenWorker) => {
     if (isPublicationId(info.id)) return takesModels(worker);

@@ -29,7 +29,7 @@ const RECORD_HOLDERS_MAX = HOLDERS_MAX / 2;
 
 /** Returns what a worker should do about a publication. */
 export function decidePublication(task: KeptTask, context: WorkerContext): TaskDecision {
-  const { self, presence, refusals, now, departure } = context;
+  const { role, self, presence, refusals, now, departure } = context;
   const { info, record, hasInputs } = task;
   const isReleased = isClosedTask(task);
   let wakeAt: Instant = FAR_FUTURE;
@@ -61,7 +61,7 @@ export function decidePublication(task: KeptTask, context: WorkerContext): TaskD
   const isExcluded = (worker: PeerId) =>
     isPassedOver(worker) || handover?.mayStay(worker) === false ||
     (isFull && !record.holders.some((one) => one.worker === worker));
-  const choice = { info, self, keepers: handover?.keepers ?? keepers, isExcluded };
+  const choice = { info, role, keepers: handover?.keepers ?? keepers, isExcluded };
   const next = hasInputs && !isReleased && (handover?.isWanted ?? isLeader)
     ? chooseKeeper(presence.workers, choice)
     : undefined;

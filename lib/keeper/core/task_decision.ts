@@ -253,7 +253,7 @@ export abstract class TaskDecider<Context extends DecisionContext> {
     const choose = (isSuitable: (worker: PeerId) => boolean) =>
       chooseKeeper(presence.workers, {
         info: terms,
-        self: role.name === "worker" ? role.self : undefined,
+        role,
         keepers,
         isEnding,
         isExcluded: (worker) =>

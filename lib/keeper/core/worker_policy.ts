@@ -5,6 +5,7 @@
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { FAR_FUTURE, SECOND_MS } from "../../base/time.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { type CopyState, HOLDERS_MAX, parentJobId, type Run } from "../../protocol/job/task.ts";
 import { type Departure, Handover, type HandoverState } from "./handover.ts";
@@ -252,7 +253,7 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
     const { self, presence } = this.context;
     const { info, hasInputs } = this.task;
     const run = this.newest;
-    if (!hasInputs || info.kind !== "train" || info.runs_max === 1) return [];
+    if (!hasInputs || !kindTraits(info.kind).trains || info.runs_max === 1) return [];
     if (this.state !== "running" || this.isClosed || run === undefined) return [];
     const isElsewhere = run.worker !== self && this.canReach(run.worker) &&
       presence.lists(info.id, run);

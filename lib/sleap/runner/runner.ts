@@ -127,7 +127,7 @@ export interface Runner {
   /** A description for `--help`. */
   readonly purpose: string;
   /** The kinds of jobs that it runs. */
-  readonly kinds: readonly string[];
+  readonly kinds: readonly JobKind[];
   /** Absent if the runner uses this program or a custom command. */
   readonly program?: RunnerProgram;
   /** Free GPU memory that a job needs to start on a shared GPU. */
@@ -158,7 +158,6 @@ export interface Runner {
 
 /** The definition of a runner. */
 interface RunnerRecord<Spec> extends Omit<Runner, "faultOf" | "jobOf"> {
-  readonly kinds: readonly JobKind[];
   /** Validates new jobs. Unknown fields are refused: a misspelt limit must not run for a week. */
   readonly schema: z.ZodType<Spec>;
   /** The same schema, but it strips unknown fields. */

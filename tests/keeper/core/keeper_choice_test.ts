@@ -20,7 +20,7 @@ function choose({ workers, keepers = [], info, excluded = "nobody" }: Case): str
   const ids = keepers.map((name) => idOf(name));
   return chooseKeeper(workers, {
     info: { ...INFO, ...info },
-    self: ids[0],
+    role: ids[0] ? { name: "worker", self: ids[0] } : { name: "laptop" },
     keepers: ids,
     isExcluded: (worker) => worker === idOf(excluded),
   });

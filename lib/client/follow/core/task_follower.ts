@@ -481,6 +481,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
         return refused?.refusal;
       case "lost":
         return run && this.#failureAfterLoss(run, !refused && this.#sources().length > 0, now);
+      default:
+        return verdict satisfies never;
     }
   }
 
