@@ -9,7 +9,7 @@ import type { SubmissionEvent } from "../remote/run/event.ts";
 import { driveJob, type DrivenJob } from "../remote/run/job_driver.ts";
 import type { QueuedRun } from "../remote/run/queue_place.ts";
 import { RefusedByWorkers } from "../remote/run/refusal.ts";
-import { type Rejection, rejectionBy } from "../remote/run/rejection.ts";
+import { type Rejection, rejectionBy } from "../remote/run/run_refusal.ts";
 import type { SentInputs } from "../remote/run/worker_session.ts";
 import { ReceiverDiskFault } from "../files/transfer/file_sender.ts";
 import { systemClock } from "../os/clock.ts";

@@ -11,7 +11,7 @@ import { type FinishedRun, followToEnd } from "../../remote/run/following.ts";
 import type { DrivenJob } from "../../remote/run/job_driver.ts";
 import { type JobRecord, JobRecords } from "../../remote/run/job_records.ts";
 import { eligibleWorkers, queueStatusOf, waitingJob } from "../../remote/run/queue_status.ts";
-import { isRejection, type Rejection } from "../../remote/run/rejection.ts";
+import { isRejection, type Rejection } from "../../remote/run/run_refusal.ts";
 import { ResultFolder } from "../../remote/run/result_folder.ts";
 import type { WorkerClient } from "../../remote/room/worker_client.ts";
 import { mirrorCheckpoints } from "../../keeper/checkpoint_mirror.ts";

@@ -15,7 +15,7 @@ import {
 import { groupRemarks } from "../../remote/run/message_groups.ts";
 import { eligibleWorkers } from "../../remote/run/queue_status.ts";
 import { refusalOfAll } from "../../remote/run/refusal.ts";
-import type { Rejection } from "../../remote/run/rejection.ts";
+import type { Rejection } from "../../remote/run/run_refusal.ts";
 import { namesInNeeds, trainerRefusals } from "../../remote/run/trainer_refusal.ts";
 import { preferredFirst } from "../../remote/run/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../remote/run/worker_choice.ts";

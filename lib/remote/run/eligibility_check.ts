@@ -31,7 +31,7 @@ import { JobState } from "../core/job_state.ts";
 import { driveJob } from "./job_driver.ts";
 import { eligibleWorkers } from "./queue_status.ts";
 import { refusalFailure, refusalOfAll, RefusedByWorkers } from "./refusal.ts";
-import { isTemporaryRefusal, type Rejection } from "./rejection.ts";
+import { isTemporaryRefusal, type Rejection } from "./run_refusal.ts";
 import type { WorkerSessionParts } from "./worker_session.ts";
 
 /** Bytes reserved in a message for fields other than the job's specification and inputs. */

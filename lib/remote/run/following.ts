@@ -13,7 +13,7 @@ import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
-import { type Rejection, rejectionBy } from "./rejection.ts";
+import { type Rejection, rejectionBy } from "./run_refusal.ts";
 import type { SavedResults } from "./result_folder.ts";
 
 /** A successful run and its saved results. */

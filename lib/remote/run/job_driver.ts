@@ -17,7 +17,7 @@ import type { ClientJobInput } from "../core/client_input.ts";
 import { ClientJob } from "../core/client_job.ts";
 import type { JobOperation } from "../core/job_operation.ts";
 import type { JobState } from "../core/job_state.ts";
-import { rejectionBy } from "./rejection.ts";
+import { rejectionBy } from "./run_refusal.ts";
 import type { ResultFolder, SavedResults } from "./result_folder.ts";
 import { type SentInputs, WorkerSession, type WorkerSessionParts } from "./worker_session.ts";
 
