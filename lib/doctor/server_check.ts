@@ -48,12 +48,12 @@ export async function* checkServer(
     .then(({ text }) => text, (error: unknown) => error);
   signal.throwIfAborted();
   if (typeof answer !== "string") {
-    const trouble = await explainConnectionError(answer, { server, authority }, signal);
+    const fault = await explainConnectionError(answer, { server, authority }, signal);
     return yield broken(
-      trouble === undefined
+      fault === undefined
         ? `Connected to ${server}${by}, but received no response`
-        : `Cannot connect to ${server}: ${trouble.reason}`,
-      trouble?.next ?? "check whether the server is frozen or a proxy is blocking the request",
+        : `Cannot connect to ${server}: ${fault.reason}`,
+      fault?.next ?? "check whether the server is frozen or a proxy is blocking the request",
     );
   }
   const health = decodeJson(answer, healthSchema);

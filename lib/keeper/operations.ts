@@ -51,10 +51,10 @@ import { hasFiles } from "./core/run_copies.ts";
 import type { TaskScheduler } from "./core/scheduler.ts";
 import type { SchedulerInput } from "./core/scheduler_step.ts";
 import {
-  currentTrouble,
   newestRun,
   runChange,
   runKey,
+  startFault,
   type Task,
   taskState,
 } from "./core/task_record.ts";
@@ -171,7 +171,7 @@ export class RunningOperation {
       if (this.#signal.aborted || error instanceof ChangedInput) throw error;
       const reason = errorMessage(error).slice(0, REASON_MAX);
       if (error instanceof LastingRefusal) this.#record({ failure: reason });
-      else this.#reportTrouble(reason);
+      else this.#reportFault(reason);
       throw error;
     }
   }
@@ -228,7 +228,7 @@ export class RunningOperation {
         copy.saw(resumed.epochs);
       },
     };
-    const report = (reason: string) => this.#reportTrouble(reason);
+    const report = (reason: string) => this.#reportFault(reason);
     const kept = isResuming(spec) ? spec.run.preferred_trainer : undefined;
     try {
       await startInTurn(request, {
@@ -366,9 +366,9 @@ export class RunningOperation {
   }
 
   /** Records what delays the task's start, for `why` and for followers. */
-  #reportTrouble(text: string): void {
+  #reportFault(text: string): void {
     const reason = text.slice(0, REASON_MAX);
-    if (reason === currentTrouble(this.#task)) return;
+    if (reason === startFault(this.#task)) return;
     this.#record({ trouble: { at_ms: systemClock.wallMs(), reason } });
   }
 
@@ -433,7 +433,7 @@ export class RunningOperation {
         const reason =
           `The input ${error.path} must be sent again, but has changed or is missing. ` +
           `Put it back, or run \`sleap-rtc cancel ${this.#taskId}\`.`;
-        this.#reportTrouble(reason);
+        this.#reportFault(reason);
         throw new UnreachableInput(reason, { cause: error });
       }
       throw error instanceof ChangedInput ? this.#loseInputs(error.message) : error;
@@ -442,7 +442,7 @@ export class RunningOperation {
 
   #loseInputs(reason: string): ChangedInput {
     const id = this.#taskId;
-    this.#reportTrouble(reason);
+    this.#reportFault(reason);
     this.#parts.push({ type: "inputs_lost", id, reason: reason.slice(0, REASON_MAX) });
     return new ChangedInput(reason);
   }
@@ -623,7 +623,7 @@ export class RunningOperation {
       if (!(error instanceof RefusedByWorkers)) throw error;
       reason = error.message;
     }
-    this.#reportTrouble(UNKEPT + reason);
+    this.#reportFault(UNKEPT + reason);
   }
 
   /**

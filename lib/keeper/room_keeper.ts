@@ -18,7 +18,7 @@ import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { pause } from "../os/pause.ts";
-import { Claims } from "../os/resource_locks.ts";
+import { ResourceLocks } from "../os/resource_locks.ts";
 import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
@@ -77,8 +77,8 @@ export interface RoomKeeperOptions extends SessionPoolOptions, PooledRuns {
   readonly folder: string;
   readonly cache: FileCache;
   readonly mounts: MountTable;
-  /** The claims on the files that are being uploaded to this worker. */
-  readonly uploads: Claims;
+  /** The locks on the files that are being uploaded to this worker. */
+  readonly uploads: ResourceLocks;
   readonly relieveQuota?: QuotaRelief | undefined;
   /** Limits the inputs of one task. */
   readonly inputsBytesMax?: number | undefined;
@@ -130,9 +130,9 @@ export class RoomKeeper implements KeptTasks {
   /** Runs whose results are being read. */
   readonly #verifying = new Set<JobId>();
   /** Tasks whose files are arriving. */
-  readonly #arrivals = new Claims();
+  readonly #arrivals = new ResourceLocks();
   /** Those of the arrivals that come from this worker's own runs, and so take only a moment. */
-  readonly #adoptions = new Claims();
+  readonly #adoptions = new ResourceLocks();
   readonly #stopped = new AbortController();
   #mesh: KeeperMesh | undefined;
   #queue: OwnQueue | undefined;
@@ -269,7 +269,7 @@ export class RoomKeeper implements KeptTasks {
     const { job_id: id } = request;
     if (request.type === "task_offer") {
       const accepting = this.#arrivals.released([id]).then(() => this.#accept(link, request));
-      this.#arrivals.claim([id], accepting);
+      this.#arrivals.hold([id], accepting);
       return await accepting.catch(async (error: unknown) => {
         if (shortageOf(error) === "quota") await this.#options.relieveQuota?.(0);
         throw error;
@@ -465,7 +465,7 @@ export class RoomKeeper implements KeptTasks {
       const record = mergeRecords(EMPTY_RECORD, runChange({ number, worker: self, at_ms }));
       if (stored !== undefined) this.#hold(header, record, stored.hasInputs);
     });
-    for (const claims of [this.#arrivals, this.#adoptions]) claims.claim([id], adopting);
+    for (const locks of [this.#arrivals, this.#adoptions]) locks.hold([id], adopting);
     this.#background.begin("Cannot keep the job of a run", id, () => adopting);
   }
 

@@ -4,12 +4,12 @@ import { Failure } from "../base/failure.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { JobState } from "../remote/core/job_state.ts";
-import { EligibilityCheck, refusalBy, RejectedTurns } from "../remote/run/eligibility_check.ts";
+import { EligibilityCheck, refusalBy, RefusedTurns } from "../remote/run/eligibility_check.ts";
 import type { SubmissionEvent } from "../remote/run/event.ts";
 import { driveJob, type DrivenJob } from "../remote/run/job_driver.ts";
 import type { QueuedRun } from "../remote/run/queue_place.ts";
 import { RefusedByWorkers } from "../remote/run/refusal.ts";
-import { type Rejection, rejectionBy } from "../remote/run/run_refusal.ts";
+import { type RunRefusal, runRefusalBy } from "../remote/run/run_refusal.ts";
 import type { SentInputs } from "../remote/run/worker_session.ts";
 import { ReceiverDiskFault } from "../files/transfer/file_sender.ts";
 import { systemClock } from "../os/clock.ts";
@@ -58,7 +58,7 @@ export interface RunRequest {
   commit(worker: PeerId): void;
   watch(event: SubmissionEvent): void;
   /** Drives the run to its end, for an owner who stays. Otherwise it is left once it has started. */
-  follow?(worker: PeerId, job: Omit<DrivenJob, "state">): Promise<Rejection | undefined>;
+  follow?(worker: PeerId, job: Omit<DrivenJob, "state">): Promise<RunRefusal | undefined>;
 }
 
 /** How a run waits for its turn. */
@@ -85,21 +85,21 @@ export function outdatedWorker({ peer_id, metadata }: WorkerView): Failure | und
 /**
  * Offers the run to `candidates` in order, since somebody else may have been faster at the best one.
  *
- * @returns Their rejections, or `undefined` if the run has started.
+ * @returns Their refusals, or `undefined` if the run has started.
  * @throws {Failure} If an upload fails.
  */
 export async function offerRun(
   candidates: readonly WorkerView[],
   request: RunRequest,
-): Promise<Map<WorkerView, Rejection> | undefined> {
-  const rejections = new Map<WorkerView, Rejection>();
+): Promise<Map<WorkerView, RunRefusal> | undefined> {
+  const refusals = new Map<WorkerView, RunRefusal>();
   for (const worker of candidates) {
     request.watch({ type: "worker_chosen", worker, available: candidates.length });
-    const rejection = await offerTo(worker, request);
-    if (rejection === undefined) return undefined;
-    rejections.set(worker, rejection);
+    const refusal = await offerTo(worker, request);
+    if (refusal === undefined) return undefined;
+    refusals.set(worker, refusal);
   }
-  return rejections;
+  return refusals;
 }
 
 /**
@@ -117,18 +117,18 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
     ? cpuTurns({ needs, workers: request.workers, join })
     : await join();
   let attempts = 0;
-  const turns = new RejectedTurns();
+  const turns = new RefusedTurns();
   for (;;) {
     const worker = await queued.turn((workers) => eligibility.isWorthAsking(workers));
     if (worker !== undefined) {
       const failure = queue.refusal(worker);
       if (failure === undefined) request.watch({ type: "worker_chosen", worker, available: 1 });
-      const rejection = failure === undefined
+      const refusal = failure === undefined
         ? await offerTo(worker, request)
         : { failure, mayPass: false };
-      if (rejection === undefined) return;
-      if (turns.isLasting(worker.peer_id, rejection, systemClock.now())) {
-        eligibility.refused(worker, rejection.failure);
+      if (refusal === undefined) return;
+      if (turns.isLasting(worker.peer_id, refusal, systemClock.now())) {
+        eligibility.refused(worker, refusal.failure);
       } else {
         const pauseMs = isCpuOnly ? CPU_TURN_AGAIN_MS * ++attempts : TURN_AGAIN_MS;
         await delay(Math.min(pauseMs, TURN_AGAIN_MS), request.signal);
@@ -185,7 +185,7 @@ function eligibilityOf({ sessions, signal, spec, files }: RunRequest, queue: Run
 }
 
 /** Once the run is recorded, its keepers find out what became of it, so every end counts as a start. */
-async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection | undefined> {
+async function offerTo(view: WorkerView, request: RunRequest): Promise<RunRefusal | undefined> {
   const { runId: jobId, files, reattachMs, signal, follow } = request;
   const worker = view.peer_id;
   const { run, ...bare } = request.spec;
@@ -223,7 +223,7 @@ async function offerTo(view: WorkerView, request: RunRequest): Promise<Rejection
       const isLinkReusable = () => started.signal.aborted;
       const state = new JobState();
       const end = await driveJob(worker, { ...job, state, settled, isLinkReusable });
-      return end.type === "rejected" && !isCommitted ? rejectionBy(worker, end.cause) : undefined;
+      return end.type === "rejected" && !isCommitted ? runRefusalBy(worker, end.cause) : undefined;
     }, worker);
   } catch (failure) {
     if (isCommitted && follow !== undefined) throw failure;

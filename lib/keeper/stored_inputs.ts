@@ -2,7 +2,7 @@
 
 import type { JobId, PeerId } from "../base/id.ts";
 import { infoIfPresent } from "../os/folder_content.ts";
-import type { Claims } from "../os/resource_locks.ts";
+import type { ResourceLocks } from "../os/resource_locks.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId } from "../protocol/job/task.ts";
@@ -34,8 +34,8 @@ export interface StoredInputsParts {
   readonly self: PeerId;
   readonly store: TaskStore;
   readonly keeper: Pick<Keeper, "scheduler" | "push">;
-  /** The claims on tasks whose files are arriving. */
-  readonly arrivals: Claims;
+  /** The locks on tasks whose files are arriving. */
+  readonly arrivals: ResourceLocks;
 }
 
 /** The inputs that one worker keeps. */
@@ -87,7 +87,7 @@ export class StoredInputs {
     const deleting = store.quota.limitToUsed().then(async () => {
       for (const id of chosen.ids) await (await store.copy(id))?.evictInputs();
     });
-    arrivals.claim(chosen.ids, deleting);
+    arrivals.hold(chosen.ids, deleting);
     await deleting;
     return chosen;
   }

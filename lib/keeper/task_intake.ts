@@ -13,7 +13,7 @@ import type { FileCache } from "../files/transfer/file_cache.ts";
 import { FileReceiver } from "../files/transfer/file_receiver.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
-import { Claims } from "../os/resource_locks.ts";
+import { ResourceLocks } from "../os/resource_locks.ts";
 import { within } from "../os/deadline.ts";
 import { SPARE_BYTES } from "../os/disk_space.ts";
 import { removeTree } from "../os/folder_content.ts";
@@ -43,7 +43,7 @@ export interface TaskIntakeParts {
   /** Shared with the uploads for runs, so that an interrupted upload resumes as either kind. */
   readonly partsFolder: string;
   /** Keeps two uploads from writing one file in `partsFolder`. */
-  readonly uploads: Claims;
+  readonly uploads: ResourceLocks;
   readonly cache: FileCache;
   readonly mounts: MountTable;
   readonly relieveQuota?: QuotaRelief | undefined;
@@ -52,7 +52,7 @@ export interface TaskIntakeParts {
 /** The incoming tasks of one worker. */
 export class TaskIntake {
   readonly #parts: TaskIntakeParts;
-  readonly #claims = new Claims();
+  readonly #locks = new ResourceLocks();
   readonly #transfers = new Map<PeerLink, Transfer>();
   /** For each job, the task that arrived last. The next one shares its model files. */
   readonly #siblings = new Map<JobId, JobCopy>();
@@ -88,7 +88,7 @@ export class TaskIntake {
       ...inputs.files,
       ...checkpoints.map((file) => ({ ...file, path: `${CHECKPOINT_FOLDER}/${file.path}` })),
     ];
-    const receiving = this.#claims.released([id]).then(async () => {
+    const receiving = this.#locks.released([id]).then(async () => {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
       // The file that was damaged may be the very one that its siblings share.
       const mayShare = earlier === undefined || await earlier.isEvicted();
@@ -114,7 +114,7 @@ export class TaskIntake {
       }
       await this.#add(copy, flushed);
     });
-    this.#claims.claim([id], receiving);
+    this.#locks.hold([id], receiving);
     await receiving;
   }
 
@@ -193,7 +193,7 @@ export class TaskIntake {
 
   /** Waits until no files are being written. */
   done(): Promise<void> {
-    return this.#claims.released();
+    return this.#locks.released();
   }
 
   async #add(copy: JobCopy, flushed?: ReadonlySet<string>): Promise<void> {
@@ -265,7 +265,7 @@ export class TaskIntake {
         }),
       });
       // A task that shares a file waits until the cache has it.
-      for (const claims of [uploads, this.#claims]) claims.claim(digests, receiver.kept);
+      for (const locks of [uploads, this.#locks]) locks.hold(digests, receiver.kept);
       await receiver.done.finally(() => receiver.closed);
     } finally {
       this.#transfers.delete(link);

@@ -71,12 +71,12 @@ export async function embedFrames(
   await relinkVideos({ source: resolve(labels), target: relinked }, found);
   for await (const python of findPrograms(PYTHON, env)) {
     const args = [script, labels, relinked, target, frames];
-    const { code, complaint } = await run(python, args, { signal, limitMs });
+    const { code, lastError } = await run(python, args, { signal, limitMs });
     signal.throwIfAborted();
     if (code === 0) return true;
-    if (code === INEXACT) throw new InexactPackage(`Cannot pack ${complaint}`);
+    if (code === INEXACT) throw new InexactPackage(`Cannot pack ${lastError}`);
     if (code !== WITHOUT_SLEAP_IO) {
-      throw new Error(`${python} could not pack the frames: ${complaint}`);
+      throw new Error(`${python} could not pack the frames: ${lastError}`);
     }
   }
   return false;
@@ -86,7 +86,7 @@ async function run(
   python: string,
   args: string[],
   { signal, limitMs }: Omit<EmbeddingOptions, "env">,
-): Promise<{ readonly code: number; readonly complaint: string }> {
+): Promise<{ readonly code: number; readonly lastError: string }> {
   let child: GroupLeader;
   try {
     // Use a new process group, so that its video decoders are killed with it.
@@ -94,12 +94,12 @@ async function run(
   } catch (error) {
     // A missing Deno permission is our bug, and must not be reported as a missing SLEAP.
     if (error instanceof Deno.errors.NotCapable) throw error;
-    return { code: WITHOUT_SLEAP_IO, complaint: await explainStartError(python, error) };
+    return { code: WITHOUT_SLEAP_IO, lastError: await explainStartError(python, error) };
   }
   using deadline = onDeadline(limitMs, signal, () => signalGroup(child.pid, "SIGKILL"));
-  const complaint = new FailureLine();
-  const output = new TrainerOutput(child.stderr, ({ text }) => complaint.push(text));
+  const lastError = new FailureLine();
+  const output = new TrainerOutput(child.stderr, ({ text }) => lastError.push(text));
   const [{ code }] = await Promise.all([child.status, output.read()]);
-  if (deadline.isLate) return { code, complaint: `timed out after ${formatDuration(limitMs)}` };
-  return { code, complaint: complaint.text || `exit code ${code}` };
+  if (deadline.isLate) return { code, lastError: `timed out after ${formatDuration(limitMs)}` };
+  return { code, lastError: lastError.text || `exit code ${code}` };
 }

@@ -14,7 +14,7 @@ import { WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { SHARD_RECORD, shardFolders } from "../sleap/runner/shard_command.ts";
 import { predictionOptionArgs } from "../sleap/runner/sleap_nn_command.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
-import { obstacleTo, TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
+import { flagPreventing, TRACKING_OPTIONS } from "../sleap/runner/tracking_option.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import type { JobPart } from "./job_part.ts";
 
@@ -57,7 +57,7 @@ export async function framesToPredict({ spec, packagePath }: OriginalJob): Promi
 }
 
 /** Returns the unmet requirement for sharding a prediction, to follow "needs", or `undefined`. */
-export async function shardObstacle(job: ShardedJob): Promise<string | undefined> {
+export async function shardRequirement(job: ShardedJob): Promise<string | undefined> {
   const spec = trackingSchema.safeParse(job.spec).data;
   if (spec === undefined) return "the sleap-nn runner";
   if (!(await Deno.stat(job.packagePath)).isFile || await isLabels(job.packagePath)) {
@@ -69,7 +69,7 @@ export async function shardObstacle(job: ShardedJob): Promise<string | undefined
   if (spec.frames !== undefined && frameRanges(spec.frames).length > 1) {
     return "a single range in --frames";
   }
-  const other = obstacleTo("shards", predictionOptionArgs(spec));
+  const other = flagPreventing("shards", predictionOptionArgs(spec));
   if (other !== undefined) return `a job without the option ${other.slice(2)}`;
   const types: (string | undefined)[] = [...job.published?.types ?? []];
   for (const model of job.published ? [] : spec.models) {
@@ -83,8 +83,10 @@ export async function shardObstacle(job: ShardedJob): Promise<string | undefined
 
 /** @throws {UsageError} If the prediction cannot be sharded. */
 export async function requireShardable(job: ShardedJob): Promise<void> {
-  const obstacle = await shardObstacle(job);
-  if (obstacle !== undefined) throw new UsageError(`--shards needs ${obstacle}. Remove --shards.`);
+  const requirement = await shardRequirement(job);
+  if (requirement !== undefined) {
+    throw new UsageError(`--shards needs ${requirement}. Remove --shards.`);
+  }
 }
 
 /** Returns the shards, and then their merge. */

@@ -12,7 +12,7 @@ import { kindTraits } from "../protocol/job/job_kind.ts";
 import { isTraining } from "./model_progress.ts";
 import type { PageAction, PageDetail, ResultSource } from "./page/job_model.ts";
 import { pageJobsOf } from "./page_jobs.ts";
-import { obstacleSentences } from "./page_model.ts";
+import { waitReasonSentences } from "./page_model.ts";
 import { type ShownJob, shownJob, type ShownRoom } from "./shown_job.ts";
 
 const DEFAULTS = new Map(Object.entries({ ...parseJobOptions({}), runner: "sleap-nn" }));
@@ -101,7 +101,7 @@ function causesOf(row: JobView, { room, nowMs }: DetailInfo): string[] {
     ...trouble === undefined ? [] : [`The last attempt to start it failed: ${trouble}`],
     ...waitsFor.map((id) => `It needs the results of ${id}`),
     ...detail === "away" ? ["The computer that submitted it is offline"] : [],
-    ...state === "queued" && queueStatus ? obstacleSentences(queueStatus, room, nowMs) : [],
+    ...state === "queued" && queueStatus ? waitReasonSentences(queueStatus, room, nowMs) : [],
     ...state === "unknown" ? ["No reachable worker knows how it ended"] : [],
   ];
 }

@@ -75,19 +75,19 @@ function queueOf(room: ShownRoom, nowMs: number): PageRequest[] {
     return {
       ...row,
       place: status.position ?? null,
-      reasons: obstacleSentences(status, room, nowMs),
+      reasons: waitReasonSentences(status, room, nowMs),
     };
   });
 }
 
 /** Returns why a queued job does not run yet. */
-export function obstacleSentences(
-  { turnAt, obstacles }: QueueStatus,
+export function waitReasonSentences(
+  { turnAt, waitReasons }: QueueStatus,
   room: ShownRoom,
   nowMs: number,
 ): string[] {
   if (turnAt !== undefined) return ["This job is about to start"];
-  const fitFirst = obstacles.toSorted((one, other) =>
+  const fitFirst = waitReasons.toSorted((one, other) =>
     Number(one.kind === "unfit") - Number(other.kind === "unfit")
   );
   const reasons = fitFirst.map(({ worker, reason, freeAtMs }) => ({

@@ -31,8 +31,8 @@ import type { Verdict } from "./core/slot/slot_input.ts";
 import type { EndedRun } from "./jobs/job_executor.ts";
 import type { TrainerWatch } from "./trainer/trainer_watch.ts";
 
-/** Maximum runs of a task that obstacles can cause. An always empty mount would otherwise use all. */
-const OBSTACLE_RUNS_MAX = 5;
+/** Maximum runs of a task that faults of storage can cause. An always empty mount would otherwise use all. */
+const FAULT_RUNS_MAX = 5;
 /**
  * The run from which a job that has already moved fails if its trainer is killed. Higher: a job that
  * needs too much memory exhausts it more often.
@@ -126,7 +126,7 @@ async function outageDuring(
 }
 
 function mayRepeat({ run }: JobSpec): boolean {
-  return (run?.number ?? Infinity) < Math.min(run?.terms?.runs_max ?? RUNS_MAX, OBSTACLE_RUNS_MAX);
+  return (run?.number ?? Infinity) < Math.min(run?.terms?.runs_max ?? RUNS_MAX, FAULT_RUNS_MAX);
 }
 
 /** A job that has only been evicted so far gets another run, however many it has had. */

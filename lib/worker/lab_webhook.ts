@@ -15,7 +15,7 @@ import { lastEventMs } from "../keeper/core/task_expiry.ts";
 import type { Task } from "../keeper/core/task_record.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
-import { Claims } from "../os/resource_locks.ts";
+import { ResourceLocks } from "../os/resource_locks.ts";
 import { systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { datedEntries, infoIfPresent, removeTree } from "../os/folder_content.ts";
@@ -57,7 +57,7 @@ export class LabWebhook {
   readonly #posts = new Bucket(POSTS, systemClock.now());
   /** The most succeeded tasks in any notice of a job that is about to be posted. */
   readonly #underway = new Map<JobId, number>();
-  readonly #turns = new Claims();
+  readonly #turns = new ResourceLocks();
   readonly #waiting = new Set<JobId>();
   /** What other keepers have said about jobs that have yet to end, oldest first. */
   readonly #shares = new Map<JobId, JobShare>();
@@ -149,7 +149,7 @@ export class LabWebhook {
     const posting = this.#turns.released([job_id])
       .then(() => this.#postIfNew(url, notice))
       .finally(() => this.#underway.get(job_id) === succeeded && this.#underway.delete(job_id));
-    this.#turns.claim([job_id], posting);
+    this.#turns.hold([job_id], posting);
     this.#posting.begin("Cannot post to the lab's webhook", job_id, () => posting);
   }
 

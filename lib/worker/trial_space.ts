@@ -15,7 +15,7 @@ export async function testWithSpace(
   test: () => Promise<TrialResult>,
 ): Promise<TrialResult> {
   const result = await test().catch(explainShortage);
-  const error = result.state === "fails" ? result.reason : result.complaint;
+  const error = result.state === "fails" ? result.reason : result.lastError;
   if (error === undefined || await cleaner.cleanAfter(error) === undefined) return result;
   return await test().catch(explainShortage);
 }

@@ -91,7 +91,7 @@ export interface WorkerOptions extends WorkerInfo {
    */
   readonly signal: AbortSignal;
   /** Forces the shutdown: running jobs are ended at once, and their clients are told. */
-  readonly insistence: AbortSignal;
+  readonly secondInterrupt: AbortSignal;
   /** Limits and logs the waits of the shutdown. The caller runs the worker under its `guard`. */
   readonly waits: ShutdownWaits;
   /** Exits the process if its folder is replaced. Without it, the folder is not watched. */
@@ -388,7 +388,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   trainerChanges.watch();
   folderGuard?.watch(left.signal);
   const reporting = departure.report(left.signal);
-  const { leaving, insistence } = options;
+  const { leaving, secondInterrupt } = options;
   const stop = () => {
     log.write("info", shutdownMessage(leaving, slots.jobIds));
     shutDown(shutdownNotice(leaving), leaving);
@@ -399,8 +399,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     log.write("info", "The worker was asked again, and is exiting now", { event: "stop_forced" });
     over.resolve();
   };
-  insistence.addEventListener("abort", force, { once: true });
-  if (insistence.aborted) force();
+  secondInterrupt.addEventListener("abort", force, { once: true });
+  if (secondInterrupt.aborted) force();
   try {
     await over.promise;
   } finally {
@@ -409,7 +409,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     const reported = Promise.all([watching, reporting]).then(() => departure.end());
     await waits.step("the list of what only this worker has", reported);
     // Stop the jobs before leaving, so that their clients get the verdicts.
-    const stays = leaving.job === "stays" && !insistence.aborted;
+    const stays = leaving.job === "stays" && !secondInterrupt.aborted;
     const jobsLimitMs = STEP_MS + (slots.jobIds.length > 0 ? KILL_AFTER_MS : 0);
     const jobsStopped = jobService.stop(stays ? "leave_job" : "end_job");
     await waits.step("its trainers and transfers to end", jobsStopped, jobsLimitMs);

@@ -50,7 +50,7 @@ export function fakeIo(options: FakeIoOptions = {}): FakeIo {
     rows: options.rows ?? 24,
     leaveStartFolder() {},
     interruption: () => controller.signal,
-    insistence: () => new AbortController().signal,
+    secondInterrupt: () => new AbortController().signal,
   };
   return io;
 }

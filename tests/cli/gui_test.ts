@@ -153,7 +153,7 @@ Deno.test("gui refuses invalid arguments before it starts anything", async () =>
 
 Deno.test("the status line follows a job from its upload to its download", () => {
   const jobId = newJobId();
-  const queueStatus = { position: 2, waiting: 3, obstacles: [], turnAt: undefined };
+  const queueStatus = { position: 2, waiting: 3, waitReasons: [], turnAt: undefined };
   const steps: [SubmissionEvent, string][] = [
     [{ type: "reading", bytes: 0, bytesMax: 4e6 }, "Reading the files: 0 % of 4"],
     [{ type: "waiting", jobId, queueStatus }, `${jobId} is queued: 2nd of 3 in line`],

@@ -252,7 +252,7 @@ export const VIEWS: Readonly<
       position: 1,
       waiting: 1,
       turnAt: undefined,
-      obstacles: [obstacle],
+      waitReasons: [obstacle],
     };
     const turn = { ...queueStatus, turnAt: named(text, isAnything) };
     const cutOff = { ...queueStatus, trouble: text };

@@ -14,7 +14,7 @@ import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
 import { JobCopy } from "../../lib/keeper/job_copy.ts";
 import { TaskIntake } from "../../lib/keeper/task_intake.ts";
 import { TaskStore } from "../../lib/keeper/task_store.ts";
-import { Claims } from "../../lib/os/resource_locks.ts";
+import { ResourceLocks } from "../../lib/os/resource_locks.ts";
 import { begin, names, noise, outcome, write } from "../files/transfer/transfer_scene.ts";
 import { MOVING_SPEC as spec } from "../protocol/job/mandate_scene.ts";
 import { linkedPeers } from "../support/linked_peers.ts";
@@ -35,7 +35,7 @@ async function scene() {
   const intake = new TaskIntake({
     store,
     partsFolder: join(root, "parts"),
-    uploads: new Claims(),
+    uploads: new ResourceLocks(),
     cache,
     mounts,
   });

@@ -14,7 +14,7 @@ import { type MandatedSpec, taskTermsOf } from "../../lib/keeper/task_order.ts";
 import type { Liveness } from "../../lib/mesh/membership/member.ts";
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { RoomMembership } from "../../lib/net/room/room_membership.ts";
-import { Claims } from "../../lib/os/resource_locks.ts";
+import { ResourceLocks } from "../../lib/os/resource_locks.ts";
 import { signMandate } from "../../lib/protocol/job/mandate.ts";
 import type { TaskRecord } from "../../lib/protocol/job/task.ts";
 import { temporaryIdentity } from "../../lib/settings/credentials.ts";
@@ -51,7 +51,7 @@ export function keeperOptions(folder: string): Omit<RoomKeeperOptions, "finished
     folder,
     cache: new FileCache(`${folder}/cache`, 1e6),
     mounts: MountTable.none,
-    uploads: new Claims(),
+    uploads: new ResourceLocks(),
     backend: new MemoryBackend(),
     room: ROOM,
     identity: temporaryIdentity(),

@@ -14,7 +14,7 @@ import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
 import type { JobCopy } from "../../lib/keeper/job_copy.ts";
 import { TaskIntake } from "../../lib/keeper/task_intake.ts";
 import { TaskStore } from "../../lib/keeper/task_store.ts";
-import { Claims } from "../../lib/os/resource_locks.ts";
+import { ResourceLocks } from "../../lib/os/resource_locks.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import { noise, write } from "../files/transfer/transfer_scene.ts";
@@ -22,7 +22,7 @@ import { MOVING_SPEC as spec } from "../protocol/job/mandate_scene.ts";
 import { withFolder } from "../support/condition.ts";
 import { CLIENT, linkedPeers } from "../support/linked_peers.ts";
 
-function intakeIn(folder: string, store: TaskStore, uploads = new Claims()): TaskIntake {
+function intakeIn(folder: string, store: TaskStore, uploads = new ResourceLocks()): TaskIntake {
   return new TaskIntake({
     store,
     partsFolder: join(folder, "parts"),
@@ -34,7 +34,7 @@ function intakeIn(folder: string, store: TaskStore, uploads = new Claims()): Tas
 
 Deno.test("an upload ends if its offer and the closing of its link arrive together", () =>
   withFolder(async (folder) => {
-    const uploads = new Claims();
+    const uploads = new ResourceLocks();
     const intake = intakeIn(folder, new TaskStore(folder, SILENT_LOG), uploads);
     const { job_id } = spec.run.mandate;
     const inputs = { files: [{ path: "video", bytes: 100, sha256: sha256OfBytes(noise(100)) }] };

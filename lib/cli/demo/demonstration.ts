@@ -61,7 +61,7 @@ export async function showDemo(request: DemoRequest, io: Io): Promise<DemoReport
   if (request.file !== undefined) await requirePackage(request.file);
   const interruption = io.interruption();
   // Trap a second Ctrl-C too, so that this process lives to stop its children.
-  io.insistence();
+  io.secondInterrupt();
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-demo-" });
   try {
     return await new Demonstration(request, folder, io).run();

@@ -87,14 +87,14 @@ async function awaitOldWorker(
   io: Io,
 ): Promise<PeerId | undefined> {
   const signal = io.interruption();
-  const obstacle = unsupportedOption(flags) ?? (await isBatch(flags) ? "batches" : undefined);
+  const unsupported = unsupportedOption(flags) ?? (await isBatch(flags) ? "batches" : undefined);
   for (let isFirst = true;; isFirst = false) {
     const { workers } = await listLegacyWorkers(
       room,
       { min_gpu_memory_mb: flags.minGpuMemory },
       signal,
     );
-    const choice = chooseOldWorker(workers, flags.worker, obstacle);
+    const choice = chooseOldWorker(workers, flags.worker, unsupported);
     if (choice !== "busy") return choice === "ordinary" ? undefined : choice.peer_id;
     if (flags.noWait) throw new Failure("no_worker", "No old worker is free. Try again later.");
     if (isFirst) io.err("Waiting for an old worker to become free");

@@ -42,24 +42,24 @@ export function unsupportedOption(flags: ChoiceFlags): string | undefined {
  * Prefers a free current worker, then a free old one, then the current workers' queue.
  *
  * @param workers Largest GPU first.
- * @param obstacle The option that old workers do not support, if any.
+ * @param unsupported The option that old workers do not support, if any.
  * @returns The old worker, `ordinary` for a current one, or `busy` if only a busy old one fits.
  */
 export function chooseOldWorker(
   workers: readonly WorkerView[],
   name: string | undefined,
-  obstacle: string | undefined,
+  unsupported: string | undefined,
 ): WorkerView | "ordinary" | "busy" {
   const isFree = ({ status }: WorkerView) => status === "available";
   const current = name === undefined ? workers.filter((worker) => !isOldWorker(worker)) : [];
   const old = workers.filter(isOldWorker)
     .filter(({ peer_id }) => name === undefined || name === peer_id);
   if (old.length === 0 || current.some(isFree)) return "ordinary";
-  const free = obstacle === undefined ? old.find(isFree) : undefined;
+  const free = unsupported === undefined ? old.find(isFree) : undefined;
   if (free !== undefined || current.length > 0) return free ?? "ordinary";
-  if (obstacle !== undefined) {
+  if (unsupported !== undefined) {
     throw new UsageError(
-      `Old workers do not support ${obstacle}. Use a current worker for this job.`,
+      `Old workers do not support ${unsupported}. Use a current worker for this job.`,
     );
   }
   return "busy";

@@ -126,7 +126,7 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
     ready: (info) => io.out(readyLine({ ...info, logs: folder.logs }, flags)),
     log,
     signal,
-    insistence: io.insistence(),
+    secondInterrupt: io.secondInterrupt(),
     waits,
   });
   await waits.guard(life, signal);

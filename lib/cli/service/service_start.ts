@@ -37,15 +37,15 @@ export async function startService(
     }
   }
   // A full disk or a damaged file must not stop the service.
-  const complain = (error: unknown) =>
+  const warnOfError = (error: unknown) =>
     void warn(`Cannot update the service's status: ${errorMessage(error)}`);
-  let worker = (await readServiceStatus(statusFile).catch(complain))?.worker;
+  let worker = (await readServiceStatus(statusFile).catch(warnOfError))?.worker;
   const reportService = ({ phase, ...change }: StatusChange) => {
     worker = change.worker ?? worker;
     try {
       writeServiceStatus(statusFile, { started_at_ms: performance.timeOrigin, phase, worker });
     } catch (error) {
-      complain(error);
+      warnOfError(error);
     }
   };
   return { command: rest, io: { ...io, reportService } };

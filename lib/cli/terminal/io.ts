@@ -89,7 +89,7 @@ export interface Io extends Writers {
    * clean up then. A third one exits the process. Call it before the second arrives. It also makes
    * closing the console window on Windows count as SIGTERM.
    */
-  insistence(): AbortSignal;
+  secondInterrupt(): AbortSignal;
   /** Switches to full-screen mode. Requires {@linkcode Io.isTerminal}. */
   holdTerminal(listener: TerminalListener): TerminalHold;
   /** Changes the current folder to one that cannot be removed. */
@@ -114,9 +114,9 @@ export function systemIo(): Io {
   const isTerminal = Deno.stdout.isTerminal() && hasSize;
   const noColor = Deno.env.get("NO_COLOR") ?? "";
   let interruption: AbortController | undefined;
-  let insistence: AbortController | undefined;
+  let secondInterrupt: AbortController | undefined;
   let stdin: Promise<string> | undefined;
-  const interrupter = () => interruption ??= listen(() => insistence);
+  const interrupter = () => interruption ??= listen(() => secondInterrupt);
   return {
     out: lineWriter(Deno.stdout),
     err: lineWriter(Deno.stderr),
@@ -139,13 +139,13 @@ export function systemIo(): Io {
       return terminalSize().rows || ROWS_DEFAULT;
     },
     interruption: () => interrupter().signal,
-    insistence() {
+    secondInterrupt() {
       // Registered only here, because closing a client's window must not withdraw its job as Ctrl-C
       // does.
-      for (const signal of insistence === undefined ? PLATFORM.closeSignals : []) {
+      for (const signal of secondInterrupt === undefined ? PLATFORM.closeSignals : []) {
         Deno.addSignalListener(signal, () => interrupter().abort("SIGTERM"));
       }
-      return (insistence ??= new AbortController()).signal;
+      return (secondInterrupt ??= new AbortController()).signal;
     },
     leaveStartFolder,
     holdTerminal: (listener) =>
@@ -175,11 +175,11 @@ function readStdin(): Promise<string> {
   return readTextStream(Deno.stdin.readable, "on standard input", kind);
 }
 
-function listen(insistence: () => AbortController | undefined): AbortController {
+function listen(secondInterrupt: () => AbortController | undefined): AbortController {
   const controller = new AbortController();
   onStopRequest((name) => {
     if (!controller.signal.aborted) return controller.abort(name);
-    const second = insistence();
+    const second = secondInterrupt();
     if (second === undefined || second.signal.aborted) Deno.exit(name === "SIGINT" ? 130 : 143);
     second.abort(name);
   });

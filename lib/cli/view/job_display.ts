@@ -231,9 +231,9 @@ export function plainLines(
 /** Returns whether an event only says that a step went as expected. */
 function isRoutineStep(before: JobProgress, event: SubmissionEvent): boolean {
   if (event.type === "linked") {
-    const endsTrouble = before.isLinking === true ||
+    const endsOutage = before.isLinking === true ||
       (before.lostForMs ?? before.stalled) !== undefined;
-    return !endsTrouble && !isSlowLink(event);
+    return !endsOutage && !isSlowLink(event);
   }
   // The other shards of a video wait while one of them runs.
   if (event.type === "waiting") return (before.shards?.running ?? 0) > 0;

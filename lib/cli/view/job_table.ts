@@ -9,7 +9,7 @@ import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText } from "../../text/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { missingJson } from "./job_report.ts";
-import { obstacleJson, waitingText } from "./queue_text.ts";
+import { waitingText, waitReasonJson } from "./queue_text.ts";
 import { type Column, fitName, tableLines } from "./table.ts";
 
 /** Returns a job's `--json` fields, with the protocol's names and ages in milliseconds. */
@@ -26,7 +26,7 @@ export function jobJson(job: JobRow, now: number): Readonly<Record<string, unkno
     since_ms: ageOf(job, now) ?? null,
     epochs: epochs ?? null,
     expires_at_ms: job.expiresAtMs ?? null,
-    workers: (queueStatus?.obstacles ?? []).map(obstacleJson),
+    workers: (queueStatus?.waitReasons ?? []).map(waitReasonJson),
     ...taskJson(job),
     flag_names: job.flags ?? null,
     flagged_tasks: job.flaggedTasks ?? null,
@@ -114,13 +114,13 @@ function reasonLines(job: JobRow, now: number, noun: "job" | "task"): string[] {
   if (stateLabel(job) !== "waiting" || queueStatus === undefined) return [];
   if (queueStatus.position === undefined && noun === "task") return [];
   // A worker that has just refused the job, as for a full disk, still shows as free in the room.
-  const obstacles = queueStatus.obstacles.filter(({ kind }) =>
+  const waitReasons = queueStatus.waitReasons.filter(({ kind }) =>
     kind !== "free" || trouble === undefined
   );
   const isBlocked = waitsFor !== undefined && queueStatus.position === undefined;
   const reason = isBlocked
     ? `it needs the results of ${waitsFor.join(", ")}`
-    : waitingText({ ...queueStatus, obstacles }, now);
+    : waitingText({ ...queueStatus, waitReasons }, now);
   const attempt = trouble === undefined
     ? ""
     : `; the last attempt to start it failed: ${cleanText(trouble)}`;

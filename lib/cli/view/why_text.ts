@@ -18,7 +18,7 @@ import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { localTime } from "../terminal/local_time.ts";
 import { taskJson } from "./job_table.ts";
-import { obstacleText, placeText, waitingJson, waitingText } from "./queue_text.ts";
+import { placeText, waitingJson, waitingText, waitReasonText } from "./queue_text.ts";
 
 /** Maximum number of tasks with the same reason to list individually. */
 const NAMED_MAX = 4;
@@ -72,7 +72,7 @@ function nextStepLines({ tasks }: JobView, nowMs: number): string[] {
   const needs = (actor: NextStep["actor"]) => tasks.find(({ next }) => next?.actor === actor);
   const { jobId, next, trouble } = needs("offline_workers") ?? needs("keeper") ?? {};
   const text = jobId && next &&
-    nextStepText(jobId, next, nowMs, { hasTrouble: trouble !== undefined });
+    nextStepText(jobId, next, nowMs, { hasFault: trouble !== undefined });
   return text ? [`  ${text}`] : [];
 }
 
@@ -151,7 +151,7 @@ function queueLines(
   { isPresent, queueStatus }: Extract<WhyAnswer, { type: "waiting" }>,
   { tasksAhead, isKept }: { readonly tasksAhead: number; readonly isKept: boolean },
 ): string[] {
-  const { obstacles, position, turnAt } = queueStatus;
+  const { waitReasons, position, turnAt } = queueStatus;
   if (turnAt !== undefined) {
     const awaited = isKept ? "its inputs" : "the computer that submitted it";
     return [`${jobId} can start on ${workerName(turnAt)}, which is waiting for ${awaited}`];
@@ -171,12 +171,12 @@ function queueLines(
         `Run \`sleap-rtc follow ${parentJobId(jobId)}\` on the one that submitted it.`,
     );
   }
-  if (obstacles.length === 0 && isPresent) lines.push("  The room has no workers");
-  for (const obstacle of obstacles) {
-    const first = obstacle.kind === "free" && (position ?? 1) > 1
+  if (waitReasons.length === 0 && isPresent) lines.push("  The room has no workers");
+  for (const waitReason of waitReasons) {
+    const first = waitReason.kind === "free" && (position ?? 1) > 1
       ? ", but jobs ahead in the queue go first"
       : "";
-    lines.push(`  ${obstacleText(obstacle)}${first}`);
+    lines.push(`  ${waitReasonText(waitReason)}${first}`);
   }
   return lines;
 }

@@ -150,7 +150,7 @@ export async function serveRoom(
         },
         log,
         signal,
-        insistence: io.insistence(),
+        secondInterrupt: io.secondInterrupt(),
         waits,
         abandon: ({ kind, message }) => {
           printError(cleanText(message), io);

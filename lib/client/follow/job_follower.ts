@@ -5,7 +5,7 @@ import { type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { isAbandoned } from "../../keeper/core/next_step.ts";
 import { awaitsResend } from "../../keeper/core/eviction_choice.ts";
 import { nextStepText } from "../../keeper/core/next_step_text.ts";
-import { currentTrouble, type Task, taskState } from "../../keeper/core/task_record.ts";
+import { startFault, type Task, taskState } from "../../keeper/core/task_record.ts";
 import { systemClock } from "../../os/clock.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -141,7 +141,7 @@ export class JobFollower implements AsyncDisposable {
     if (task.hasInputs && awaitsResend(task)) this.#reportEviction();
     const isWaiting = taskState(task) === "queued" && task.record.runs.length === 0;
     if (isWaiting) entry.follower.wait();
-    if (!isWaiting || currentTrouble(task) || this.#settings.isFetchOnly) this.#due.add(entry);
+    if (!isWaiting || startFault(task) || this.#settings.isFetchOnly) this.#due.add(entry);
   }
 
   /** The user may have been told that this computer can be switched off. */

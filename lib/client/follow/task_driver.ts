@@ -11,12 +11,12 @@ import { type FinishedRun, followToEnd } from "../../remote/run/following.ts";
 import type { DrivenJob } from "../../remote/run/job_driver.ts";
 import { type JobRecord, JobRecords } from "../../remote/run/job_records.ts";
 import { eligibleWorkers, queueStatusOf, waitingJob } from "../../remote/run/queue_status.ts";
-import { isRejection, type Rejection } from "../../remote/run/run_refusal.ts";
+import { isRunRefusal, type RunRefusal } from "../../remote/run/run_refusal.ts";
 import { ResultFolder } from "../../remote/run/result_folder.ts";
 import type { WorkerClient } from "../../remote/room/worker_client.ts";
 import { mirrorCheckpoints } from "../../keeper/checkpoint_mirror.ts";
 import type { RunSource } from "../../keeper/core/run_sources.ts";
-import { currentTrouble, newestRun, runKey, type Task } from "../../keeper/core/task_record.ts";
+import { newestRun, runKey, startFault, type Task } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { RunRequest } from "../../keeper/run_start.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
@@ -193,12 +193,12 @@ export class TaskDriver {
   }
 
   /** Tells the follower how `work` ends. A task without a record is still the submitter's concern. */
-  async #attempt(work: () => Promise<FinishedRun | Rejection>): Promise<Rejection | undefined> {
+  async #attempt(work: () => Promise<FinishedRun | RunRefusal>): Promise<RunRefusal | undefined> {
     const { keeper } = this.#context;
-    const fail = (error: unknown, isRejection: boolean) => {
+    const fail = (error: unknown, isRefused: boolean) => {
       const last = this.#followed &&
         { key: this.#followed.key, status: this.#followed.state.standing };
-      const failed = { error, isRejection, last, hasModel: this.#hasModel };
+      const failed = { error, isRefused, last, hasModel: this.#hasModel };
       return this.#perform(this.#step({ type: "failed", ...failed }));
     };
     this.#left = new AbortController();
@@ -209,7 +209,7 @@ export class TaskDriver {
       if (end.status === "rejected") {
         if (this.#settings.signal.aborted || !isKnown) throw end.reason;
         await fail(end.reason, false);
-      } else if (!isRejection(end.value)) this.#step({ type: "finished", result: end.value });
+      } else if (!isRunRefusal(end.value)) this.#step({ type: "finished", result: end.value });
       else if (isKnown) await fail(end.value.failure, true);
       else return end.value;
       return undefined;
@@ -218,7 +218,7 @@ export class TaskDriver {
     }
   }
 
-  async #attach({ source, aim }: Effect<"attach">): Promise<FinishedRun | Rejection> {
+  async #attach({ source, aim }: Effect<"attach">): Promise<FinishedRun | RunRefusal> {
     const { keeper } = this.#context;
     const { run, worker } = source;
     const jobId = keeper.store.runId(this.#task.id, run);
@@ -248,7 +248,7 @@ export class TaskDriver {
     source: RunSource,
     job: Omit<DrivenJob, "state">,
     isSalvage: boolean,
-  ): Promise<FinishedRun | Rejection> {
+  ): Promise<FinishedRun | RunRefusal> {
     const { keeper, options: { log } } = this.#context;
     const { id, target } = this.#task;
     const { run, worker } = source;
@@ -369,9 +369,9 @@ export function queueEventOf(task: Task, keeper: LocalKeeper): SubmissionEvent |
   if (number > task.info.runs_max) return undefined;
   const jobId = keeper.store.runId(id, { number });
   const request = waitingJob(keeper.list, jobId);
-  if (request === undefined && (currentTrouble(task) === undefined || number > 1)) return undefined;
+  if (request === undefined && (startFault(task) === undefined || number > 1)) return undefined;
   const status = queueStatusOf(keeper.list, jobId, request?.needs ?? task.info.needs);
-  const trouble = keeper.outage?.message ?? (request ? undefined : currentTrouble(task));
+  const trouble = keeper.outage?.message ?? (request ? undefined : startFault(task));
   return { type: "waiting", jobId, queueStatus: { ...status, ...(trouble && { trouble }) } };
 }
 

@@ -28,7 +28,7 @@ import { ConfigError } from "../../settings/setting.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
 import { demo } from "../../sleap/runner/demo.ts";
 import {
-  halfFault,
+  incompletePairFault,
   type LocalModel,
   modelFault,
   modelOf,
@@ -175,7 +175,7 @@ async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | J
   if (own === undefined) {
     if (shared === undefined) throw await notFound(text, meaning, all, lookup);
     // Earlier releases have published halves.
-    const fault = lookup.allowsHalf ? undefined : halfFault(shared.model.types);
+    const fault = lookup.allowsHalf ? undefined : incompletePairFault(shared.model.types);
     if (fault !== undefined) lookup.tell(`Warning: ${text} is incomplete, because ${fault}.`);
     return shared.id;
   }

@@ -60,12 +60,12 @@ export async function splitJob(
   const trainer = trainerForShards(request, servers, freePlacesOf);
   const gpus = trainer === undefined || omitsEmptyFrames(trainer.version) ? 0 : trainer.freePlaces;
   if (description.shards === undefined && gpus < 2) return undefined;
-  const { framesToPredict, shardCount, shardObstacle, shardParts } = await import(
+  const { framesToPredict, shardCount, shardRequirement, shardParts } = await import(
     "../../planning/video_shards.ts"
   );
   const sharded = { ...request, published: request.original?.published };
   const wanted = description.shards ??
-    (await shardObstacle(sharded) ? 1 : shardCount(await framesToPredict(request), gpus));
+    (await shardRequirement(sharded) ? 1 : shardCount(await framesToPredict(request), gpus));
   // The merge depends on every shard, and on a published model.
   const count = Math.min(wanted, DEPENDENCIES_MAX - (request.after?.length ?? 0));
   return count > 1 ? bindParts(shardParts(spec, count), trainer) : undefined;

@@ -148,7 +148,7 @@ export class JobSubmitter {
           signal.throwIfAborted();
           delivery.reject(input, error);
           if (isEnded) break;
-          if (video !== undefined) this.#logRejection(video, error, parts.context);
+          if (video !== undefined) this.#logRefusal(video, error, parts.context);
           if (error instanceof Failure && FATAL_FOR_BATCH.includes(error.kind)) break;
         }
       }
@@ -287,7 +287,7 @@ export class JobSubmitter {
   }
 
   /** Records a video that could not be submitted, so that `rerun --failed` finds it. */
-  #logRejection(
+  #logRefusal(
     { file, subfolder, place }: BatchVideo,
     error: unknown,
     { store }: JobContext,
@@ -301,11 +301,11 @@ export class JobSubmitter {
       ...(subfolder !== undefined && { subfolder }),
       error: errorMessage(error),
     });
-    this.#writeRejections(store);
+    this.#writeRefusals(store);
   }
 
-  /** A batch without any task leaves no trace, so rejections are written once it has one. */
-  #writeRejections(store: LocalStore): void {
+  /** A batch without any task leaves no trace, so refusals are written once it has one. */
+  #writeRefusals(store: LocalStore): void {
     const header = this.#header;
     if (header) { for (const entry of this.#rejected.splice(0)) store.addTask(header, entry); }
   }
@@ -325,7 +325,7 @@ export class JobSubmitter {
       ...(this.#isWatched && { is_watched: true }),
       ...(description && { description: withAbsolutePaths(description) }),
     };
-    this.#writeRejections(store);
+    this.#writeRefusals(store);
     return header;
   }
 }

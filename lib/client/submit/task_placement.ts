@@ -15,7 +15,7 @@ import {
 import { groupRemarks } from "../../remote/run/message_groups.ts";
 import { eligibleWorkers } from "../../remote/run/queue_status.ts";
 import { refusalOfAll } from "../../remote/run/refusal.ts";
-import type { Rejection } from "../../remote/run/run_refusal.ts";
+import type { RunRefusal } from "../../remote/run/run_refusal.ts";
 import { namesInNeeds, trainerRefusals } from "../../remote/run/trainer_refusal.ts";
 import { preferredFirst } from "../../remote/run/trainer_preference.ts";
 import { chooseWorkers, needsOf, requireQueueFor } from "../../remote/run/worker_choice.ts";
@@ -178,7 +178,7 @@ export async function startOrQueue(
       signal,
       (reach) => holdersFirst(free, eligibilityOptions(reach, copy), previousWorker),
     );
-  const rejections = await offerRun(preferredFirst(ordered, request.preferredTrainer), {
+  const refusals = await offerRun(preferredFirst(ordered, request.preferredTrainer), {
     runId: entry.id,
     spec,
     files: {
@@ -198,12 +198,12 @@ export async function startOrQueue(
     },
     ...(follow && { follow }),
   });
-  if (rejections === undefined) return;
+  if (refusals === undefined) return;
   // A task with a published model always goes through its keeper, even if a worker is free.
   if (request.mayWait !== true && request.after === undefined) {
-    throw refusalOfAll([...rejections.values()].map(({ failure }) => failure));
+    throw refusalOfAll([...refusals.values()].map(({ failure }) => failure));
   }
-  await requireEligible(copy, keeper, signal, rejections);
+  await requireEligible(copy, keeper, signal, refusals);
   add();
 }
 
@@ -216,14 +216,14 @@ export async function requireEligible(
   copy: JobCopy,
   keeper: LocalKeeper,
   signal: AbortSignal,
-  rejections: ReadonlyMap<WorkerView, Rejection> = new Map(),
+  refusals: ReadonlyMap<WorkerView, RunRefusal> = new Map(),
 ): Promise<void> {
   const { spec } = copy.info;
   const { workers } = await keeper.look();
   requireQueueFor(workers, spec.gpus);
   const { needs } = taskTermsOf(spec, systemClock.wallMs());
   const eligibility = eligibilityOfCopy(copy, needs, { sessions: keeper.sessions, signal });
-  for (const [worker, { failure, mayPass }] of rejections) {
+  for (const [worker, { failure, mayPass }] of refusals) {
     if (!mayPass) eligibility.refused(worker, failure);
   }
   await eligibility.needs(workers);

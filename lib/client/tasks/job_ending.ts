@@ -6,7 +6,7 @@ import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { JobState } from "../../remote/core/job_state.ts";
 import { driveJob } from "../../remote/run/job_driver.ts";
 import { eligibleWorkers } from "../../remote/run/queue_status.ts";
-import { rejectionBy } from "../../remote/run/run_refusal.ts";
+import { runRefusalBy } from "../../remote/run/run_refusal.ts";
 import { withdrawJob } from "../../remote/run/withdrawal.ts";
 import { areResultsMissing } from "../../keeper/core/next_step.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
@@ -261,7 +261,7 @@ async function endRun(
     if (end.type !== "rejected") {
       return { worker, ending: { type: "done", isStoppedEarly: state.outcome.isStoppedEarly } };
     }
-    const { failure } = rejectionBy(worker, end.cause);
+    const { failure } = runRefusalBy(worker, end.cause);
     throw new Failure(failure.kind, `${workerName(worker)}: ${failure.message}`, {
       cause: failure,
     });

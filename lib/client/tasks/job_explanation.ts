@@ -107,7 +107,7 @@ export function whyAnswer(list: WorkerList, jobId: JobId, job: TaskView): WhyAns
     return { type, worker: holder.peer_id };
   }
   if (standing === "running" || standing === "reserved") return { type: standing, worker };
-  const unqueued = { position: undefined, waiting: 0, turnAt: undefined, obstacles: [] };
+  const unqueued = { position: undefined, waiting: 0, turnAt: undefined, waitReasons: [] };
   return { type: "waiting", isPresent: standing !== "away", queueStatus: queueStatus ?? unqueued };
 }
 

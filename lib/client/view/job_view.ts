@@ -9,7 +9,6 @@ import type { NextStep } from "../../keeper/core/next_step.ts";
 import { workersWith } from "../../keeper/core/run_copies.ts";
 import { resultExpiryMs } from "../../keeper/core/task_expiry.ts";
 import {
-  currentTrouble,
   failureReason,
   fetchedRun,
   isClosedTask,
@@ -17,6 +16,7 @@ import {
   isLostTask,
   keepersOf,
   newestRun,
+  startFault,
   type Task,
   taskState,
   validResults,
@@ -145,7 +145,7 @@ function taskView(
   const next = sources.nextStep(task);
   const { state, detail } = currentState(task, recorded, next, { runId, seen }, room);
   const isQueued = state === "queued";
-  const trouble = isQueued ? currentTrouble(task) : undefined;
+  const trouble = isQueued ? startFault(task) : undefined;
   const setback = isOver ? undefined : setbackOf(task, room);
   const live = !isOver && seen?.state === state && seen.detail === detail ? seen : undefined;
   const waitsFor = "waitsFor" in next ? next.waitsFor : [];

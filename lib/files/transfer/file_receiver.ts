@@ -46,7 +46,7 @@ export interface ReceiveOptions extends FileDestinationOptions {
   /** Takes over each incomplete file at the end of the transfer. By default they are released. */
   readonly unfinished?: (part: PartFile) => void;
   /** Called for a problem that does not end the transfer. */
-  readonly onWarning?: (complaint: string) => void;
+  readonly onWarning?: (warning: string) => void;
   /** Whether only {@linkcode FileReceiver.confirmAfter} tells the sender that the files arrived. */
   readonly confirmsLater?: boolean;
   /** The interval between stall checks. */

@@ -18,13 +18,13 @@ const HOLDINGS = {
 /**
  * Describes the step, unless a run or a download shows its own progress, or the task has ended.
  *
- * @param hasTrouble Whether the reader has just been told why the last attempt to start it failed.
+ * @param hasFault Whether the reader has just been told why the last attempt to start it failed.
  */
 export function nextStepText(
   id: JobId,
   step: NextStep,
   wallMs: number,
-  { hasTrouble = false } = {},
+  { hasFault = false } = {},
 ): string | undefined {
   switch (step.actor) {
     case "nobody":
@@ -33,7 +33,7 @@ export function nextStepText(
       return undefined;
     case "keeper":
     case "submitter":
-      return startText(id, step, hasTrouble) + limitText(step, wallMs);
+      return startText(id, step, hasFault) + limitText(step, wallMs);
     case "offline_workers":
       return offlineText(step.have, step.workers) + limitText(step, wallMs);
     default:
@@ -53,7 +53,7 @@ export function offlineText(have: keyof typeof HOLDINGS, workers: readonly PeerI
 function startText(
   id: JobId,
   step: Extract<NextStep, { actor: "keeper" | "submitter" }>,
-  hasTrouble: boolean,
+  hasFault: boolean,
 ): string {
   if (step.waitsFor.length > 0) {
     const awaited = step.waitsFor.length > NAMED_MAX
@@ -62,7 +62,7 @@ function startText(
     return `It starts when an online worker has the results of ${awaited}.`;
   }
   if (step.actor === "keeper") {
-    const condition = hasTrouble ? "that problem is solved and " : "";
+    const condition = hasFault ? "that problem is solved and " : "";
     return `${workerName(step.worker)} starts it when ${condition}a suitable GPU is free.`;
   }
   return `No worker has its inputs, so it needs \`sleap-rtc follow ${parentJobId(id)}\` ` +

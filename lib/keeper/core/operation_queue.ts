@@ -37,7 +37,7 @@ export type OperationEffect =
 const RETRY_MS = SECOND_MS;
 const RETRY_MS_MAX = 60 * SECOND_MS;
 /**
- * The longest backoff after a temporary obstacle. Higher: a job resumes later when its share is
+ * The longest backoff after a temporary fault. Higher: a job resumes later when its share is
  * back.
  */
 const POSTPONED_MS_MAX = 8 * SECOND_MS;

@@ -9,7 +9,7 @@ import { parentJobId, type TaskRecord } from "../../protocol/job/task.ts";
 import { expectedTasks, submittedTasks } from "./job_summary.ts";
 import { nextStep, type RoomFacts } from "./next_step.ts";
 import { lastEventMs } from "./task_expiry.ts";
-import { currentTrouble, isFinished, type Task, taskState } from "./task_record.ts";
+import { isFinished, startFault, type Task, taskState } from "./task_record.ts";
 import type { Dependencies } from "./task_results.ts";
 
 /** Lower: a holiday ends jobs. Higher: the results of their finished tasks expire first. */
@@ -20,7 +20,7 @@ export const STALL_DAYS = 60;
  */
 const CHECKS_MIN = 24;
 /** Leaves room for the rest of the reason, which a record limits to 1,000 characters. */
-const TROUBLE_LENGTH_MAX = 900;
+const FAULT_LENGTH_MAX = 900;
 
 /** A fact to add to a task's record. */
 export interface StallChange {
@@ -44,7 +44,7 @@ export function deadlineMs({ info }: Task, dependencies: Dependencies, activeAtM
 
 /** Returns why a task fails at its deadline. */
 export function stallReason(task: Task): string {
-  const cause = currentTrouble(task)?.slice(0, TROUBLE_LENGTH_MAX) ??
+  const cause = startFault(task)?.slice(0, FAULT_LENGTH_MAX) ??
     "no suitable worker was free, or the computer with its files was offline";
   return `It could not start for ${STALL_DAYS} days: ${cause}`;
 }

@@ -231,7 +231,7 @@ export function failureReason({ record }: Task): string {
 }
 
 /** Returns what delays the task's next run, if that may still apply. */
-export function currentTrouble(task: Task): string | undefined {
+export function startFault(task: Task): string | undefined {
   const { trouble } = task.record;
   if (trouble === undefined || trouble.at_ms < (newestRun(task.record)?.at_ms ?? 0)) {
     return undefined;

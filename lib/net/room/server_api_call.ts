@@ -103,9 +103,9 @@ async function send(
     };
   } catch (cause) {
     if (cause instanceof Failure) throw cause;
-    const trouble = await explainConnectionError(cause, { server, authority }, limit);
-    if (trouble !== undefined) {
-      const { reason, next } = trouble;
+    const fault = await explainConnectionError(cause, { server, authority }, limit);
+    if (fault !== undefined) {
+      const { reason, next } = fault;
       const message = `Cannot connect to the signaling server at ${server}: ${reason}; ${next}`;
       throw new Failure("server_unreachable", message);
     }

@@ -198,7 +198,7 @@ export class SignalClient {
       const closed = { reason, next: NEXT_STEP };
       if (wasOpen || this.#stopped) return end(closed);
       void explainConnectionError(failure?.error, at, this.#leaving.signal)
-        .then((trouble) => end(trouble ?? closed));
+        .then((fault) => end(fault ?? closed));
     };
     // A failed socket also closes, and is handled there.
     socket.onerror = (event) => {

@@ -31,7 +31,7 @@ import { JobState } from "../core/job_state.ts";
 import { driveJob } from "./job_driver.ts";
 import { eligibleWorkers } from "./queue_status.ts";
 import { refusalFailure, refusalOfAll, RefusedByWorkers } from "./refusal.ts";
-import { isTemporaryRefusal, type Rejection } from "./run_refusal.ts";
+import { isTemporaryRefusal, type RunRefusal } from "./run_refusal.ts";
 import type { WorkerSessionParts } from "./worker_session.ts";
 
 /** Bytes reserved in a message for fields other than the job's specification and inputs. */
@@ -118,13 +118,13 @@ export async function refusalBy(
 /**
  * Distinguishes a worker that is briefly unavailable from one that will never answer a queued job.
  */
-export class RejectedTurns {
+export class RefusedTurns {
   readonly #silent = new Map<PeerId, { readonly since: Instant; readonly turns: number }>();
 
   /**
    * Records that `worker` did not take the job at its turn. Returns whether to abandon the worker.
    */
-  isLasting(worker: PeerId, { failure, mayPass }: Rejection, now: Instant): boolean {
+  isLasting(worker: PeerId, { failure, mayPass }: RunRefusal, now: Instant): boolean {
     if (failure instanceof RefusedByWorkers || !mayPass) {
       this.#silent.delete(worker);
       return !mayPass;

@@ -13,7 +13,7 @@ import { downloadedResults, driveJob, type DrivenJob } from "./job_driver.ts";
 import type { JobRecord, JobRecords } from "./job_records.ts";
 import { saveProvenance } from "./provenance.ts";
 import { RecordWriter } from "./record_writer.ts";
-import { type Rejection, rejectionBy } from "./run_refusal.ts";
+import { type RunRefusal, runRefusalBy } from "./run_refusal.ts";
 import type { SavedResults } from "./result_folder.ts";
 
 /** A successful run and its saved results. */
@@ -38,7 +38,7 @@ export interface FollowedJob extends DrivenJob {
 }
 
 /**
- * Follows a job on `worker` until its results are downloaded. Returns a rejection if the worker did
+ * Follows a job on `worker` until its results are downloaded. Returns a refusal if the worker did
  * not take the job, so that another may be tried.
  *
  * @throws {Failure} If the job fails or is cancelled, or the worker is unreachable for too long.
@@ -47,7 +47,7 @@ export interface FollowedJob extends DrivenJob {
 export async function followToEnd(
   worker: PeerId,
   job: FollowedJob,
-): Promise<FinishedRun | Rejection> {
+): Promise<FinishedRun | RunRefusal> {
   const { jobId, log, options, record, records, state, ranOn = worker } = job;
   const recordWriter = new RecordWriter(records, state, { record, log });
   let isOurs = false;
@@ -87,7 +87,7 @@ export async function followToEnd(
         await job.received?.({ home, results });
       },
     });
-    if (end.type === "rejected") return rejectionBy(worker, end.cause);
+    if (end.type === "rejected") return runRefusalBy(worker, end.cause);
     return { jobId, worker, ...downloadedResults(end).home, ...state.outcome };
   } finally {
     if (isOurs) recordWriter.close();

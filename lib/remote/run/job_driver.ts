@@ -17,7 +17,7 @@ import type { ClientJobInput } from "../core/client_input.ts";
 import { ClientJob } from "../core/client_job.ts";
 import type { JobOperation } from "../core/job_operation.ts";
 import type { JobState } from "../core/job_state.ts";
-import { rejectionBy } from "./run_refusal.ts";
+import { runRefusalBy } from "./run_refusal.ts";
 import type { ResultFolder, SavedResults } from "./result_folder.ts";
 import { type SentInputs, WorkerSession, type WorkerSessionParts } from "./worker_session.ts";
 
@@ -74,7 +74,7 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
     case "failed":
       throw end.reason;
     case "unsure":
-      throw unconfirmedStartFailure(job.jobId, rejectionBy(worker, end.cause).failure);
+      throw unconfirmedStartFailure(job.jobId, runRefusalBy(worker, end.cause).failure);
     case "done":
       return { type: "done", brought: driver.brought };
     case "suitable":

@@ -16,7 +16,7 @@ import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
 const SERVING: readonly WorkerStatus[] = ["available", "reserved", "busy", "maintenance"];
 
 /** Why one worker is not running a queued job. */
-export interface Obstacle {
+export interface WaitReason {
   readonly worker: PeerId;
   /** The worker's display name. */
   readonly name: string;
@@ -45,7 +45,7 @@ export interface QueueStatus {
   readonly rank?: string;
   /** The worker that is reserved for it, once its turn has come. */
   readonly turnAt: PeerId | undefined;
-  readonly obstacles: readonly Obstacle[];
+  readonly waitReasons: readonly WaitReason[];
   /** Set if the worker that answered is cut off from most of the room. */
   readonly isCutOff?: true;
   /** Why no worker holds its place at the moment. If set, the other fields are stale. */
@@ -66,8 +66,8 @@ export function queueStatusOf(list: WorkerList, jobId: JobId, needs: Needs): Que
     ...(list.stale && { isCutOff: true }),
     ...rankOf(present[index]),
     turnAt: holderOf(list, jobId)?.peer_id,
-    obstacles: list.workers.flatMap((worker) =>
-      obstacleOf(worker, { jobId, needs, ahead }, list).map((found) => ({
+    waitReasons: list.workers.flatMap((worker) =>
+      waitReasonsOf(worker, { jobId, needs, ahead }, list).map((found) => ({
         ...found,
         name: nameOf(found.worker),
       }))
@@ -134,14 +134,14 @@ function rankOf(request: Waiting | undefined): Pick<QueueStatus, "rank"> {
   return request.needs.priority === "high" ? { rank: "no high-priority hours left" } : {};
 }
 
-function obstacleOf(
+function waitReasonsOf(
   worker: WorkerView,
   { jobId, needs, ahead }: { jobId: JobId; needs: Needs; ahead: readonly Waiting[] },
   list: WorkerList,
-): readonly Omit<Obstacle, "name">[] {
+): readonly Omit<WaitReason, "name">[] {
   const slot = awaitedSlotOf(worker, needs);
   const { alive, current_job: job, peer_id, status } = slot;
-  const is = (kind: Obstacle["kind"], reason: string) => [{ worker: peer_id, kind, reason }];
+  const is = (kind: WaitReason["kind"], reason: string) => [{ worker: peer_id, kind, reason }];
   if (jobsOf(worker).some(({ job_id }) => job_id === jobId)) return [];
   if (!alive) return is("away", "is not responding");
   const unfit = unfitReason(worker, needs);
@@ -153,7 +153,10 @@ function obstacleOf(
   const hold = request && holdAgainst(worker, ownerOf(request));
   if (hold !== undefined) {
     const freeAtMs = Math.max(hold.untilMs, freeAtMsOf(slot) ?? 0);
-    return is("busy", `is held by ${hold.person}`).map((obstacle) => ({ ...obstacle, freeAtMs }));
+    return is("busy", `is held by ${hold.person}`).map((waitReason) => ({
+      ...waitReason,
+      freeAtMs,
+    }));
   }
   const of = job === null ? "another job" : `${job.job_id} from ${shownOwner(ownerName(job))}`;
   switch (status) {
@@ -170,9 +173,9 @@ function obstacleOf(
     case "reserved":
       return is("busy", `is reserved for ${of}`);
     case "busy":
-      return is("busy", `is running ${of}`).map((obstacle) => {
+      return is("busy", `is running ${of}`).map((waitReason) => {
         const freeAtMs = freeAtMsOf(slot);
-        return freeAtMs === undefined ? obstacle : { ...obstacle, freeAtMs };
+        return freeAtMs === undefined ? waitReason : { ...waitReason, freeAtMs };
       });
     case "draining":
       return is("unfit", "is not accepting jobs");

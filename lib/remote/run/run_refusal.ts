@@ -6,13 +6,13 @@ import type { JobRefusedAnswer } from "../core/job_requests.ts";
 import { refusalFailure } from "./refusal.ts";
 
 /** Why a worker did not take a job. */
-export interface Rejection {
+export interface RunRefusal {
   readonly failure: Failure;
   /** Whether the cause may be temporary: the worker is busy, closed or unreachable. */
   readonly mayPass: boolean;
 }
 
-export function isRejection(result: object): result is Rejection {
+export function isRunRefusal(result: object): result is RunRefusal {
   return "mayPass" in result;
 }
 
@@ -21,8 +21,8 @@ export function isTemporaryRefusal({ code }: JobRefusedAnswer): boolean {
   return code === "busy" || code === "closed";
 }
 
-/** Returns the rejection for a refusal or a connection failure. */
-export function rejectionBy(worker: PeerId, cause: JobRefusedAnswer | Failure): Rejection {
+/** Describes a worker's refusal, or a failure to connect to it. */
+export function runRefusalBy(worker: PeerId, cause: JobRefusedAnswer | Failure): RunRefusal {
   if (cause instanceof Failure) return { failure: cause, mayPass: true };
   return { failure: refusalFailure(worker, cause), mayPass: isTemporaryRefusal(cause) };
 }

@@ -9,7 +9,7 @@ import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sle
 import type { Tracking } from "./sleap_nn_job.ts";
 import { orderArgs } from "./stage_order.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
-import { obstacleTo, trackingOptionArgs } from "./tracking_option.ts";
+import { flagPreventing, trackingOptionArgs } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** The file in which a shard records the frames that it has read. */
@@ -59,7 +59,7 @@ export function shardStage(
       warnings: WARNINGS_NAME,
       keeps_empty_frames: no_empty_frames !== true,
       can_spool: spec.isSpooled,
-      allows_blocks: obstacleTo("blocks", args) === undefined,
+      allows_blocks: flagPreventing("blocks", args) === undefined,
       tracking: tracking === true ? trackingOptionArgs(options) : null,
     });
     const retry = predictionRetry(spec, output);

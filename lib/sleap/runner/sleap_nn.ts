@@ -53,7 +53,7 @@ import {
 } from "./sleap_nn_version.ts";
 import { orderArgs } from "./stage_order.ts";
 import { FRAME_NOTE, PREDICTION_TITLE, trainingTitle } from "./stage_title.ts";
-import { obstacleTo } from "./tracking_option.ts";
+import { flagPreventing } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 const PROGRAM = {
@@ -449,9 +449,9 @@ function predictionProgram(
     tracksInParallel(executables);
   const isFiltered = needsOwnFilters(job, versionOf(executables));
   const entry = isSpooled
-    ? orderArgs("tracking_entry", { allows_blocks: obstacleTo("blocks", args) === undefined })
+    ? orderArgs("tracking_entry", { allows_blocks: flagPreventing("blocks", args) === undefined })
     : programArgs(isFiltered ? "prediction_filters" : "prediction_entry");
-  const reuse = { role: "model", obstacle: obstacleTo("kept_model", args) } as const;
+  const reuse = { role: "model", obstacle: flagPreventing("kept_model", args) } as const;
   return {
     command: commandOf(executables, [...args, ...frames], entry),
     ...job.models.length > 0 && { reuse },

@@ -307,7 +307,7 @@ function allowing(paths: readonly FastPath[], names: string): [string, readonly 
 }
 
 /** Returns the first flag among sleap-nn's arguments that is not declared to allow `path`. */
-export function obstacleTo(path: FastPath, args: readonly string[]): string | undefined {
+export function flagPreventing(path: FastPath, args: readonly string[]): string | undefined {
   return args.find((arg, at) => {
     if (!arg.startsWith("--")) return false;
     const name = arg.slice(2);

@@ -16,7 +16,7 @@ export interface GpuProcesses {
 }
 
 /** Why no job can be given the whole GPU; undefined if one can. */
-export function modeObstacle({ compute, isMig }: GpuModes): string | undefined {
+export function modeFault({ compute, isMig }: GpuModes): string | undefined {
   if (isMig) {
     return "MIG is enabled; start one worker per slice, with CUDA_VISIBLE_DEVICES=MIG-UUID and " +
       "--gpu-memory SIZE";

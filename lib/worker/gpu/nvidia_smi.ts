@@ -12,7 +12,7 @@ import {
   NEEDS_RESET,
   UNDETECTED,
 } from "./gpu.ts";
-import { describeSharing, type GpuModes, modeObstacle } from "./gpu_mode.ts";
+import { describeSharing, type GpuModes, modeFault } from "./gpu_mode.ts";
 
 /** The name comes last, because it is the only field that may contain a comma. */
 const GPU_FIELDS =
@@ -113,7 +113,7 @@ export class NvidiaSmi implements GpuSource {
         .find(([first]) => first === uuid) ?? [];
       if (fields.includes(RESET_VALUE)) return { state: "failed", index, uuid, ...NEEDS_RESET };
       const modes = parseModes(fields);
-      const reason = modeObstacle(modes);
+      const reason = modeFault(modes);
       if (reason !== undefined) return { state: "failed", index, uuid, reason };
       if (gpu.state === "failed") return gpu;
       const compute = processes && (processes.get(gpu.uuid) ?? []);

@@ -14,7 +14,7 @@ import {
   UNDETECTED,
 } from "./gpu.ts";
 import type { GpuFault } from "./gpu_outage.ts";
-import { describeSharing, type GpuModes, type GpuProcesses, modeObstacle } from "./gpu_mode.ts";
+import { describeSharing, type GpuModes, type GpuProcesses, modeFault } from "./gpu_mode.ts";
 import { loadNvml, NvmlError, type NvmlLibrary } from "./nvml_library.ts";
 
 /** The `nvmlReturn_t` codes that are handled specially. */
@@ -173,7 +173,7 @@ class Nvml implements GpuSource {
     );
     // Before the memory, which a MIG GPU reports only to administrators.
     const modes = await this.#modes(gpu);
-    const reason = modeObstacle(modes);
+    const reason = modeFault(modes);
     if (reason !== undefined) return { state: "failed", index: index[0] ?? 0, uuid, reason };
     const memory = new BigUint64Array(3);
     await this.#library.ask(

@@ -56,8 +56,8 @@ export async function createTrainerEnvironment(
   const target = targetArguments(folder, plan, source);
   const run = await uv.run(["pip", "install", ...target, "--requirements", resolution.output]);
   if (!isDone(run)) {
-    const advice = UNTRUSTED.test(run.complaint) ? ADD_CERTIFICATE : CHECK_NETWORK;
-    throw new UsageError(`Cannot install sleap-nn: ${run.complaint}. ${advice}`);
+    const advice = UNTRUSTED.test(run.lastError) ? ADD_CERTIFICATE : CHECK_NETWORK;
+    throw new UsageError(`Cannot install sleap-nn: ${run.lastError}. ${advice}`);
   }
   const build = installedBuild(plan.system, await torchVersionFile(folder));
   if (build === plan.build || plan.build === "cpu") return build;
@@ -89,7 +89,7 @@ async function createPython(folder: string, { uv, report }: EnvironmentOptions):
   );
   if (isDone(await uv.run([...venv, OTHER_PYTHONS, "--no-python-downloads"]))) return;
   throw new UsageError(
-    `Cannot get Python ${TESTED_PYTHON}: ${preferred.complaint}. Put Python 3.11, 3.12 or 3.13 on PATH, ` +
+    `Cannot get Python ${TESTED_PYTHON}: ${preferred.lastError}. Put Python 3.11, 3.12 or 3.13 on PATH, ` +
       "or name a mirror with UV_PYTHON_INSTALL_MIRROR.",
   );
 }
@@ -99,17 +99,17 @@ async function chooseSource(
   folder: string,
   { uv, plan, report }: EnvironmentOptions,
 ): Promise<{ readonly source: TorchSource; readonly resolution: PackageResolution }> {
-  const complaints: string[] = [];
+  const lastErrors: string[] = [];
   for (const source of plan.sources) {
     const requirements = [`sleap-nn[torch]==${plan.version}`, source.requirement];
     const resolution = await prepareResolution(folder, requirements);
     const run = await uv.run(resolveArguments(resolution, targetArguments(folder, plan, source)));
     if (!isDone(run)) {
-      complaints.push(run.complaint);
+      lastErrors.push(run.lastError);
       continue;
     }
-    if (complaints.length > 0) {
-      report(`Cannot use PyTorch's own index: ${complaints[0]}`);
+    if (lastErrors.length > 0) {
+      report(`Cannot use PyTorch's own index: ${lastErrors[0]}`);
       report(
         plan.build === "cpu"
           ? "Using this machine's index instead. Its build also runs on the CPU, but may need " +
@@ -122,12 +122,12 @@ async function chooseSource(
   const mirror = plan.sources.length > 1
     ? ` For a mirror of PyTorch's ${plan.build} index, use UV_INDEX.`
     : "";
-  const advice = UNTRUSTED.test(complaints.join())
+  const advice = UNTRUSTED.test(lastErrors.join())
     ? ADD_CERTIFICATE
     : `Check the version. ${CHECK_NETWORK}${mirror}`;
   throw new UsageError(
     `Cannot find sleap-nn ${plan.version} with PyTorch's ${plan.build} build: ${
-      [...new Set(complaints)].join("; ")
+      [...new Set(lastErrors)].join("; ")
     }. ${advice}`,
   );
 }
@@ -140,10 +140,10 @@ function targetArguments(folder: string, plan: TrainerPlan, source: TorchSource)
 }
 
 /** @throws {Failure} If uv failed because a disk is full, which no other attempt would cure. */
-function isDone({ isOk, output, complaint }: UvRun): boolean {
+function isDone({ isOk, output, lastError }: UvRun): boolean {
   const shortage = shortageIn(output.replaceAll(/[\s│]+/g, " "));
   if (isOk || shortage === undefined) return isOk;
-  throw new Failure("no_place", `The disk ${diskState(shortage)}: ${complaint}. ${MAKE_ROOM}`);
+  throw new Failure("no_place", `The disk ${diskState(shortage)}: ${lastError}. ${MAKE_ROOM}`);
 }
 
 async function torchVersionFile(folder: string): Promise<string> {

@@ -131,7 +131,7 @@ async function selfTestFault(
   if (result.state === "works" && result.notice !== undefined) {
     report(patchWarning(`sleap-nn ${version}`, result.notice));
   }
-  const fault = result.state === "works" ? result.complaint : result.reason;
+  const fault = result.state === "works" ? result.lastError : result.reason;
   if (testGpu !== undefined && isOutOfGpuMemory(fault ?? "")) {
     report(
       "The GPU has too little free memory, so the test uses the CPU. A worker tests the GPU later.",

@@ -17,7 +17,7 @@ import { downloadUv, UV_WHEELS } from "./uv_download.ts";
 const RUN_MS = 6 * HOUR_MS;
 /** Lines of output that are kept. `uv pip install --help` has about 300. */
 const LINES_MAX = 1_000;
-const COMPLAINT_LENGTH_MAX = 600;
+const ERROR_LENGTH_MAX = 600;
 const PROGRESS = /^(Using CPython|Download(ing|ed)|Prepared|Installed) /;
 /** Variables that would override the chosen build or Python. */
 const OVERRIDING = ["UV_TORCH_BACKEND", "UV_PYTHON", "UV_SYSTEM_PYTHON"];
@@ -39,7 +39,7 @@ export interface UvRun {
   readonly isOk: boolean;
   readonly output: string;
   /** Its error message, on one line. */
-  readonly complaint: string;
+  readonly lastError: string;
 }
 
 export class Uv {
@@ -124,7 +124,7 @@ export class Uv {
       kill();
       await reading;
       signal.throwIfAborted();
-      return { isOk: code === 0, output: lines.join("\n"), complaint: complaintOf(lines, code) };
+      return { isOk: code === 0, output: lines.join("\n"), lastError: lastErrorOf(lines, code) };
     } finally {
       clearTimeout(timer);
       signal.removeEventListener("abort", kill);
@@ -139,9 +139,9 @@ export class Uv {
 }
 
 /** Joins uv's error and its causes, without the warnings before them. */
-function complaintOf(lines: readonly string[], code: number): string {
+function lastErrorOf(lines: readonly string[], code: number): string {
   const start = lines.findIndex((line) => /^(error:|×)/.test(line));
   const text = lines.slice(start).join(" ").replaceAll(/^error:|[×│├╰─▶]/g, "")
     .replaceAll(/\s+/g, " ").trim().replace(/\.$/, "");
-  return text.slice(0, COMPLAINT_LENGTH_MAX) || `uv exited with code ${code}`;
+  return text.slice(0, ERROR_LENGTH_MAX) || `uv exited with code ${code}`;
 }

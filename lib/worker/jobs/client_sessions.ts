@@ -15,7 +15,7 @@ import { FileSender } from "../../files/transfer/file_sender.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
-import { Claims } from "../../os/resource_locks.ts";
+import { ResourceLocks } from "../../os/resource_locks.ts";
 import { within } from "../../os/deadline.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
@@ -70,7 +70,7 @@ export class ClientSessions {
    * Locks on job folders (by job ID) and partial files (by digest). Jobs that share neither can
    * upload concurrently.
    */
-  readonly claims = new Claims();
+  readonly locks = new ResourceLocks();
   readonly #options: ClientSessionsOptions;
   readonly #sessions = new Map<LinkId, ClientSession>();
   /** Each client's newest session. */
@@ -167,13 +167,13 @@ export class ClientSessions {
       reserveBytes: SPARE_BYTES,
       admit: (bytes) => this.#options.makeRoom(bytes + SPARE_BYTES),
       relieveQuota: this.#options.relieveQuota,
-      onWarning: (complaint) => log.write("warning", complaint, { job_id: jobId }),
+      onWarning: (warning) => log.write("warning", warning, { job_id: jobId }),
       ready,
-      turn: this.claims.released(names),
+      turn: this.locks.released(names),
     });
     session.inputs = { jobId, receiver };
     // Hold the claim until they are cached, so that the next job need not upload them again.
-    this.claims.claim(names, receiver.kept);
+    this.locks.hold(names, receiver.kept);
     tasks.begin("Inputs cannot be cached", jobId, () => receiver.kept);
     await receiver.done;
   }

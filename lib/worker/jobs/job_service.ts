@@ -18,7 +18,7 @@ import type { ClockCheck, KeptTasks } from "../../keeper/retention_pass.ts";
 import type { StoredInputs } from "../../keeper/stored_inputs.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { BackgroundTasks } from "../../os/background_tasks.ts";
-import type { Claims } from "../../os/resource_locks.ts";
+import type { ResourceLocks } from "../../os/resource_locks.ts";
 import { SPARE_BYTES } from "../../os/disk_space.ts";
 import { pause } from "../../os/pause.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
@@ -34,7 +34,7 @@ import type { JobInquiry, PendingRequest } from "../core/jobs/pending_request.ts
 import { failed } from "../core/jobs/verdict.ts";
 import { WorkerJobs } from "../core/jobs/worker_jobs.ts";
 import type { Refused } from "../core/slot/refusal.ts";
-import type { SlotObstacle, Verdict } from "../core/slot/slot_input.ts";
+import type { RefusalSource, Verdict } from "../core/slot/slot_input.ts";
 import type { Gpu } from "../gpu/gpu.ts";
 import type { GpuOutage } from "../gpu/gpu_outage.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
@@ -207,7 +207,7 @@ export class JobService {
     for (const job of unreadable) await this.#leftovers.watchUnreadable(job);
     for (const folder of await this.#archive.all()) await this.#leftovers.takeUp(folder);
     this.#push({ type: "started", left });
-    await this.#sessions.claims.released();
+    await this.#sessions.locks.released();
     this.#cleaning = this.#cleaner.watch(this.#ended.signal);
   }
 
@@ -217,8 +217,8 @@ export class JobService {
   }
 
   /** The claims on the files that are being uploaded, by their digests. */
-  get uploads(): Claims {
-    return this.#sessions.claims;
+  get uploads(): ResourceLocks {
+    return this.#sessions.locks;
   }
 
   /** The PIDs of this worker's jobs. */
@@ -311,12 +311,12 @@ export class JobService {
    * Blocks new jobs, or unblocks them if `reason` is undefined. Running jobs continue.
    *
    * @param reason The message for clients that are refused meanwhile.
-   * @param by The obstacle. A slot accepts jobs again once all its obstacles are cleared.
+   * @param by The refusal's source. A slot accepts jobs again once all its refusals are cleared.
    * @param slots The slots that it applies to. Default: all.
    */
   maintain(
     reason: string | undefined,
-    by: SlotObstacle = "maintenance",
+    by: RefusalSource = "maintenance",
     slots?: readonly number[],
   ): void {
     this.#push(
@@ -342,7 +342,7 @@ export class JobService {
     this.#store.endReplays();
     await this.#tasks.done();
     await this.#cleaning;
-    await this.#sessions.claims.released();
+    await this.#sessions.locks.released();
   }
 
   #push(input: JobInput): void {

@@ -79,7 +79,7 @@ export class JobStore {
   perform(effect: FileEffect): void {
     switch (effect.type) {
       case "prepare":
-        return this.#held.prepare(effect, this.#parts.sessions.claims.released([effect.jobId]));
+        return this.#held.prepare(effect, this.#parts.sessions.locks.released([effect.jobId]));
       case "take_up":
         return this.#held.takeUp(effect.jobId);
       case "receive":
@@ -216,8 +216,8 @@ export class JobStore {
     const { sessions, tasks } = this.#parts;
     sessions.refuseInputs(jobId, "The job's reservation ended");
     const names = claimsOf(jobId, this.#held.get(jobId).inputs);
-    const gone = this.#held.discard(jobId, sessions.claims.released([jobId]));
-    sessions.claims.claim(names, gone);
+    const gone = this.#held.discard(jobId, sessions.locks.released([jobId]));
+    sessions.locks.hold(names, gone);
     tasks.begin("A job's folder cannot be removed", jobId, () => gone);
   }
 
@@ -226,7 +226,7 @@ export class JobStore {
     const { folder } = this.#held.get(jobId);
     this.#held.release(jobId);
     tasks.begin("Inputs of a job cannot be removed", jobId, async () => {
-      await sessions.claims.released([jobId]);
+      await sessions.locks.released([jobId]);
       await folder.removeInputs();
     });
     tasks.begin("Old jobs cannot be removed", jobId, () => cleaner.sweepAfterJob());
@@ -235,7 +235,7 @@ export class JobStore {
   #dismiss(jobId: JobId): void {
     const { archive, sessions, tasks } = this.#parts;
     const gone = archive.dismiss(archive.folderOf(jobId));
-    sessions.claims.claim([jobId], gone);
+    sessions.locks.hold([jobId], gone);
     tasks.begin("Cannot remove a job's remaining files", jobId, () => gone);
   }
 }

@@ -72,7 +72,7 @@ export class StorageCleaner {
   #hasQuota = false;
   #relief = { bytes: 0, at: FAR_PAST };
   /** When it has last said that nothing can be freed within the quota. */
-  #complainedAt: Instant = FAR_PAST;
+  #warnedAt: Instant = FAR_PAST;
   /** The runs that held a slot when inputs were last evicted. */
   #crowdedRuns: readonly JobId[] = [];
 
@@ -244,9 +244,9 @@ export class StorageCleaner {
             }). Another worker or the submitting computer will send them again.`,
         );
       } else if (
-        this.#justFreedBytes === 0 && msBetween(this.#complainedAt, clock.now()) >= SWEEP_MS
+        this.#justFreedBytes === 0 && msBetween(this.#warnedAt, clock.now()) >= SWEEP_MS
       ) {
-        this.#complainedAt = clock.now();
+        this.#warnedAt = clock.now();
         this.#reportQuota(`and the worker needs all of its files; ${QUOTA_ADVICE}`);
       }
     });

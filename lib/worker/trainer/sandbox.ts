@@ -190,14 +190,14 @@ export class Sandbox {
         signal: late.signal,
       }).output();
       if (success) return;
-      const complaint = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
+      const lastError = new TextDecoder().decode(stderr).trim().split("\n").at(-1);
       // Linux refuses a new /proc while a mount covers part of the old one, as NVIDIA's runtime does.
-      const advice = complaint?.includes("mount proc")
+      const advice = lastError?.includes("mount proc")
         ? "this container covers part of /proc, so run the worker outside it, or rely on the " +
           "container alone with --sandbox off"
         : "allow it to create user namespaces";
       throw new Error(
-        `${complaint || `${PROGRAM} timed out`}; ${advice} (see docs/worker_deployment.md)`,
+        `${lastError || `${PROGRAM} timed out`}; ${advice} (see docs/worker_deployment.md)`,
       );
     } finally {
       clearTimeout(timer);

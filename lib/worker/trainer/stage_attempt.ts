@@ -34,7 +34,7 @@ export async function relayOutput(
   child: Deno.ChildProcess,
   output: StageOutput,
 ): Promise<string | undefined> {
-  const complaint = new FailureLine();
+  const lastError = new FailureLine();
   let isTrained = false;
   const relay = (stream: ReadableStream<Uint8Array>, print: (line: string) => void) =>
     new TrainerOutput(stream, ({ text }) => {
@@ -44,7 +44,7 @@ export async function relayOutput(
   const streams = [
     relay(child.stdout, (line) => output.out(line)),
     relay(child.stderr, (line) => {
-      complaint.push(line);
+      lastError.push(line);
       output.err(line);
     }),
   ];
@@ -54,7 +54,7 @@ export async function relayOutput(
   const timer = setTimeout(() => streams.forEach((stream) => stream.stop()), STRAYS_MS);
   await reading.finally(() => clearTimeout(timer));
   // sleap-nn evaluates a trained model at a fixed batch size, so a retry would only lose the model.
-  return !success && !isTrained && isOutOfGpuMemory(complaint.text) ? complaint.text : undefined;
+  return !success && !isTrained && isOutOfGpuMemory(lastError.text) ? lastError.text : undefined;
 }
 
 /** Returns a function that removes what a failed attempt left, and records the next batch size. */

@@ -175,7 +175,7 @@ class SupervisedTrainer {
   readonly #journal: Deno.FsFile;
   readonly #outputs: readonly TrainerOutput[];
   readonly #limiters: Readonly<Record<PrintedLine["stream"], OutputRateLimiter>>;
-  readonly #complaint = new FailureLine();
+  readonly #lastError = new FailureLine();
   #applied: StopRequest | undefined;
   #killTimer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;
@@ -197,7 +197,7 @@ class SupervisedTrainer {
     this.#limiters = { stdout: new OutputRateLimiter(now), stderr: new OutputRateLimiter(now) };
     const outputOf = (stream: PrintedLine["stream"]) =>
       new TrainerOutput(this.#process[stream], ({ text }) => {
-        if (stream === "stderr") this.#complaint.push(text);
+        if (stream === "stderr") this.#lastError.push(text);
         this.#print(stream, this.#limiters[stream].pass(text, systemClock.now()));
       });
     this.#outputs = [outputOf("stdout"), outputOf("stderr")];
@@ -235,7 +235,7 @@ class SupervisedTrainer {
       type: "exited",
       exit_code: status.code,
       signal: status.signal,
-      complaint: this.#complaint.text,
+      complaint: this.#lastError.text,
       is_group_gone: await isGroupGone(this.pid),
     };
   }

@@ -56,13 +56,13 @@ export async function tryTrainer(given: TrialOptions): Promise<TrialResult> {
   const options = { ...given, pythonPackage };
   await prepareCaches(options);
   const inside = await attempt(options);
-  const error = inside.state === "fails" ? inside.quote : inside.complaint;
+  const error = inside.state === "fails" ? inside.quote : inside.lastError;
   const mayBeSandbox = options.sandbox !== undefined && error !== undefined &&
     !("isLate" in inside) && !isOutOfGpuMemory(error) && !options.ended.aborted;
   if (!mayBeSandbox) return resultOf(inside);
   const outside = await attempt({ ...options, sandbox: undefined });
   const isBetter = outside.state === "works" &&
-    (outside.complaint === undefined || inside.state === "fails");
+    (outside.lastError === undefined || inside.state === "fails");
   if (isBetter) return resultOf(fails(errorQuote(error), SANDBOX_ADVICE));
   return resultOf(inside.state === "fails" ? outside : inside);
 }
@@ -100,7 +100,7 @@ async function attempt(options: Trial): Promise<Attempt> {
     // Their imports take as long as the training, so they run beside it.
     await using predictions = await TrialPredictions.begin(options);
     const trained = await train(options);
-    const isTrained = trained.state === "works" && trained.complaint === undefined &&
+    const isTrained = trained.state === "works" && trained.lastError === undefined &&
       await hasModel(options);
     if (predictions === undefined || !isTrained) return trained;
     const predicted = await predictions.finish(join(folder, "output"));

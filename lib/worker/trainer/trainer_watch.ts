@@ -303,7 +303,7 @@ export class TrainerWatch {
         "without it until the worker restarts";
       log.write("warning", text, { event: "shortcut_off", shortcut });
     }
-    const error = result.state === "fails" ? result.reason : result.complaint;
+    const error = result.state === "fails" ? result.reason : result.lastError;
     if (error === undefined && result.state === "works") {
       slot.passed.set(version, result.device);
       const device = gpu ?? result.device;

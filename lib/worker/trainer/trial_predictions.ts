@@ -121,8 +121,8 @@ export class TrialPredictions implements AsyncDisposable {
     const plain = await this.#plain;
     const located = (error: string) => `${error} (in a prediction)`;
     if (plain.state === "fails") return { ...plain, quote: located(plain.quote) };
-    const expected = plain.complaint ?? await this.#read();
-    if (typeof expected === "string") return { ...plain, complaint: located(expected) };
+    const expected = plain.lastError ?? await this.#read();
+    if (typeof expected === "string") return { ...plain, lastError: located(expected) };
     return { ...plain, ...await this.#testShortcuts(expected) };
   }
 
@@ -143,7 +143,7 @@ export class TrialPredictions implements AsyncDisposable {
       const comparison = await this.#compare(step.value, plain, limitMs);
       const error = comparison.type === "failed" ? comparison.reason : "";
       // A full GPU or disk says nothing about a shortcut.
-      if (isOutOfGpuMemory(error) || shortageIn(error) !== undefined) return { complaint: error };
+      if (isOutOfGpuMemory(error) || shortageIn(error) !== undefined) return { lastError: error };
       await this.#warm.release(JOB, comparison.type === "equal");
       step = search.next(comparison);
     }
@@ -171,7 +171,7 @@ export class TrialPredictions implements AsyncDisposable {
       }
       const [reported] = run.shortcutFaults ?? [];
       if (reported !== undefined) return { type: "reported", ...reported };
-      const saved = run.complaint ?? run.survivedCrash ?? await this.#read();
+      const saved = run.lastError ?? run.survivedCrash ?? await this.#read();
       if (typeof saved === "string") return { type: "failed", reason: saved };
       const difference = differenceFrom(spec === tracked ? plain : withoutTracks(plain), saved);
       if (difference !== undefined) {

@@ -49,7 +49,7 @@ export interface Passed {
   /** The reported device, such as `cuda:0`. */
   readonly device: string | undefined;
   /** An error that may be specific to the test, and so not the machine's fault. */
-  readonly complaint?: string;
+  readonly lastError?: string;
   /** The line of a patch that has turned itself off. */
   readonly notice?: string;
   readonly shortcutFaults?: readonly ShortcutFault[];
@@ -133,22 +133,22 @@ export async function tryPlan(
   }
   const run = await runOnce(confined ?? plan, options);
   if (run.isLate) return { ...fails("the self-test timed out"), isLate: true };
-  const { complaint, device, exitCode, notice, survivedCrash, shortcutFaults = [] } = run;
-  if (exitCode === undefined) return fails(complaint);
+  const { lastError, device, exitCode, notice, survivedCrash, shortcutFaults = [] } = run;
+  if (exitCode === undefined) return fails(lastError);
   const isWell = exitCode === 0 || await isTolerated();
   if (!isWell) {
-    if (complaint === "") return fails("it exited without an error message");
-    const fault = machineFaultOf(complaint, exitCode);
+    if (lastError === "") return fails("it exited without an error message");
+    const fault = machineFaultOf(lastError, exitCode);
     if (fault !== undefined) return fails(fault.quote, fault.advice);
-    if (!run.hasStarted && !isKnownToStart && !isOutOfGpuMemory(complaint)) {
-      return fails(errorQuote(complaint), START_ADVICE);
+    if (!run.hasStarted && !isKnownToStart && !isOutOfGpuMemory(lastError)) {
+      return fails(errorQuote(lastError), START_ADVICE);
     }
   }
   if (!options.hasGpu || device !== "cpu") {
     return {
       state: "works",
       device,
-      ...(isWell ? {} : { complaint }),
+      ...(isWell ? {} : { lastError }),
       ...(notice && { notice }),
       ...(survivedCrash && { survivedCrash }),
       ...(shortcutFaults.length > 0 && { shortcutFaults }),
@@ -163,7 +163,7 @@ interface Run {
   /** Whether sleap-nn has printed its start-up output. */
   readonly hasStarted: boolean;
   readonly isLate: boolean;
-  readonly complaint: string;
+  readonly lastError: string;
   readonly device: string | undefined;
   /** The first line of a patch that has turned itself off. */
   readonly notice?: string | undefined;
@@ -176,7 +176,7 @@ export async function runOnce(
   plan: RunPlan,
   { ended, limitMs = TRIAL_MS }: TrialOptions,
 ): Promise<Run> {
-  const complaint = new FailureLine();
+  const lastError = new FailureLine();
   const faults = new Map<Shortcut, ShortcutFault>();
   let device: string | undefined;
   let notice: string | undefined;
@@ -186,8 +186,8 @@ export async function runOnce(
   try {
     process = new PlannedProcess(plan);
   } catch (error) {
-    const complaint = await explainStartError(plan.executable, error);
-    return { exitCode: undefined, hasStarted, isLate: false, complaint, device };
+    const lastError = await explainStartError(plan.executable, error);
+    return { exitCode: undefined, hasStarted, isLate: false, lastError, device };
   }
   const outputs = [process.stdout, process.stderr].map((stream) =>
     new TrainerOutput(stream, ({ text }) => {
@@ -197,7 +197,7 @@ export async function runOnce(
       survivedCrash ??= survivedCrashIn(text);
       const fault = shortcutFaultIn(text);
       if (fault !== undefined) faults.set(fault.shortcut, fault);
-      if (stream === process.stderr) complaint.push(text);
+      if (stream === process.stderr) lastError.push(text);
     })
   );
   const reading = Promise.all(outputs.map((output) => output.read()));
@@ -209,7 +209,7 @@ export async function runOnce(
     exitCode: code,
     hasStarted,
     isLate: deadline.isLate,
-    complaint: complaint.text,
+    lastError: lastError.text,
     device,
     notice,
     survivedCrash,

@@ -154,7 +154,7 @@ export class WarmProcess {
     }).spawn();
     this.#input = this.#child.stdin.getWriter();
     const listening = Promise.withResolvers<void>();
-    const complaint = new FailureLine();
+    const lastError = new FailureLine();
     this.listening = listening.promise;
     this.#outputs = [
       new TrainerOutput(this.#child.stdout, ({ text }) => {
@@ -164,9 +164,9 @@ export class WarmProcess {
         this.#hasImported = true;
         imported();
       }),
-      new TrainerOutput(this.#child.stderr, ({ text }) => complaint.push(text)),
+      new TrainerOutput(this.#child.stderr, ({ text }) => lastError.push(text)),
     ];
-    this.ended = this.#watch(complaint).catch(String);
+    this.ended = this.#watch(lastError).catch(String);
   }
 
   /** @param imported Called once its imports have finished. */
@@ -231,7 +231,7 @@ export class WarmProcess {
     await Promise.allSettled([this.#input.write(new TextEncoder().encode(isWanted ? "1" : "0"))]);
   }
 
-  async #watch(complaint: FailureLine): Promise<string | undefined> {
+  async #watch(lastError: FailureLine): Promise<string | undefined> {
     const reading = Promise.allSettled(this.#outputs.map((output) => output.read()));
     const { code } = await this.#child.status;
     this.#hasExited = true;
@@ -242,7 +242,7 @@ export class WarmProcess {
     if (hasFailed && !this.#hasImported) await reading;
     await this.#disconnect();
     await reading;
-    return hasFailed ? complaint.text || `Python exited with code ${code}` : undefined;
+    return hasFailed ? lastError.text || `Python exited with code ${code}` : undefined;
   }
 
   async #disconnect(): Promise<void> {

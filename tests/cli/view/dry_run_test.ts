@@ -11,7 +11,7 @@ const answer = (name: string, refusal?: string) => ({
   refusal,
   missing: [],
 });
-const queueStatus = { position: 2, waiting: 2, turnAt: undefined, obstacles: [] };
+const queueStatus = { position: 2, waiting: 2, turnAt: undefined, waitReasons: [] };
 const busy = [answer("w1", "is busy"), answer("w2", "is busy")];
 const cases: [string, DryRun, string[], boolean][] = [
   [

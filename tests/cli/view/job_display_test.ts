@@ -33,7 +33,7 @@ Deno.test("a queued job prints its ID and its position", () => {
     position: 2,
     waiting: 3,
     turnAt: undefined,
-    obstacles: [],
+    waitReasons: [],
   };
   const waits: readonly SubmissionEvent[] = [
     { type: "waiting", jobId: JOB, queueStatus },

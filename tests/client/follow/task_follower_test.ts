@@ -32,7 +32,7 @@ const SAVED: Input[] = [
 ];
 
 function refusal(error: Failure): Input[] {
-  return [{ type: "failed", error, isRejection: true, last: undefined, hasModel: false }];
+  return [{ type: "failed", error, isRefused: true, last: undefined, hasModel: false }];
 }
 const UNKNOWN = refusal(new UnknownRun("The worker does not know the job"));
 const UNREACHABLE = refusal(new Failure("worker_lost", "Cannot connect"));
@@ -294,7 +294,7 @@ Deno.test("follower: a worker that reports a lost run gets time to be ready, how
     const error = new Failure("job_failed", "The run was lost");
     const last = { key: runKey(run(1)), status: "lost" } as const;
     step({ type: "starting", source: { run: run(1), worker: A.peer_id } }, 0);
-    step({ type: "failed", error, isRejection: false, last, hasModel: false }, 0);
+    step({ type: "failed", error, isRefused: false, last, hasModel: false }, 0);
     const states = [SECOND_MS, MINUTE_MS].map((ms) => step({ type: "due" }, ms));
     assert.deepEqual(states, ["waiting", "ended"]);
   }
@@ -323,7 +323,7 @@ for (const [kind, record] of ENDINGS) {
     assert.deepEqual(step({ type: "due" }, 0), ["attach"]);
     const error = new Failure("job_failed", "The run was lost");
     const last = { key: runKey(run(1)), status: "lost" } as const;
-    step({ type: "failed", error, isRejection: false, last, hasModel: false }, 0);
+    step({ type: "failed", error, isRefused: false, last, hasModel: false }, 0);
     update(record);
     assert.deepEqual(step({ type: "due" }, MINUTE_MS), []);
     const { state } = follower;

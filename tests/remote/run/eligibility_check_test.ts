@@ -7,7 +7,7 @@ import type { JobRefusedAnswer } from "../../../lib/remote/core/job_requests.ts"
 import {
   ASK_AGAIN_MS,
   EligibilityCheck,
-  RejectedTurns,
+  RefusedTurns,
   requestFault,
 } from "../../../lib/remote/run/eligibility_check.ts";
 import { refusalFailure, RefusedByWorkers } from "../../../lib/remote/run/refusal.ts";
@@ -32,7 +32,7 @@ Deno.test("a worker that never answers at the job's turn is given up, and a busy
   const worker = peerIdSchema.parse("gpu-aaaaaaaaaaaaaaaaaaaa");
   const silent = { failure: new Failure("worker_lost", "The connection closed"), mayPass: true };
   const busy = { failure: new RefusedByWorkers("Busy", [], []), mayPass: true };
-  const turns = new RejectedTurns();
+  const turns = new RefusedTurns();
   const verdicts = [silent, silent, busy, busy, busy, silent, silent, silent]
     .map((rejection, minute) => turns.isLasting(worker, rejection, instant(minute * 60_000)));
   deepEqual(verdicts, [false, false, false, false, false, false, false, true]);

@@ -30,7 +30,7 @@ Deno.test("the position counts only jobs of present clients, and each worker has
     undefined,
   ]);
   assert.deepEqual(
-    queueStatus.obstacles.map(({ worker, kind, reason }) => `${worker} ${kind}: ${reason}`),
+    queueStatus.waitReasons.map(({ worker, kind, reason }) => `${worker} ${kind}: ${reason}`),
     [
       "w1 busy: is running job-0000000z from laptop",
       "w2 unfit: has 8000 MB of GPU memory",
@@ -54,15 +54,15 @@ Deno.test("only a busy worker reports when it expects to be free", () => {
     view("w2", soon),
     view("w3", serving("busy", "y")),
   ], [waiting("a")]);
-  const { obstacles } = queueStatusOf(room, jobOf("a"), ANY);
-  assert.deepEqual(obstacles.map(({ freeAtMs }) => freeAtMs), [7, undefined, undefined]);
+  const { waitReasons } = queueStatusOf(room, jobOf("a"), ANY);
+  assert.deepEqual(waitReasons.map(({ freeAtMs }) => freeAtMs), [7, undefined, undefined]);
 });
 
 Deno.test("workers that refused a job are listed as unfit", () => {
   const { peer_id } = view("w1");
   const room = list([view("w1", serving("busy", "z")), view("w2")], [waiting("a")]);
-  const { obstacles } = queueStatusOf(room, jobOf("a"), { ...ANY, workers: [peer_id] });
-  assert.deepEqual(obstacles.map(({ kind, reason }) => `${kind}: ${reason}`), [
+  const { waitReasons } = queueStatusOf(room, jobOf("a"), { ...ANY, workers: [peer_id] });
+  assert.deepEqual(waitReasons.map(({ kind, reason }) => `${kind}: ${reason}`), [
     "busy: is running job-0000000z from laptop",
     "unfit: cannot run this job",
   ]);

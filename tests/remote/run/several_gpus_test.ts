@@ -48,8 +48,8 @@ Deno.test("several GPUs: a queued job is told why free GPUs stay idle", () => {
     job_id: jobOf("a"),
     is_present: true,
   }];
-  const { obstacles } = queueStatusOf({ ...LIST, waiting }, jobOf("b"), ANY);
-  equal(obstacles[0]?.reason, "is keeping its free GPUs for job-0000000a, which needs 3");
+  const { waitReasons } = queueStatusOf({ ...LIST, waiting }, jobOf("b"), ANY);
+  equal(waitReasons[0]?.reason, "is keeping its free GPUs for job-0000000a, which needs 3");
 });
 
 Deno.test("several GPUs: queueing for them is refused if the room has an older worker", () => {

@@ -13,7 +13,7 @@ import {
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { isExportedFile } from "../../../lib/sleap/runner/result_files.ts";
 import { stageOf } from "../../../lib/sleap/runner/stage_title.ts";
-import { obstacleTo } from "../../../lib/sleap/runner/tracking_option.ts";
+import { flagPreventing } from "../../../lib/sleap/runner/tracking_option.ts";
 import { clientStages } from "../../../lib/sleap/runner/warm_command.ts";
 import {
   failedExports,
@@ -107,7 +107,7 @@ Deno.test("an option allows only the paths that it declares", () => {
   };
   for (const [line, allowed] of Object.entries(cases)) {
     const paths = (["shards", "kept_model", "blocks"] as const)
-      .filter((path) => obstacleTo(path, line.split(" ")) === undefined);
+      .filter((path) => flagPreventing(path, line.split(" ")) === undefined);
     equal(paths.join(" "), allowed, line);
   }
 });

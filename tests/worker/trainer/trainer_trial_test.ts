@@ -75,7 +75,7 @@ for (const [what, script, hasGpu, wanted] of trainers) {
       withFolder(async (home) => {
         const result = await tryTrainer(await trialOf(home, script, hasGpu));
         const detail = result.state === "works"
-          ? [result.device ?? "undefined", result.complaint ?? []].flat().join(", ")
+          ? [result.device ?? "undefined", result.lastError ?? []].flat().join(", ")
           : result.reason;
         match(`${result.state} ${detail}`, wanted);
         equal(existsSync(join(home, "trial")), false);

@@ -146,11 +146,11 @@ Deno.test("unrecognized failures in a row start tests, ever more rarely", async 
 });
 
 Deno.test("an unknown error fails the test only if the test has passed before", async () => {
-  const odd: TrialResult = { ...WORKS, complaint: "ValueError: sigma" };
+  const odd: TrialResult = { ...WORKS, lastError: "ValueError: sigma" };
   const results: TrialResult[] = [odd];
   await using watch = watched(results);
   const faults = [];
-  for (const result of [odd, WORKS, { ...odd, complaint: "CUDA out of memory" }, odd]) {
+  for (const result of [odd, WORKS, { ...odd, lastError: "CUDA out of memory" }, odd]) {
     results[0] = result;
     faults.push(await watch.confirmFault([0]));
   }

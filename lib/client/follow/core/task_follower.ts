@@ -132,7 +132,7 @@ export type FollowerInput<Result> =
     readonly type: "failed";
     readonly error: unknown;
     /** Whether the worker did not take the request. */
-    readonly isRejection: boolean;
+    readonly isRefused: boolean;
     readonly last: FollowedRun | undefined;
     /** Whether the run has trained a model. */
     readonly hasModel: boolean;
@@ -327,7 +327,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   /** Turns a failed attempt into a reason to try another source, or into the outcome. */
   #onFailure(
     state: Extract<FollowerState<Result>, { name: "attached" | "reconnecting" }>,
-    { error, isRejection, last, hasModel }: Extract<FollowerInput<Result>, { type: "failed" }>,
+    { error, isRefused, last, hasModel }: Extract<FollowerInput<Result>, { type: "failed" }>,
     now: Moment,
   ): void {
     const { source } = state;
@@ -347,7 +347,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       this.#loss = undefined;
       this.#lose(error, source.worker, state.since);
     }
-    const isRetried = isRejection || error.kind === "worker_lost" || last?.status === "lost" ||
+    const isRetried = isRefused || error.kind === "worker_lost" || last?.status === "lost" ||
       SOURCE_FAULTS.includes(error.kind) || this.#waitsOut(error, now);
     if (isRetried) return this.#avoid(source, error, now.at);
     if (!(error instanceof TrainerFailure && hasModel)) return this.#end({ error });

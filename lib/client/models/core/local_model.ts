@@ -77,11 +77,11 @@ export const OUTCOME_FAULTS = {
  */
 export function modelFault({ steps }: LocalModel, allowsHalf = false): string | undefined {
   return steps.map(stepFault).find((fault) => fault !== undefined) ??
-    (allowsHalf ? undefined : halfFault(steps.map(({ type }) => type)));
+    (allowsHalf ? undefined : incompletePairFault(steps.map(({ type }) => type)));
 }
 
 /** Returns why models of these types are not a whole pipeline, or `undefined` if they are. */
-export function halfFault([type = "", ...others]: readonly string[]): string | undefined {
+export function incompletePairFault([type = "", ...others]: readonly string[]): string | undefined {
   const isHalf = others.length === 0 && (type === "centroid" || isSecondStep(type));
   return isHalf ? `it is only the ${type} half of a pair` : undefined;
 }

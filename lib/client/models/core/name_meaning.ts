@@ -13,7 +13,7 @@ import { detail, notice, type UserNote } from "../../../base/note.ts";
 import { isPublicationId, LATEST_MODEL } from "../../../protocol/job/publication.ts";
 import { pipelineName } from "../../../sleap/config/model_pipeline.ts";
 import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
-import { halfFault, type LocalModel, modelFault } from "./local_model.ts";
+import { incompletePairFault, type LocalModel, modelFault } from "./local_model.ts";
 
 /** Candidates that a message lists. */
 const LISTED_MAX = 8;
@@ -161,7 +161,7 @@ function candidatesFor(text: string, { models, trainings, allowsHalf }: NameInfo
     }),
     ...[...awaited, ...fruitless].map((training): Candidate => {
       const { submittedAtMs: atMs, jobId, runner, types } = training;
-      const fault = training.fault ?? (allowsHalf ? undefined : halfFault(types));
+      const fault = training.fault ?? (allowsHalf ? undefined : incompletePairFault(types));
       return { training, atMs, jobId, runner, fault };
     }),
   ].toSorted((one, other) => (other.atMs ?? 0) - (one.atMs ?? 0));

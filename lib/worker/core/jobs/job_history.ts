@@ -8,7 +8,7 @@ import type { JobOwnership, RecordedJob, VerdictEvent } from "../../../files/cor
 import { NOT_STARTED } from "../../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import { refusalMessage, type Refused } from "../slot/refusal.ts";
-import type { SlotObstacle } from "../slot/slot_input.ts";
+import type { RefusalSource } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import { type JobGrant, UNKNOWN_JOB } from "./job_permission.ts";
@@ -32,8 +32,8 @@ export class JobHistory {
   readonly #emit: JobOutbox;
   readonly #clients: ClientTable;
   readonly #permit: Permit;
-  /** Why each obstacle blocks new jobs. A job's leftover processes are keyed by its ID. */
-  readonly #leftovers = new Map<SlotObstacle, string>();
+  /** Why new jobs are refused. A job's leftover processes are keyed by its ID. */
+  readonly #leftovers = new Map<RefusalSource, string>();
   #isStopping = false;
 
   constructor(emit: JobOutbox, clients: ClientTable, permit: Permit) {
@@ -42,8 +42,8 @@ export class JobHistory {
     this.#clients = clients;
   }
 
-  /** Records an obstacle to new jobs, or clears it if `reason` is undefined. */
-  noteLeftover(by: SlotObstacle, reason: string | undefined): void {
+  /** Records a reason to refuse new jobs, or clears it if `reason` is undefined. */
+  noteLeftover(by: RefusalSource, reason: string | undefined): void {
     if (reason === undefined) this.#leftovers.delete(by);
     else this.#leftovers.set(by, reason);
   }

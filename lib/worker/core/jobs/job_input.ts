@@ -85,7 +85,7 @@ export type JobInput =
   | { readonly type: "gpu_use"; readonly jobId: JobId; readonly isNeeded: boolean }
   /** The job has ended. No further input about it follows. */
   | { readonly type: "ended"; readonly jobId: JobId; readonly verdict: Verdict }
-  /** An obstacle to new jobs has appeared or cleared in these slots (default: all). */
+  /** A reason to refuse new jobs has appeared or cleared in these slots (default: all). */
   | Extract<SlotInput, { type: "obstructed" | "cleared" }> & {
     readonly slots?: readonly number[] | undefined;
   }

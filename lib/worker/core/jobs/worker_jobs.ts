@@ -191,9 +191,9 @@ export class WorkerJobs {
       case "job_failed":
       case "job_cancelled":
       case "job_lost": {
-        const complaint = `A client sent ${message.type}, which only workers may send`;
+        const warning = `A client sent ${message.type}, which only workers may send`;
         const fields = { client_id: client };
-        this.#effects.push({ type: "log", level: "warning", message: complaint, fields });
+        this.#effects.push({ type: "log", level: "warning", message: warning, fields });
         return;
       }
     }

@@ -26,7 +26,7 @@ import { runnerJobOf } from "../../../sleap/runner/registry.ts";
 import { expectedEnd, paceAfter } from "../output/pace.ts";
 import { refusalMessage, type Refused } from "./refusal.ts";
 import type { SlotEffect } from "./slot_effect.ts";
-import type { Request, SlotInput, SlotObstacle, Verdict } from "./slot_input.ts";
+import type { RefusalSource, Request, SlotInput, Verdict } from "./slot_input.ts";
 import { busyHint, soleEpochsMax, verdictFields } from "./slot_messages.ts";
 import type { Leased, Running, SlotState } from "./slot_state.ts";
 
@@ -36,8 +36,8 @@ export const LEASE_MS = 15_000;
 export class JobSlot {
   #state: SlotState = { name: "free" };
   #closed = false;
-  /** The reason for each obstacle that blocks new leases. */
-  readonly #obstacles = new Map<SlotObstacle, string>();
+  /** The reasons for which new leases are refused. */
+  readonly #refusals = new Map<RefusalSource, string>();
   #isTimerPending = false;
   #effects: SlotEffect[] = [];
 
@@ -76,8 +76,8 @@ export class JobSlot {
   refusalAt(now: Instant): Refused | undefined {
     if (this.#closed) return { code: "closed", reason: "The worker is not accepting jobs" };
     if (this.#state.name !== "free") return { code: "busy", ...busyHint(this.#state, now) };
-    const [obstacle] = this.#obstacles.values();
-    return obstacle === undefined ? undefined : { code: "closed", reason: obstacle };
+    const [refusal] = this.#refusals.values();
+    return refusal === undefined ? undefined : { code: "closed", reason: refusal };
   }
 
   /** Returns a new slot that continues the running job. `moved` must follow, and frees this one. */
@@ -286,26 +286,26 @@ export class JobSlot {
 
   #free(): void {
     this.#state = { name: "free" };
-    const open = this.#obstacles.size === 0 ? "available" : "maintenance";
+    const open = this.#refusals.size === 0 ? "available" : "maintenance";
     this.#publishStatus(this.#closed ? "draining" : open, null);
   }
 
   /**
-   * Publishes the first obstacle of a free slot, and tells a running job about pending maintenance.
+   * Publishes the first refusal of a free slot, and tells a running job about pending maintenance.
    */
-  #obstruct(by: SlotObstacle, reason: string): void {
-    const isNew = !this.#obstacles.has(by);
-    this.#obstacles.set(by, reason);
+  #obstruct(by: RefusalSource, reason: string): void {
+    const isNew = !this.#refusals.has(by);
+    this.#refusals.set(by, reason);
     if (!isNew || this.#closed) return;
-    if (this.#state.name === "free" && this.#obstacles.size === 1) this.#free();
+    if (this.#state.name === "free" && this.#refusals.size === 1) this.#free();
     if (by !== "maintenance" || this.#state.name !== "running") return;
     this.#publishRunning(this.#state);
     this.#remark(`${reason}; this job will finish first`);
   }
 
-  #clear(by: SlotObstacle): void {
-    if (!this.#obstacles.delete(by) || this.#closed) return;
-    if (this.#state.name === "free" && this.#obstacles.size === 0) this.#free();
+  #clear(by: RefusalSource): void {
+    if (!this.#refusals.delete(by) || this.#closed) return;
+    if (this.#state.name === "free" && this.#refusals.size === 0) this.#free();
     if (by === "maintenance" && this.#state.name === "running") this.#publishRunning(this.#state);
   }
 
@@ -371,7 +371,7 @@ export class JobSlot {
   }
 
   #publishRunning({ jobId: job_id, client: client_id }: Running): void {
-    const isLast = this.#closed || this.#obstacles.has("maintenance");
+    const isLast = this.#closed || this.#refusals.has("maintenance");
     this.#publishStatus(isLast ? "draining" : "busy", { job_id, client_id });
   }
 

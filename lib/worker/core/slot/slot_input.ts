@@ -45,7 +45,7 @@ export type Verdict =
   | { readonly type: "lost"; readonly reason: string; readonly suspect?: string };
 
 /** What can block a slot: a job's leftovers, maintenance, a trainer self-test, or being a pool. */
-export type SlotObstacle = JobId | "maintenance" | "trial" | "pool";
+export type RefusalSource = JobId | "maintenance" | "trial" | "pool";
 
 export type SlotInput =
   | ({ readonly type: "reserve"; readonly spec: JobSpec; readonly inputs: Manifest } & Request)
@@ -83,9 +83,9 @@ export type SlotInput =
   /** The running job continues in the slot's successor. */
   | { readonly type: "moved" }
   /** Blocks new leases for now, for example while a stray process holds the GPU. */
-  | { readonly type: "obstructed"; readonly by: SlotObstacle; readonly reason: string }
-  /** Removes an obstacle. */
-  | { readonly type: "cleared"; readonly by: SlotObstacle }
+  | { readonly type: "obstructed"; readonly by: RefusalSource; readonly reason: string }
+  /** Removes a refusal. */
+  | { readonly type: "cleared"; readonly by: RefusalSource }
   /** The worker accepts no more jobs. `notice` goes into the running job's log. */
   | { readonly type: "closed"; readonly notice?: string }
   | { readonly type: "woke" };

@@ -187,8 +187,8 @@ export class SimCommand {
     return { type: "finished", result: { folder: id, run: real } };
   }
 
-  #failed(error: Failure, isRejection = false): FollowerInput<Result> {
-    return { type: "failed", error, isRejection, last: this.#last, hasModel: false };
+  #failed(error: Failure, isRefused = false): FollowerInput<Result> {
+    return { type: "failed", error, isRefused, last: this.#last, hasModel: false };
   }
 }
 

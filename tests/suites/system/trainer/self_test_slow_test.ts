@@ -73,7 +73,7 @@ Deno.test("self-test: a video reader without the patched method is an error", op
 from sleap_io.io.video_reading import MediaVideo, VideoBackend
 del MediaVideo._read_frames, VideoBackend._read_frames
 `);
-  match(result, /"complaint":"AttributeError: .*_read_frames.* \(in a prediction\)"/);
+  match(result, /"lastError":"AttributeError: .*_read_frames.* \(in a prediction\)"/);
 });
 
 Deno.test(
