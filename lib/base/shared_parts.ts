@@ -21,6 +21,7 @@ export function withSharedParts<T>(value: T, previous: T | undefined): T {
   return isEqual ? previous : value;
 }
 
-function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
+/** Returns whether a value is an object or an array. */
+export function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null;
 }

@@ -3,7 +3,7 @@
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
-import { argument, flag, option } from "@optique/core/primitives";
+import { argument, option } from "@optique/core/primitives";
 import { float, integer, string } from "@optique/core/valueparser";
 import { runLoad } from "../load/server_load.ts";
 import { defineCommand } from "./command/command.ts";
@@ -49,7 +49,7 @@ const parser = merge(
       "--yes-i-own-this-server",
       message`Required if the server is not on this computer`,
     ),
-    json: withDefault(flag("--json", { description: message`Print one JSON object` }), false),
+    json: toggle("--json", message`Print one JSON object`),
   }),
   logOptions,
 );

@@ -1,7 +1,7 @@
 /** Reads and edits the keys that `sleap-train` uses, in YAML or in the JSON of SLEAP 1.4. */
 
 import { z } from "zod";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import { decode } from "../protocol/decoding/decode.ts";
 import { editSettings } from "../sleap/config/legacy_config.ts";
 import { localSettings, type TrainerSettings, yamlValue } from "./train_call.ts";
@@ -79,7 +79,7 @@ export function openTrainingProfile(text: string, file: string): TrainingProfile
 
 function legacyProfile(text: string, file: string): Omit<TrainingProfile, "edited"> {
   const decoded = decode(yamlValue(text, file), legacySchema);
-  if (!decoded.ok) throw new UsageError(`${decoded.reason} (${file})`, { kind: "bad_input" });
+  if (!decoded.ok) throw badInput(`${decoded.reason} (${file})`);
   const { data, outputs } = decoded.value;
   const { zmq } = outputs ?? {};
   const port = (isOn: unknown, address: string | undefined) =>

@@ -9,7 +9,7 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { addMs, FAR_PAST, type Instant, msBetween, SECOND_MS } from "../base/time.ts";
 import { MountTable } from "../files/mounts/mount_table.ts";
 import { systemClock } from "../os/clock.ts";
-import { withinOr } from "../os/deadline.ts";
+import { onAbort, withinOr } from "../os/deadline.ts";
 import { pause } from "../os/pause.ts";
 import { noticeWait } from "../os/wait_notice.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
@@ -146,15 +146,10 @@ export class LocalKeeper implements AsyncDisposable {
    */
   static async open(options: LocalKeeperOptions): Promise<LocalKeeper> {
     const stopped = new AbortController();
-    const abort = () => stopped.abort(options.signal.reason);
     options.signal.throwIfAborted();
-    options.signal.addEventListener("abort", abort, { once: true });
-    try {
-      const linked = await LinkedSession.open({ ...options, signal: stopped.signal });
-      return new LocalKeeper(linked, stopped, options);
-    } finally {
-      options.signal.removeEventListener("abort", abort);
-    }
+    using _abort = onAbort(options.signal, () => stopped.abort(options.signal.reason));
+    const linked = await LinkedSession.open({ ...options, signal: stopped.signal });
+    return new LocalKeeper(linked, stopped, options);
   }
 
   /** The last view of the room. */

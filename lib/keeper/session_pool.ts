@@ -5,6 +5,7 @@
 
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { onAbort } from "../os/deadline.ts";
 import { Session } from "../remote/room/session.ts";
 import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import type { WorkerLinkOptions } from "../remote/room/worker_link.ts";
@@ -68,18 +69,14 @@ export class SessionPool {
     return this.withSession(signal, async (reach) => {
       signal.throwIfAborted();
       const link = await WorkerClient.open(worker, reach, { outlivesSignal: true });
-      const close = () => link.close("The operation has ended");
-      signal.addEventListener("abort", close, { once: true });
+      using _abort = onAbort(signal, () => link.close("The operation has ended"));
       try {
-        if (signal.aborted) close();
         const result = await work(link);
         link.park();
         return result;
       } catch (error) {
         await link[Symbol.asyncDispose]();
         throw error;
-      } finally {
-        signal.removeEventListener("abort", close);
       }
     }, worker);
   }
@@ -102,14 +99,8 @@ export class SessionPool {
       return lane;
     }
     const ended = new AbortController();
-    const abort = () => ended.abort(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    try {
-      const session = await Session.open({ ...this.#options, signal: ended.signal });
-      return { session, ended };
-    } finally {
-      signal.removeEventListener("abort", abort);
-    }
+    using _abort = onAbort(signal, () => ended.abort(signal.reason));
+    return { session: await Session.open({ ...this.#options, signal: ended.signal }), ended };
   }
 
   #giveBack(lane: Lane): void {

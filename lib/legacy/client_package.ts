@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import { z } from "zod";
 import { quote } from "../base/text.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, type UsageError } from "../base/usage_error.ts";
 import { videoPattern } from "../base/video_type.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
@@ -131,5 +131,5 @@ export function requireSelfContained(job: PreparedJob, folder: string): void {
 }
 
 function refused(sentence: string): UsageError {
-  return new UsageError(`${sentence}.`, { kind: "bad_input" });
+  return badInput(`${sentence}.`);
 }

@@ -1,7 +1,7 @@
 /** Lays out a prepared job as the package that the Python original's worker runs. */
 
 import { quote } from "../base/text.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { PreparedJob } from "../planning/input_option.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";
@@ -34,10 +34,9 @@ export function packageEntries(
   { spec, packagePath, others, videos = [] }: PreparedJob,
 ): ZipEntry[] {
   if (videos.some(({ isNeeded }) => isNeeded)) {
-    throw new UsageError(
+    throw badInput(
       "An old worker cannot use labels with external videos. Export a .pkg.slp file with the " +
         "frames, or give the video itself to `track`.",
-      { kind: "bad_input" },
     );
   }
   const inputs = [{ path: spec.package, local: packagePath }, ...others]
@@ -51,9 +50,8 @@ function trainingTexts(spec: unknown): ZipEntry[] {
   const training = trainingSchema.parse(spec);
   const configs = modelsOf(training).map((model) => {
     if (isLegacy(model)) {
-      throw new UsageError(
+      throw badInput(
         "An old worker cannot convert a SLEAP 1.4 configuration. Export it again in SLEAP 1.5 or newer.",
-        { kind: "bad_input" },
       );
     }
     const overrides = trainingArgs(training, PATHS, model).filter((arg) => arg.startsWith("++"));

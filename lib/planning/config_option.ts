@@ -4,7 +4,7 @@
 
 import { basename, dirname } from "node:path";
 import type { File as LabelsFile } from "h5wasm/node";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { trainedColour, withConversion } from "../sleap/config/colour_config.ts";
 import { SENT_KEYS, type UploadedKey } from "../sleap/config/config_files.ts";
@@ -152,7 +152,7 @@ export async function defaultsFor(
   const mayBeCrowded = (type ?? "single") === "single";
   const crowded = mayBeCrowded ? await findIn(all, findCrowdedFrame) : undefined;
   const refuse = (lacking: string) => {
-    throw new UsageError(`--type ${type} needs ${lacking}.`, { kind: "bad_input" });
+    throw badInput(`--type ${type} needs ${lacking}.`);
   };
   if (type === "single" && crowded !== undefined) {
     const { path, found: { frame, animals } } = crowded;
@@ -230,10 +230,9 @@ function withCheckpoints(
     );
     const config = result[index];
     if (config === undefined) {
-      throw new UsageError(
+      throw badInput(
         `No configuration fits the ${model.modelType ?? "trained"} model in ${model.checkpoint}. ` +
           "Add one with --config, or remove --config to resume with the model's own.",
-        { kind: "bad_input" },
       );
     }
     result[index] = { ...config, checkpoint: model.checkpoint };
@@ -249,10 +248,9 @@ function savedConfig(
   info: PackageDetails,
 ): ConfigSource {
   if (config === undefined) {
-    throw new UsageError(
+    throw badInput(
       `${checkpoint} has no training_config.yaml next to it. ` +
         "Add --config with the configuration that it was trained with.",
-      { kind: "bad_input" },
     );
   }
   const { file } = config;
@@ -291,9 +289,7 @@ function checkedConfig(
     const { modelType, maxEpochs: epochsMax } = config;
     return { file, text, modelType, epochsMax, files, listedLabels };
   }
-  throw new UsageError(`${file}, line ${config.line}: ${config.message}`, {
-    kind: "bad_input",
-  });
+  throw badInput(`${file}, line ${config.line}: ${config.message}`);
 }
 
 /**

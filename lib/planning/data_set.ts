@@ -2,7 +2,7 @@
 
 import { basename, join, resolve } from "node:path";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { SplitInfo } from "../remote/run/provenance.ts";
 import { HELD_OUT_FOLDER } from "../sleap/config/saved_training.ts";
 import {
@@ -119,11 +119,10 @@ async function divideLabels(
     ? given.validation
     : inputsOf(parts.slice(given.training.length));
   if (main === undefined) {
-    throw new UsageError(
+    throw badInput(
       `Every labelled frame of ${localsOf(given.training)} is also in the validation labels ` +
         `(${localsOf(given.validation)}). Validate on other frames, or set ` +
         "data_config.use_same_data_for_val to true.",
-      { kind: "bad_input" },
     );
   }
   const unused = parts.filter((part) => !isLeft(part)).map(({ input }) => input);

@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { halfCorrectedFrames } from "../sleap/labels/review/corrected_review.ts";
 import { inspectPackage, type PackageDetails } from "../sleap/labels/training_package.ts";
@@ -74,10 +74,9 @@ export async function requireSameSkeleton(
   for (const kind of ["keypoints", ...links] as const) {
     const [wanted, got] = [await listOf(first, kind), await listOf(other, kind)];
     if (wanted === got) continue;
-    throw new UsageError(
+    throw badInput(
       `${other.path} has the ${kind} ${got}, but ${first.path} has ${wanted}. ` +
         `Use labels with the same skeleton${kind === "keypoints" ? ", in the same order" : ""}.`,
-      { kind: "bad_input" },
     );
   }
 }

@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { NoteListener } from "../base/note.ts";
 import { SECOND_MS } from "../base/time.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { JobRequest } from "../remote/run/job_request.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
@@ -278,7 +278,7 @@ export async function prepareInput(
   subject?: string,
 ): Promise<PreparedJob> {
   if (isMisnamed(file)) {
-    throw new UsageError(`Cannot open ${file}. ${MISNAMED_ADVICE}`, { kind: "bad_input" });
+    throw badInput(`Cannot open ${file}. ${MISNAMED_ADVICE}`);
   }
   const { prepareTracking } = await import("./tracking_request.ts");
   return await prepareTracking({ ...tracking, file, subject }, context.maps);

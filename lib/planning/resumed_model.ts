@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput } from "../base/usage_error.ts";
 import { areSameStage, modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { findCheckpoints } from "../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
@@ -27,9 +27,8 @@ export async function resumedModels(paths: readonly string[]): Promise<ResumedMo
     );
     if (models.length > 1 && !isPipeline) {
       const folders = models.map(({ checkpoint }) => dirname(checkpoint)).join(", ");
-      throw new UsageError(
+      throw badInput(
         `${path} contains several models: ${folders}. Name each one to resume with --resume.`,
-        { kind: "bad_input" },
       );
     }
     for (const model of models) unique.set(resolve(model.checkpoint), model);
@@ -57,10 +56,9 @@ export async function requireEpochsLeft(
 ): Promise<void> {
   const trained = ((await readLastEpoch(dirname(checkpoint)))?.epoch ?? -1) + 1;
   if (epochsMax === undefined || trained < epochsMax) return;
-  throw new UsageError(
+  throw badInput(
     `${checkpoint} was already trained for ${count(trained, "epoch")}, and the limit is ` +
       `${epochsMax} in total. ` +
       `Use --epochs ${trained + epochsMax} to train it for ${epochsMax} more.`,
-    { kind: "bad_input" },
   );
 }

@@ -5,7 +5,7 @@ import { dirname } from "node:path";
 import { frameRanges } from "../base/frames.ts";
 import { detail, notice } from "../base/note.ts";
 import { count } from "../text/amount.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { SeenFrames } from "../remote/run/provenance.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";
@@ -212,7 +212,7 @@ async function checkFrames(video: string, frames: string): Promise<string[]> {
   const problem = `--frames starts at ${from}, but the last frame of ${video} is ${length - 1}`;
   await using file = await open(video);
   if (!await indexedFrames(file)) return [`Warning: ${problem}, if its header is right.`];
-  throw new UsageError(`${problem}. Choose earlier frames.`, { kind: "bad_input" });
+  throw badInput(`${problem}. Choose earlier frames.`);
 }
 
 /** Returns the options that are set, or `undefined` if there are none. */

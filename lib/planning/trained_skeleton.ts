@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput } from "../base/usage_error.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
@@ -25,10 +25,9 @@ export async function requireResumedSkeleton(
   for (const { checkpoint, config } of models) {
     const change = config && await skeletonChange(config.text, labels, allowsRenaming);
     if (change === undefined) continue;
-    throw new UsageError(
+    throw badInput(
       `Cannot resume ${checkpoint}, because the skeleton of ${labels.path} ${change}. ` +
         "Train a new model without --resume.",
-      { kind: "bad_input" },
     );
   }
 }
@@ -49,10 +48,9 @@ export async function requirePretrainedSkeleton(
     const text = existsSync(saved) ? await readConfig(saved) : "";
     const change = modelTypeIn(text) === modelType && await skeletonChange(text, labels, true);
     if (!change) continue;
-    throw new UsageError(
+    throw badInput(
       `Cannot start from ${weights.input.local}, because the skeleton of ${labels.path} ` +
         `${change}. Set ${weights.key} to null in ${file}. The backbone's weights can stay.`,
-      { kind: "bad_input" },
     );
   }
 }

@@ -4,7 +4,7 @@ import { join, posix } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../base/id.ts";
 import { detail, notice, type UserNote } from "../base/note.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput, UsageError } from "../base/usage_error.ts";
 import type { JobRecord } from "../remote/run/job_records.ts";
 import { ResultFolder } from "../remote/run/result_folder.ts";
 import { shownPath } from "../os/shown_path.ts";
@@ -123,10 +123,9 @@ export async function downloadedModels(
   }
   const found = await new ResultFolder(saved.folder, runId, saved.layout).find({ files });
   if (found === undefined) {
-    throw new UsageError(
+    throw badInput(
       `The model of ${jobId} was downloaded to ${saved.folder}, but has been moved, changed or ` +
         "deleted. Name its folder with --model.",
-      { kind: "bad_input" },
     );
   }
   const folders = found.files.map(({ path }) => join(found.folder, posix.dirname(path)));

@@ -6,7 +6,7 @@
 import type { NoteListener } from "../base/note.ts";
 import { count, formatBytes } from "../text/amount.ts";
 import { formatDuration, MINUTE_MS } from "../base/time.ts";
-import { UsageError } from "../base/usage_error.ts";
+import { badInput } from "../base/usage_error.ts";
 import { userPathOf } from "../remote/run/job_request.ts";
 import type { MountAnswer, VideoSupport } from "../remote/run/video_inquiry.ts";
 import { SAMPLED_FILES_MAX, type VideoSource } from "../protocol/job/video_source.ts";
@@ -96,9 +96,8 @@ export async function deliverVideos(
 
 function requireFewFiles(files: number, advice: string): void {
   if (files <= VIDEO_FILES_MAX) return;
-  throw new UsageError(
+  throw badInput(
     `The videos consist of ${files} files, but one job can upload ${VIDEO_FILES_MAX}. ${advice}`,
-    { kind: "bad_input" },
   );
 }
 
@@ -191,10 +190,9 @@ function addUpload({ files, local = [] }: JobVideo, inputs: Map<string, InputFil
     if (!added.every(isFree)) continue;
     for (const file of added) inputs.set(nameKey(file.path), file);
     if (added.every(isFree)) return folder;
-    throw new UsageError(
+    throw badInput(
       `Some images next to ${local[0]} have names that differ only in case. Rename them, or ` +
         "export a package (.pkg.slp) from SLEAP.",
-      { kind: "bad_input" },
     );
   }
 }

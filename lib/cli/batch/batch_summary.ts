@@ -6,7 +6,7 @@ import type { BatchQuality, BatchResult } from "../../client/view/follow_result.
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../text/amount.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import {
   foundJson,
@@ -250,7 +250,7 @@ export function batchFailure(videos: readonly BatchVideoView[], jobId: JobId | u
     jobId === undefined || isTracked ? "" : `, or \`sleap-rtc rerun ${jobId} --failed\``
   }.`;
   if (failed.every(({ error }) => error instanceof UsageError)) {
-    return new UsageError(message, { kind: "bad_input" });
+    return badInput(message);
   }
   const kinds = new Set<FailureKind>(
     failed.map(({ error }) => error instanceof Failure ? error.kind : "job_failed"),

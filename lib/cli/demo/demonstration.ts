@@ -3,6 +3,7 @@
 import { basename, join } from "node:path";
 import { SILENT_LOG } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { onAbort } from "../../os/deadline.ts";
 import { count, formatBytes, formatLoss } from "../../text/amount.ts";
 import { addMs, msBetween } from "../../base/time.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
@@ -259,14 +260,8 @@ class Demonstration {
   async #unlessAborted<T>(promise: Promise<T>): Promise<T> {
     const signal = this.#signal;
     const aborted = Promise.withResolvers<never>();
-    const abort = () => aborted.reject(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    try {
-      if (signal.aborted) abort();
-      return await Promise.race([promise, aborted.promise]);
-    } finally {
-      signal.removeEventListener("abort", abort);
-    }
+    using _abort = onAbort(signal, () => aborted.reject(signal.reason));
+    return await Promise.race([promise, aborted.promise]);
   }
 }
 

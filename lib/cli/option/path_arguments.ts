@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Usage } from "@optique/core/usage";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
 
 const PATH_METAVAR = /^(FILE|FOLDER|PATH)(\|NAME)?$/;
@@ -35,7 +35,7 @@ export function expandPathArguments(
       return paths.map((path) => path !== typed && path.startsWith("-") ? `./${path}` : path);
     }
     throw paths.length === 0
-      ? new UsageError(`Nothing matches ${typed}. Check the path.`, { kind: "bad_input" })
+      ? badInput(`Nothing matches ${typed}. Check the path.`)
       : new UsageError(`${typed} matches ${paths.length} paths, but only one is allowed. Name it.`);
   };
   const words: string[][] = [];

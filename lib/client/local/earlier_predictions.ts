@@ -2,7 +2,7 @@
 
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import {
   describeInputs,
   type JobRequest,
@@ -42,10 +42,7 @@ export class EarlierPredictions implements AsyncDisposable {
       );
     } catch (error) {
       if (!(error instanceof LabelsRefused)) throw error;
-      throw new UsageError(
-        `${predictions} cannot be read as predictions. Move it away and try again.`,
-        { kind: "bad_input" },
-      );
+      throw badInput(`${predictions} cannot be read as predictions. Move it away and try again.`);
     }
   }
 

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { isClosedTask, keepersOf } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { type Publication, publishedFolder } from "../../protocol/job/publication.ts";
@@ -94,7 +94,7 @@ export function requireAvailable(text: string, all: readonly PublishedModel[]): 
   if (state === "withdrawn") {
     const message =
       `The model ${model.name} was withdrawn. Run \`sleap-rtc models\` to choose another.`;
-    throw new UsageError(message, { kind: "bad_input" });
+    throw badInput(message);
   }
   if (state === "offline") {
     throw new Failure(
@@ -129,8 +129,7 @@ export function publishedInputs(
 
 /** @throws {UsageError} Always. */
 export function unknownModel(text: string): never {
-  throw new UsageError(
+  throw badInput(
     `${text} is not published in this room. Run \`sleap-rtc models\` to list the models.`,
-    { kind: "bad_input" },
   );
 }

@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import { count } from "../../text/amount.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput } from "../../base/usage_error.ts";
 import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { withStagingFile } from "../../remote/run/staging_file.ts";
 import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
@@ -50,9 +50,7 @@ export async function reviewJob(
   const [{ metadata } = { metadata: undefined }] = sources;
   if (metadata === undefined || chosen.length === 0) {
     const why = warnings.length > 0 ? warnings : ["All its frames are labelled, blank or frozen."];
-    throw new UsageError(`${jobId} has no frames to review. ${why.slice(0, 3).join(" ")}`, {
-      kind: "bad_input",
-    });
+    throw badInput(`${jobId} has no frames to review. ${why.slice(0, 3).join(" ")}`);
   }
   try {
     await withStagingFile(file, async (staged) => {

@@ -3,7 +3,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
@@ -196,7 +196,7 @@ function requireSearched(jobId: string, all: readonly VideoQuality[]): void {
 }
 
 function nothingToReview(jobId: string, why: string): UsageError {
-  return new UsageError(`${jobId} has no possible swaps to review. ${why}`, { kind: "bad_input" });
+  return badInput(`${jobId} has no possible swaps to review. ${why}`);
 }
 
 async function copyWarnings(

@@ -1,7 +1,7 @@
 /** Builds the quality table of a study from its folders, on a computer that may know none of its jobs. */
 
 import { dirname, join } from "node:path";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput } from "../../base/usage_error.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
@@ -53,9 +53,7 @@ async function slpFilesBelow(folder: string): Promise<string[]> {
     return [top, ...below].flatMap(({ slpFiles }) => slpFiles);
   }
   const problem = isComplete ? `${unread} cannot be read` : `${folder} has too many subfolders`;
-  throw new UsageError(`${problem}. Name the folder that has the predictions.`, {
-    kind: "bad_input",
-  });
+  throw badInput(`${problem}. Name the folder that has the predictions.`);
 }
 
 /** Returns the files that jobs have saved with predictions, those of their own job first. */

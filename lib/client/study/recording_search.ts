@@ -2,7 +2,7 @@
 
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput } from "../../base/usage_error.ts";
 import type { Provenance } from "../../remote/run/provenance.ts";
 import { ancestorsOf, commonFolder, isWithin } from "../../os/platform/paths.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
@@ -87,9 +87,7 @@ export class RecordingSearch {
     const found = this.#folders.below(top, { max: STUDY_FOLDERS_MAX, followsLinks: true });
     found.unreadable.forEach((folder) => this.unreadable.add(folder));
     if (found.isComplete) return found.folders;
-    throw new UsageError(`${top} has too many subfolders. Name the folder of one study.`, {
-      kind: "bad_input",
-    });
+    throw badInput(`${top} has too many subfolders. Name the folder of one study.`);
   });
 
   /** Returns the folders at or above `folder` that have been exported, the nearest first. */

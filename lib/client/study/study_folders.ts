@@ -5,7 +5,7 @@ import { basename, dirname, extname, join, resolve } from "node:path";
 import type { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput } from "../../base/usage_error.ts";
 import {
   type Provenance,
   PROVENANCE_NAME,
@@ -210,7 +210,7 @@ export class StudyFolders {
   /** @throws {UsageError} If a record that was read in the folder is damaged. */
   requireReadable(folder: string): void {
     const problem = this.problems.get(folder);
-    if (problem !== undefined) throw new UsageError(problem, { kind: "bad_input" });
+    if (problem !== undefined) throw badInput(problem);
   }
 
   #readRecord(folder: string): FolderRecord {

@@ -2,7 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { isTemporary } from "../../keeper/core/keeper_choice.ts";
 import {
   failureReason,
@@ -137,9 +137,8 @@ async function usableModels(
   const needsBoth = id === parentJobId(id) && steps.some(({ isOfPair }) => isOfPair);
   const fault = model && modelFault(model, !needsBoth);
   if (fault === undefined) return found;
-  throw new UsageError(
+  throw badInput(
     `The model of ${id} cannot be used, because ${fault}. Train again, or give its folder to --model.`,
-    { kind: "bad_input" },
   );
 }
 

@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { count } from "../../text/amount.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
 import { isClosedTask, keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { settledJobs } from "../../keeper/settled_jobs.ts";
@@ -154,9 +154,8 @@ async function scanFiles(
 
 function requireTaskCount(open: number): void {
   if (open <= TASKS_MAX) return;
-  throw new UsageError(
+  throw badInput(
     `${open} files have no predictions yet, but one command tracks at most ${TASKS_MAX} files. Name fewer at a time.`,
-    { kind: "bad_input" },
   );
 }
 

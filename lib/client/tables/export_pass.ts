@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { removeIfEmpty } from "../../os/file_removal.ts";
 import { namesInSync, removeTree } from "../../os/folder_content.ts";
@@ -178,12 +178,11 @@ function withoutDropped(
 }
 
 function noRecordings(home: string): UsageError {
-  return new UsageError(
+  return badInput(
     `${
       shownPath(home) === "." ? "This folder" : shownPath(home)
     } has no results of \`sleap-rtc track\`. Name the folder of a study. ` +
       "To export other .slp files, run `sleap-rtc track FILES --export csv`.",
-    { kind: "bad_input" },
   );
 }
 

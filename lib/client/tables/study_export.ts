@@ -10,7 +10,7 @@ import { dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { count } from "../../text/amount.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
@@ -39,9 +39,7 @@ export async function exportStudy(
   requireValid(options);
   const folder = resolve(options.study ?? ".");
   if (await pathKind(folder) !== "folder") {
-    throw new UsageError(`${options.study} is not a folder. Name a folder of the study.`, {
-      kind: "bad_input",
-    });
+    throw badInput(`${options.study} is not a folder. Name a folder of the study.`);
   }
   const { store = new LocalStore(context.jobsFolder), tell } = context;
   await using states = new AsyncDisposableStack();
@@ -130,9 +128,7 @@ export function requireTables(report: ExportReport, isExplained = false): StudyE
     } no current table.`;
   const message = [summary, ...isExplained ? [] : problems.map((line) => line.trim())].join(" ");
   const hasFailed = kinds.includes("failed") || kinds.includes("export_failed");
-  throw hasFailed
-    ? new Failure("job_failed", message)
-    : new UsageError(message, { kind: "bad_input" });
+  throw hasFailed ? new Failure("job_failed", message) : badInput(message);
 }
 
 /** A folder of videos belongs to the study that has their results beside it. */

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname, extname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";
@@ -238,9 +238,8 @@ async function failedRows(path: string): Promise<string[]> {
     return parse<Record<string, string | undefined>>(table, { columns: true, bom: true })
       .flatMap(({ video, flag_names }) => video && flag_names === FAILED_FLAG ? video : []);
   } catch (cause) {
-    throw new UsageError(
+    throw badInput(
       `Cannot read the failed videos in ${path} (${errorMessage(cause)}). Move that table away.`,
-      { kind: "bad_input" },
     );
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { PeerId, Sha256 } from "../../base/id.ts";
+import { isContainer } from "../../base/shared_parts.ts";
 import { isPresumedEnd, isUnkept } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
@@ -353,10 +354,6 @@ function isSameValue(one: unknown, other: unknown): boolean {
   for (const key in one) if (!isSameValue(one[key], other[key])) return false;
   for (const key in other) if (one[key] === undefined && other[key] !== undefined) return false;
   return true;
-}
-
-function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }
 
 function greatest<T>(

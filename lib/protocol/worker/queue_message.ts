@@ -141,7 +141,6 @@ export const queueFromClientSchema = z.discriminatedUnion("type", [
   /** Withdraws the request. */
   z.object({ type: z.literal("queue_leave"), job_id: jobIdSchema }),
 ]);
-export type QueueFromClient = z.infer<typeof queueFromClientSchema>;
 
 /** From the watched worker: the request cannot be queued here, or has left the queue. */
 export const queueFromWorkerSchema = z.object({
