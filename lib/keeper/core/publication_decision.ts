@@ -17,9 +17,8 @@ import { personOf } from "../../protocol/member/person.ts";
 import { Handover, type HandoverState } from "./handover.ts";
 import { chooseKeeper, takesModels } from "./keeper_choice.ts";
 import type { TaskOperation } from "./operation_queue.ts";
-import type { DecisionContext, KeptTask, TaskDecision } from "./task_decision.ts";
+import type { DecisionContext, KeptTask, TaskDecision, WorkerContext } from "./task_decision.ts";
 import { isClosedTask, keepersOf, type Task } from "./task_record.ts";
-import type { WorkerContext } from "./worker_policy.ts";
 
 /** Publications of one person, withdrawn ones included. Higher: one person can fill every worker's memory. */
 export const PUBLICATIONS_PER_PERSON = 500;

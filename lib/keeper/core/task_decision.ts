@@ -8,7 +8,7 @@ import { addMs, earliest, FAR_FUTURE, type Instant } from "../../base/time.ts";
 import { isPresumedEnd, OFFLINE } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { Run, TaskRecord, TaskState } from "../../protocol/job/task.ts";
-import type { HandoverState } from "./handover.ts";
+import type { Departure, HandoverState } from "./handover.ts";
 import { inputAbsence, type InputLoss, type InputState } from "./input_state.ts";
 import { chooseKeeper, KEEPERS_WANTED } from "./keeper_choice.ts";
 import { isOwnId, type KeeperRole } from "./keeper_role.ts";
@@ -62,6 +62,15 @@ export interface DecisionContext {
   readonly isAwaited: boolean;
   /** Whether a worker of an earlier release keeps a copy, and restarts the task by itself. */
   readonly isKeptByOldWorker: boolean;
+}
+
+/** What a worker's decision depends on besides the task. */
+export interface WorkerContext extends DecisionContext {
+  readonly self: PeerId;
+  /** Set while this worker is leaving. */
+  readonly departure: Departure | undefined;
+  /** Whether this worker is leaving, and the room still needs to know how the task has ended. */
+  readonly mustPassOnEnding: boolean;
 }
 
 /** What a keeper should do about a task. */

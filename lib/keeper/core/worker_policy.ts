@@ -8,7 +8,7 @@ import { FAR_FUTURE, SECOND_MS } from "../../base/time.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { type CopyState, HOLDERS_MAX, parentJobId, type Run } from "../../protocol/job/task.ts";
-import { type Departure, Handover, type HandoverState } from "./handover.ts";
+import { Handover, type HandoverState } from "./handover.ts";
 import type { InputLoss } from "./input_state.ts";
 import { isTemporary, KEEPERS_WANTED } from "./keeper_choice.ts";
 import { KeeperPolicy, type PolicyParts } from "./keeper_policy.ts";
@@ -25,6 +25,7 @@ import {
   type KeptTask,
   TaskDecider,
   type TaskDecision,
+  type WorkerContext,
 } from "./task_decision.ts";
 import {
   hasRunEnded,
@@ -36,15 +37,6 @@ import {
 } from "./task_record.ts";
 import { lacksModel, originRuns, resultsToKeep } from "./task_results.ts";
 import type { TaskEntry } from "./task_table.ts";
-
-/** What a worker's decision depends on besides the task. */
-export interface WorkerContext extends DecisionContext {
-  readonly self: PeerId;
-  /** Set while this worker is leaving. */
-  readonly departure: Departure | undefined;
-  /** Whether this worker is leaving, and the room still needs to know how the task has ended. */
-  readonly mustPassOnEnding: boolean;
-}
 
 /** A read-only view of a worker's disk, like the `Storage` of a Raft node. */
 export interface StoredRuns {
