@@ -9,7 +9,7 @@ import { type Arrival, ROOM, RoomsWorld } from "./rooms_world.ts";
 /** Reads a golden transcript. Change one only for a deliberate protocol change. */
 function golden(name: string): Promise<string> {
   return Deno.readTextFile(
-    fileURLToPath(new URL(`../../transcript/signaling_${name}.txt`, import.meta.url)),
+    fileURLToPath(new URL(`../../fixtures/transcript/signaling_${name}.txt`, import.meta.url)),
   );
 }
 
