@@ -87,8 +87,12 @@ async function amongSubmissions(
       if (later.some(({ video }) => video.fingerprint === fingerprint)) continue;
       const match = matchOf({ recorded: path, place: path, fingerprint }, job);
       const isReplaced = match === "replaced" || later.length > 0;
+      // A repair that is unfinished or has failed is missed in its place, but a cancelled one is not.
+      const isRepaired = match === "replaced" || later.some(({ kind }) => kind !== "cancelled");
       const video = { recorded: path, place: isReplaced ? undefined : path, fingerprint };
-      const kind = match === "same" ? "tracked" : await absenceOf(job, task, isReplaced, store);
+      const kind = match === "same"
+        ? "tracked"
+        : await absenceOf(job, task, { isReplaced, isRepaired }, store);
       found.set(path, [...later, { video, kind, job: job.job_id }]);
     }
   }
@@ -172,7 +176,7 @@ function isOfWholeVideo({ is_batch }: Submission, task: SubmittedTask, home: str
 async function absenceOf(
   { is_batch }: Submission,
   task: SubmittedTask,
-  isReplaced: boolean,
+  { isReplaced, isRepaired }: { readonly isReplaced: boolean; readonly isRepaired: boolean },
   store: LocalStore,
 ): Promise<SubmittedVideo["kind"]> {
   const { state, download } = task.error === undefined
@@ -181,7 +185,7 @@ async function absenceOf(
   if (state === "cancelled") return state;
   if (state === "queued" || state === "running" || download === "due") return "unfinished";
   // Other content in a failed video's place is its repair. An expired result was of a sound video.
-  if (isReplaced && (state === "failed" || download !== "missing")) return "tracked";
+  if (state === "failed" ? isRepaired : isReplaced && download !== "missing") return "tracked";
   // A user who deletes the folder of a finished batch has given it up.
   if (is_batch && !existsSync(outputFolderOf(task))) return "removed";
   if (state === "failed") return state;

@@ -146,7 +146,7 @@ for (const history of ["running", "expired", "failed", "downloaded"] as const) {
     const kinds = async () => (await scene.problems()).map((one) => one.split(" ").at(-1));
     await scene.submit("card/0001.mp4", history);
     await scene.submit("card/0001.mp4", "cancelled", { submitted_at_ms: 2, content: "today" });
-    deepEqual(await kinds(), REUSED[history]);
+    deepEqual(await kinds(), history === "failed" ? ["failed"] : REUSED[history]);
     await scene.track("card/0001.mp4", "today");
     deepEqual(await kinds(), REUSED[history]);
     scene.remove("card");
