@@ -62,6 +62,7 @@ export class Keeper {
   /** Hands the scheduler an input. Its effects are complete before the next input. */
   push(input: SchedulerInput): void {
     if (this.#isStopped) return;
+    if (input.type === "forget") this.#offers.forget(input.id);
     this.#inputs.push(input);
     if (this.#isStepping) return;
     this.#isStepping = true;

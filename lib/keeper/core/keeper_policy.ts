@@ -59,8 +59,8 @@ export abstract class KeeperPolicy {
    * A worker has answered that it does not know a task.
    *
    * A machine keeps its name when it is reinstalled, and cannot correct a record that it no longer has.
-   * The others would count on its copy forever, so whoever hears the denial writes it down. That is safe
-   * even if it is a mistake, because the worker then overrules it with a higher version.
+   * The others would count on its copy forever, so any keeper that receives the denial records it. That
+   * is safe even if it is a mistake, because the worker then overrules it with a higher version.
    */
   taskDenied(entry: TaskEntry, worker: PeerId): void {
     const { tasks, queries } = this.parts;

@@ -24,10 +24,14 @@ export class OpenOffers {
     return wasOpen;
   }
 
+  forget(id: JobId): void {
+    this.#versions.delete(id);
+  }
+
   /** Closes the offers that a task's new record confirms, and returns their workers. */
   confirmedBy(task: Task): PeerId[] {
     const { info: { id }, record } = task;
-    if (isClosedTask(task)) this.#versions.delete(id);
+    if (isClosedTask(task)) this.forget(id);
     return record.holders.filter(({ worker, has, version }) =>
       has === "inputs" && version > (this.#versions.get(id)?.get(worker) ?? Infinity) &&
       this.confirm(id, worker)
