@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { QuotaRelief } from "../base/disk_shortage.ts";
 import { Failure } from "../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../base/id.ts";
-import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../base/time.ts";
+import { SECOND_MS } from "../base/time.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
 import { expiryMs } from "../files/core/retention.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
@@ -37,6 +37,7 @@ import type { SeenWorker } from "./core/presence.ts";
 import { publicationRefusal } from "./core/publication_decision.ts";
 import { workersWith } from "./core/run_copies.ts";
 import type { TaskScheduler } from "./core/scheduler.ts";
+import { SuccessorWait } from "./core/successor_wait.ts";
 import type { KeptTask } from "./core/task_decision.ts";
 import {
   EMPTY_RECORD,
@@ -65,10 +66,6 @@ import { type TaskHeader, TaskStore } from "./task_store.ts";
 
 /** Tasks that one worker remembers. Higher: more memory, and a slower start. */
 const KEPT_TASKS_MAX = 5 * TASKS_MAX;
-/** How long a handover waits for a worker that is joining. Higher: an unreachable one delays restarts. */
-const JOINING_MS = 5 * SECOND_MS;
-/** The time to read the server's notice of such a worker, which a stop signal can overtake. */
-const NOTICE_MS = SECOND_MS / 4;
 
 /** The worker's services that its keeper uses. */
 export interface RoomKeeperOptions extends SessionPoolOptions, PooledRuns {
@@ -138,7 +135,7 @@ export class RoomKeeper implements KeptTasks {
   #queue: OwnQueue | undefined;
   #workers: readonly (WorkerView & SeenWorker)[] = [];
   #seen: KeeperMesh["entries"] | undefined;
-  #leftAt: Instant = FAR_PAST;
+  #successors: SuccessorWait | undefined;
   #ticking = Promise.resolve();
 
   private constructor(options: RoomKeeperOptions) {
@@ -342,7 +339,7 @@ export class RoomKeeper implements KeptTasks {
 
   /** Starts to hand its tasks over to the workers that stay, or ends that. */
   leave(departure: Departure | undefined): void {
-    this.#leftAt = systemClock.now();
+    this.#successors = departure && new SuccessorWait(systemClock.now());
     this.#look();
     this.#keeper.push({ type: "leaving", departure });
   }
@@ -351,10 +348,9 @@ export class RoomKeeper implements KeptTasks {
   async handovers(): Promise<TaskScheduler["handovers"]> {
     await this.#adoptions.released();
     this.#look();
-    const waitMs = this.#hasNewcomer ? JOINING_MS : NOTICE_MS;
-    const mayGetHelp = systemClock.now() < addMs(this.#leftAt, waitMs);
-    return this.#keeper.scheduler.handovers
-      .map((one) => one.isLastCopy && mayGetHelp ? { ...one, isPending: true } : one);
+    const members = [...this.#mesh?.view.liveness ?? []]
+      .flatMap(([worker, life]) => life === "dead" || life === "left" ? [] : worker);
+    return this.#successors?.handovers(this.#keeper.scheduler, members, systemClock.now()) ?? [];
   }
 
   /** Returns this worker's copy of a model that is published in its room, and not withdrawn. */
@@ -440,13 +436,6 @@ export class RoomKeeper implements KeptTasks {
     await this.#background.done();
     await this.intake.done();
     await this.#sessions.close();
-  }
-
-  /** A replacement reports that it is ready before it has met the others. */
-  get #hasNewcomer(): boolean {
-    return [...this.#mesh?.view.liveness ?? []].some(([worker, life]) =>
-      life !== "dead" && life !== "left" && !this.#keeper.scheduler.presence.isAlive(worker)
-    );
   }
 
   /** @param store Stores the task's files. Returns `undefined` if there is nothing to keep. */

@@ -25,6 +25,12 @@ Deno.test("handover: it waits briefly for the notice of a newcomer, and longer f
     deepEqual(await pendingAfter(0), [true]);
     deepEqual(await pendingAfter(500), [false]);
     scene.liveness.set(keeper("new").peer_id, "unknown");
-    deepEqual(await pendingAfter(4_900), [true]);
-    deepEqual(await pendingAfter(5_100), [false]);
+    deepEqual(await pendingAfter(1_000), [true]);
+    deepEqual(await pendingAfter(20_900), [true]);
+    deepEqual(await pendingAfter(21_100), [false]);
+    // Another one joins just as a long job ends.
+    scene.liveness.set(keeper("later").peer_id, "unknown");
+    deepEqual(await pendingAfter(3_600_000), [true]);
+    scene.liveness.set(keeper("later").peer_id, "dead");
+    deepEqual(await pendingAfter(3_601_000), [false]);
   }));

@@ -1,9 +1,11 @@
 /** Tests what a leaving worker copies, what it waits for, and what it reports. */
 
 import { deepEqual, ok } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
 import type { Departure } from "../../../lib/keeper/core/handover.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { copiesText, groupCopies, taskCopy } from "../../../lib/keeper/core/single_copy.ts";
+import { SuccessorWait } from "../../../lib/keeper/core/successor_wait.ts";
 import type { Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
@@ -52,6 +54,23 @@ Deno.test("handover: it reports a task at once if no worker that stays may have 
   ];
   for (const other of unfit) deepEqual(progress(leaving("retirement", own, [A, other])), ["last"]);
   deepEqual(progress(leaving("retirement", task(own.record, { runs_max: 1 }), [A, B])), ["last"]);
+});
+
+Deno.test("handover: an only copy waits 20 s for a silent worker, and goes to it if it answers", () => {
+  const bench = leaving("restart", task({ holders: held("inputs", A) }), [A]);
+  const wait = new SuccessorWait(instant(0));
+  const isPendingAt = (ms: number) =>
+    wait.handovers(bench.scheduler, [B.peer_id], instant(ms))[0]?.isPending;
+  bench.silent = B.peer_id;
+  bench.workers = [A, B];
+  bench.wait(0);
+  ok(isPendingAt(1_000));
+  bench.wait(7_000);
+  deepEqual([progress(bench), isPendingAt(20_900), isPendingAt(21_100)], [["last"], true, false]);
+  const query = bench.effects.findLast((one) => one.type === "query");
+  ok(query);
+  bench.step({ ...query, type: "synced", unknown: [] });
+  deepEqual(progress(bench), [B.peer_id, "last", "pending"]);
 });
 
 Deno.test("handover: it waits for a start that is under way, because that run may have ended", () => {

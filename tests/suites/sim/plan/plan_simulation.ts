@@ -62,6 +62,11 @@ export function replacesWorkers(seed: number): boolean {
   return seed % 7 === 5;
 }
 
+/** Returns whether a seed's replacements join late. The first 1,000 are left to the planted faults. */
+export function joinsLate(seed: number): boolean {
+  return replacesWorkers(seed) && seed > 1_000 && seed % 5 < 2;
+}
+
 /** Runs one seed. `virtualMs` excludes the days on which every machine is off. */
 export function simulatePlans(
   options: PlanOptions,
@@ -83,6 +88,7 @@ class PlanWorld implements ReplacedWorld {
   readonly referee: PlanReferee;
   readonly keepers = new Map<SimHost, SimKeeper>();
   readonly viewLag: number;
+  readonly joinsLate: boolean;
   virtualMs = 0;
   readonly #slurmWaitMs: number;
   /** When each pending seat starts. */
@@ -103,6 +109,7 @@ class PlanWorld implements ReplacedWorld {
     this.code = code;
     this.#hasInputFaults = seed % 4 === 3;
     this.#isReplaced = replacesWorkers(seed);
+    this.joinsLate = joinsLate(seed);
     this.referee = new PlanReferee(room);
     this.#commands = followsTasks(seed) ? new SimCommands(this) : undefined;
     this.viewLag = room.between(1, 8);

@@ -1,7 +1,7 @@
 /** Runs a small sample of the plan simulation. `deno task simulate --plans` runs more. */
 
 import assert from "node:assert/strict";
-import { replacesWorkers, simulatePlans } from "./plan_simulation.ts";
+import { joinsLate, replacesWorkers, simulatePlans } from "./plan_simulation.ts";
 
 Deno.test("plans: 30 seeds keep the invariants, and a third of them evict inputs", () => {
   let evicting = 0;
@@ -15,6 +15,15 @@ Deno.test("plans: 30 seeds keep the invariants, and a third of them evict inputs
 
 Deno.test("plans: 20 more seeds replace all workers, and lose nothing", () => {
   const seeds = Array.from({ length: 140 }, (_, at) => 31 + at).filter(replacesWorkers);
+  assert.equal(seeds.length, 20);
+  for (const seed of seeds) {
+    const { violation } = simulatePlans({ seed });
+    assert.equal(violation, undefined, `deno task simulate --plans --seed ${seed} --trace`);
+  }
+});
+
+Deno.test("plans: 20 seeds stop workers before their replacements have joined, and lose nothing", () => {
+  const seeds = Array.from({ length: 350 }, (_, at) => 1_001 + at).filter(joinsLate);
   assert.equal(seeds.length, 20);
   for (const seed of seeds) {
     const { violation } = simulatePlans({ seed });

@@ -40,9 +40,13 @@ const PUBLICATION: TaskInfo = {
 };
 /** The time allowed for a worker's last run to end, and for its handover. */
 const LEAVING_S_MAX = 600;
+/** The longest time that a new worker needs for its links, as on an overloaded machine. */
+const JOINING_S_MAX = 12;
 
 /** The simulation, as a replacement controls it. */
 export interface ReplacedWorld extends Stage {
+  /** Whether the old workers begin to leave before they have met the new ones. */
+  readonly joinsLate: boolean;
   start(host: SimHost): void;
   /** Lets one second pass. */
   tick(): void;
@@ -59,28 +63,36 @@ export function replaceWorkers(world: ReplacedWorld): void {
   wait(room.between(0, 20));
   while (old.length > 0) {
     const leavers = old.splice(0, room.between(1, 2));
+    const joinsAt = new Map<SimHost, number>();
     for (const { name } of leavers) {
       const host = new SimHost(`new-${name}`, "worker", { machine: `new-${name}` }, room.timeline);
       room.hosts.push(host);
-      world.start(host);
+      if (world.joinsLate) joinsAt.set(host, room.between(0, JOINING_S_MAX));
+      else world.start(host);
     }
-    wait(room.between(8, 20));
-    retire(world, leavers);
+    if (!world.joinsLate) wait(room.between(8, 20));
+    retire(world, leavers, joinsAt);
   }
 }
 
-function retire(world: ReplacedWorld, leavers: readonly SimHost[]): void {
+/** @param joinsAt The second in which each announced worker gets its links. */
+function retire(
+  world: ReplacedWorld,
+  leavers: readonly SimHost[],
+  joinsAt: ReadonlyMap<SimHost, number>,
+): void {
   const { room, keepers, referee } = world;
   const departure = pick<Departure>(["restart", "retirement"], room.random) ?? "retirement";
   const startsAt = new Map(leavers.map((host) => [host, room.between(0, room.oneIn(2) ? 0 : 8)]));
   const reported = new Set<string>();
   for (let second = 0; startsAt.size > 0; second++) {
+    for (const [host, at] of joinsAt) if (second === at) world.start(host);
     for (const [host, at] of startsAt) {
       const keeper = keepers.get(host);
       if (keeper === undefined || second < at) continue;
       if (second === at) keeper.leave(departure);
       if (host.work !== undefined) continue;
-      const handovers = keeper.handovers();
+      const handovers = keeper.handovers([...joinsAt.keys()]);
       if (handovers.some(({ isPending }) => isPending) && second < LEAVING_S_MAX) continue;
       for (const { task, isLastCopy } of handovers) if (isLastCopy) reported.add(task.info.id);
       referee.retired(host);
@@ -91,13 +103,16 @@ function retire(world: ReplacedWorld, leavers: readonly SimHost[]): void {
     }
     world.tick();
   }
+  for (const host of joinsAt.keys()) world.start(host);
   const staying = room.hosts.filter(({ role, state }) =>
     (role === "worker" || role === "pool") && state === "on"
   );
   const copies = staying.filter(({ inputs }) => inputs.has(PUBLICATION.id)).length;
   const hadModel = leavers.some(({ inputs }) => inputs.has(PUBLICATION.id));
   const machines = new Set(staying.map(({ traits }) => traits.machine)).size;
-  if (hadModel && copies < (departure === "restart" ? 1 : Math.min(machines, 2))) {
+  // Nobody waits for a joining worker to make a second copy.
+  const needsOne = departure === "restart" || world.joinsLate;
+  if (hadModel && copies < (needsOne ? 1 : Math.min(machines, 2))) {
     throw new Violation(report(7, { info: PUBLICATION }, `is left on ${copies} workers`));
   }
   for (const history of referee.histories) {

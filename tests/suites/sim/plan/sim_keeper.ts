@@ -17,6 +17,7 @@ import type {
   SchedulerEffect,
   SchedulerInput,
 } from "../../../../lib/keeper/core/scheduler_step.ts";
+import { SuccessorWait } from "../../../../lib/keeper/core/successor_wait.ts";
 import {
   EMPTY_RECORD,
   fetchedRun,
@@ -88,6 +89,7 @@ export class SimKeeper implements Member {
   #auditedAt: SimTime = -Infinity;
   #isDownloading = false;
   #isRestored = false;
+  #successors: SuccessorWait | undefined;
 
   constructor(host: SimHost, stage: Stage) {
     this.#stage = stage;
@@ -232,14 +234,16 @@ export class SimKeeper implements Member {
   leave(departure: Departure): void {
     this.#room.note(`### ${this.#host.name} leaves: ${departure}`);
     this.#host.isLeaving = true;
+    this.#successors = new SuccessorWait(this.clock.now());
     this.#look(true);
     this.step({ type: "leaving", departure });
   }
 
-  /** Returns the state of the handover. */
-  handovers(): TaskScheduler["handovers"] {
+  /** Returns the state of the handover, while the server announces `newcomers`. */
+  handovers(newcomers: readonly SimHost[]): TaskScheduler["handovers"] {
     this.#look(true);
-    return this.scheduler.handovers;
+    const members = newcomers.map(({ id }) => id);
+    return this.#successors?.handovers(this.scheduler, members, this.clock.now()) ?? [];
   }
 
   /** Starts a job's first run directly, without a keeper. */
