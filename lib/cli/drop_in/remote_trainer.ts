@@ -16,8 +16,8 @@ import {
   PROVENANCE_NAME,
   provenancePathOf,
   readProvenance,
+  recordedOutcomes,
 } from "../../remote/run/provenance.ts";
-import { recordedOutcomes } from "../../remote/run/provenance.ts";
 import { placeOfResult } from "../../remote/run/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";

@@ -4,8 +4,7 @@
  */
 
 import type { Sha256 } from "../../base/id.ts";
-import { type Clock, type Instant, msBetween } from "../../base/time.ts";
-import { SECOND_MS } from "../../base/time.ts";
+import { type Clock, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { SubmissionEvent } from "./event.ts";
 import { describeInputs, inputFiles, type JobRequest } from "./job_request.ts";
