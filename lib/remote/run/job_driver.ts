@@ -70,6 +70,8 @@ export async function driveJob(worker: PeerId, job: DrivenJob): Promise<DrivenEn
   using _abort = onAbort(signal, () => driver.push({ type: "given_up", reason: signal.reason }));
   driver.push({ type: "started" });
   const end = await driver.ended;
+  // Saving cannot be interrupted, and once it has succeeded, the worker is no longer needed.
+  if (driver.brought !== undefined && isLoss(end)) return { type: "done", brought: driver.brought };
   switch (end.type) {
     case "failed":
       throw end.reason;
@@ -126,6 +128,7 @@ class JobDriver {
     return this.#ended.promise;
   }
 
+  /** Set once the results and their records are saved. */
   get brought(): DownloadedResults | undefined {
     return this.#brought;
   }
@@ -211,10 +214,12 @@ class JobDriver {
 
   async #receive(results: Manifest): Promise<ClientJobInput> {
     const folder = needed(this.#parts.folder, "a folder");
+    let brought: DownloadedResults | undefined;
     await needed(this.#session, "a connection").receive(results, folder, async (home) => {
-      this.#brought = { results, home };
-      await this.#parts.received?.(this.#brought);
+      brought = { results, home };
+      await this.#parts.received?.(brought);
     });
+    this.#brought = brought;
     return { type: "results_home" };
   }
 
@@ -265,9 +270,17 @@ class JobDriver {
   }
 }
 
+function isLoss(end: ClientJobEnd): boolean {
+  if (end.type === "failed") return isWorkerLost(end.reason);
+  return end.type === "rejected" && isWorkerLost(end.cause);
+}
+
+function isWorkerLost(reason: unknown): reason is Failure {
+  return reason instanceof Failure && reason.kind === "worker_lost";
+}
+
 function faultOf(reason: unknown): ClientJobInput {
-  const isLost = reason instanceof Failure && reason.kind === "worker_lost";
-  return isLost ? { type: "lost", failure: reason } : { type: "given_up", reason };
+  return isWorkerLost(reason) ? { type: "lost", failure: reason } : { type: "given_up", reason };
 }
 
 function needed<T>(part: T | undefined, what: string): T {

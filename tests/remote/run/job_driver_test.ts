@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { Failure } from "../../../lib/base/failure.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { JobState } from "../../../lib/remote/core/job_state.ts";
@@ -71,6 +72,10 @@ interface Scene {
   readonly worker: LinkEnd;
   readonly timers: ManualTimers;
   readonly download: ReturnType<typeof driveJob>;
+  readonly cleanup: AsyncDisposableStack;
+  readonly controller: AbortController;
+  /** Runs when the files are in place, as the code that saves their records does. */
+  readonly hooks: { received(): Promise<void> };
 }
 
 function test(
@@ -99,6 +104,7 @@ function test(
           const backend = new WorkerBackend(self);
           const timers = new ManualTimers();
           const results = await ResultFolder.prepare(join(folder, "results"), JOB);
+          const hooks = { received: () => Promise.resolve() };
           const download = driveJob(self.peerId, {
             session,
             backend,
@@ -108,10 +114,21 @@ function test(
             state: new JobState(),
             folder: results,
             timers,
+            received: () => hooks.received(),
           });
           try {
             await until("the question", () => backend.types.includes("job_fetch"));
-            await body({ folder, results, worker: backend.worker, timers, download });
+            await using cleanup = new AsyncDisposableStack();
+            await body({
+              folder,
+              results,
+              worker: backend.worker,
+              timers,
+              download,
+              controller,
+              hooks,
+              cleanup,
+            });
           } finally {
             controller.abort();
             await Promise.allSettled([download]);
@@ -122,13 +139,12 @@ function test(
   );
 }
 
-test("results are downloaded even if the worker hashes them for almost five minutes", async (scene) => {
-  const { folder, results, worker, timers, download } = scene;
+/** Offers one file, and returns its manifest. */
+async function offerResults({ folder, worker, cleanup }: Scene) {
   const from = join(folder, "output");
   await Deno.mkdir(from);
   await Deno.writeTextFile(join(from, "model.json"), "weights");
   const manifest = await describeFolder(from);
-  timers.elapse(OFFER_MS - 1);
   const sender = new FileSender(worker.link, {
     jobId: JOB,
     purpose: "results",
@@ -138,9 +154,53 @@ test("results are downloaded even if the worker hashes them for almost five minu
   worker.onMessage = (message) => {
     if (isClientMessage(message) && "purpose" in message) sender.receive(message);
   };
+  cleanup.defer(async () => {
+    sender.end(new Error("The test has ended"));
+    await Promise.allSettled([sender.done, sender.closed]);
+  });
+  return manifest;
+}
+
+test("results are downloaded even if the worker hashes them for almost five minutes", async (scene) => {
+  const { results, timers, download } = scene;
+  timers.elapse(OFFER_MS - 1);
+  const manifest = await offerResults(scene);
   deepEqual(downloadedResults(await download).results, manifest);
   deepEqual(await describeFolder(results.path), manifest);
   equal(timers.pending.size, 0);
+});
+
+const MOVED = new Failure("worker_lost", "gpu no longer has the job");
+const LOSSES = {
+  "the job moves": ({ controller }: Scene) => controller.abort(MOVED),
+  "the link closes": ({ worker }: Scene) => worker.link.close("The worker has stopped"),
+};
+
+for (const [loss, cause] of Object.entries(LOSSES)) {
+  test(`results count if ${loss} while they are saved`, async (scene) => {
+    scene.hooks.received = async () => {
+      cause(scene);
+      await delay(20);
+    };
+    const manifest = await offerResults(scene);
+    deepEqual(downloadedResults(await scene.download).results, manifest);
+    deepEqual(await describeFolder(scene.results.path), manifest);
+  });
+}
+
+test("results do not count if the job moves and their records cannot be saved", async (scene) => {
+  scene.hooks.received = () => {
+    scene.controller.abort(MOVED);
+    return Promise.reject(new Error("The disk is full"));
+  };
+  await offerResults(scene);
+  await rejects(scene.download, MOVED);
+});
+
+test("Ctrl-C while results are saved is still an interruption", async (scene) => {
+  scene.hooks.received = () => Promise.resolve(scene.controller.abort());
+  await offerResults(scene);
+  await rejects(scene.download, { name: "AbortError" });
 });
 
 test(
