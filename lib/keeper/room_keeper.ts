@@ -348,8 +348,7 @@ export class RoomKeeper implements KeptTasks {
   async handovers(): Promise<TaskScheduler["handovers"]> {
     await this.#adoptions.released();
     this.#look();
-    const members = [...this.#mesh?.view.liveness ?? []]
-      .flatMap(([worker, life]) => life === "dead" || life === "left" ? [] : worker);
+    const members = this.#mesh?.view.liveness ?? [];
     return this.#successors?.handovers(this.#keeper.scheduler, members, systemClock.now()) ?? [];
   }
 

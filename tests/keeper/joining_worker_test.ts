@@ -22,6 +22,7 @@ Deno.test("handover: it waits briefly for the notice of a newcomer, and longer f
       if (elapsedMs === 0) scene.keeper.leave("retirement");
       return (await scene.keeper.handovers()).map(({ isPending }) => isPending);
     };
+    scene.liveness.set(keeper("gone").peer_id, "dead");
     deepEqual(await pendingAfter(0), [true]);
     deepEqual(await pendingAfter(500), [false]);
     scene.liveness.set(keeper("new").peer_id, "unknown");
@@ -32,5 +33,7 @@ Deno.test("handover: it waits briefly for the notice of a newcomer, and longer f
     scene.liveness.set(keeper("later").peer_id, "unknown");
     deepEqual(await pendingAfter(3_600_000), [true]);
     scene.liveness.set(keeper("later").peer_id, "dead");
-    deepEqual(await pendingAfter(3_601_000), [false]);
+    deepEqual(await pendingAfter(3_606_000), [true]);
+    scene.liveness.set(keeper("later").peer_id, "left");
+    deepEqual(await pendingAfter(3_607_000), [false]);
   }));

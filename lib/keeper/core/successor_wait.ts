@@ -8,6 +8,7 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { addMs, FAR_FUTURE, type Instant, SECOND_MS } from "../../base/time.ts";
+import type { Liveness } from "../../mesh/membership/member.ts";
 import { isLeaving } from "../../protocol/worker/leaving.ts";
 import { isTemporary } from "./keeper_choice.ts";
 import type { RoomPresence } from "./presence.ts";
@@ -31,19 +32,22 @@ export class SuccessorWait {
   /**
    * Returns the scheduler's handovers, with every only copy as pending while the wait lasts.
    *
-   * @param members The workers that were announced, and have neither died nor left.
+   * @param members Every worker that was announced, as the mesh sees it.
    */
   handovers(
     { handovers, presence }: TaskScheduler,
-    members: readonly PeerId[],
+    members: Iterable<readonly [PeerId, Liveness]>,
     now: Instant,
   ): TaskScheduler["handovers"] {
     if (!handovers.some(({ isLastCopy }) => isLastCopy)) return handovers;
     let isWaiting = now < this.#noticeDueAt;
-    for (const worker of members.filter((one) => isUndecided(one, presence))) {
-      const deadline = this.#deadlines.get(worker) ?? addMs(now, SUCCESSOR_MS);
-      this.#deadlines.set(worker, deadline);
-      isWaiting ||= now < deadline;
+    for (const [worker, life] of members) {
+      if (life === "left" || !isUndecided(worker, presence)) this.#deadlines.delete(worker);
+      else if (life !== "dead" && !this.#deadlines.has(worker)) {
+        this.#deadlines.set(worker, addMs(now, SUCCESSOR_MS));
+      }
+      // A wait that has begun outlasts a verdict of death, which a stall of a few seconds can cause.
+      isWaiting ||= now < (this.#deadlines.get(worker) ?? now);
     }
     return handovers.map((one) => one.isLastCopy && isWaiting ? { ...one, isPending: true } : one);
   }

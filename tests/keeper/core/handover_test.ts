@@ -60,7 +60,7 @@ Deno.test("handover: an only copy waits 20 s for a silent worker, and goes to it
   const bench = leaving("restart", task({ holders: held("inputs", A) }), [A]);
   const wait = new SuccessorWait(instant(0));
   const isPendingAt = (ms: number) =>
-    wait.handovers(bench.scheduler, [B.peer_id], instant(ms))[0]?.isPending;
+    wait.handovers(bench.scheduler, [[B.peer_id, "alive"]], instant(ms))[0]?.isPending;
   bench.silent = B.peer_id;
   bench.workers = [A, B];
   bench.wait(0);

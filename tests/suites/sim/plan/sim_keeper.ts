@@ -242,7 +242,7 @@ export class SimKeeper implements Member {
   /** Returns the state of the handover, while the server announces `newcomers`. */
   handovers(newcomers: readonly SimHost[]): TaskScheduler["handovers"] {
     this.#look(true);
-    const members = newcomers.map(({ id }) => id);
+    const members = newcomers.map(({ id }) => [id, "unknown"] as const);
     return this.#successors?.handovers(this.scheduler, members, this.clock.now()) ?? [];
   }
 
