@@ -11,7 +11,7 @@ export type {
   ExportOptions,
   StudyExport,
 } from "../client/tables/export_types.ts";
-export type { Proofreading, VideoExport } from "../sleap/quality/proofreading.ts";
+export type { Proofreading, VideoExport } from "../sleap/quality/core/proofreading.ts";
 export type {
   PossibleSwap,
   QualityFigures,

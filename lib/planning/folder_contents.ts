@@ -7,7 +7,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { videoPattern } from "../base/video_type.ts";
 import { type HangGuard, UnresponsiveDisk } from "../os/hang_guard.ts";
 import { INVALID_BYTE } from "../os/misnamed_file.ts";
-import { isStorageFolder } from "../os/storage_folder.ts";
+import { isStorageFolder } from "../base/storage_folder.ts";
 import { isReadableVideo } from "../sleap/labels/conversion_advice.ts";
 import { isRenderedVideo, marksModelFolder } from "../sleap/runner/result_files.ts";
 

@@ -6,7 +6,7 @@ import { badInput, UsageError } from "../base/usage_error.ts";
 import { isMisnamed } from "../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { fromStartFolder } from "../os/start_folder.ts";
-import { isStorageFolder } from "../os/storage_folder.ts";
+import { isStorageFolder } from "../base/storage_folder.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
 import { findModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";

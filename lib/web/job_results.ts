@@ -11,7 +11,7 @@ import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
 import { readTrainings } from "../sleap/labels/result_contents.ts";
-import type { Proofreading } from "../sleap/quality/proofreading.ts";
+import type { Proofreading } from "../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { pageMetricsOf } from "./model_figures.ts";
 import { type OfferedFile, offeredFiles } from "./offered_files.ts";

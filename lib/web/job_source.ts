@@ -7,7 +7,7 @@ import type { JobId } from "../base/id.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
-import type { Proofreading } from "../sleap/quality/proofreading.ts";
+import type { Proofreading } from "../sleap/quality/core/proofreading.ts";
 import type { LogSource } from "./log_tails.ts";
 import type { SubmittedFiles } from "./played_video.ts";
 import { type ShownJob, shownJob } from "./shown_job.ts";

@@ -4,7 +4,7 @@ import { basename, dirname, extname, join, relative } from "node:path";
 import { infoIfPresent } from "../os/folder_content.ts";
 import { commonFolder } from "../os/platform/paths.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
-import type { Proofreading, VideoExport } from "../sleap/quality/proofreading.ts";
+import type { Proofreading, VideoExport } from "../sleap/quality/core/proofreading.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
 import { isExportedFile, isPredictionsFile } from "../sleap/runner/result_files.ts";
 

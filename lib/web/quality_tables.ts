@@ -6,7 +6,7 @@ import type { JobId } from "../base/id.ts";
 import { formatRate, formatShare } from "../text/amount.ts";
 import { parentJobId } from "../protocol/job/task.ts";
 import { cleanText } from "../text/terminal_text.ts";
-import { type Proofreading, staleExports } from "../sleap/quality/proofreading.ts";
+import { type Proofreading, staleExports } from "../sleap/quality/core/proofreading.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
 import type { PageProofreading, PageQuality } from "./page/job_model.ts";

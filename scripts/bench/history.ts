@@ -9,7 +9,7 @@ import { MINUTE_MS, SECOND_MS } from "../../lib/base/time.ts";
 import { CACHE_FOLDER } from "../../lib/files/stamped_cache.ts";
 import { STAMP_TICK_MS } from "../../lib/os/disk/file_stamp.ts";
 import { removeTree } from "../../lib/os/folder_content.ts";
-import { QUALITY_TABLE } from "../../lib/sleap/quality/quality_table.ts";
+import { QUALITY_TABLE } from "../../lib/sleap/runner/result_files.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { startDashboard } from "../../tests/suites/system/harness/dashboard.ts";
 import { endsWith, Stage } from "../../tests/suites/system/harness/stage.ts";

@@ -2,7 +2,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
-import type { Proofreading } from "../../lib/sleap/quality/proofreading.ts";
+import type { Proofreading } from "../../lib/sleap/quality/core/proofreading.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
 import { archivedFiles, offeredFiles, unreplacedFiles } from "../../lib/web/offered_files.ts";
 import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";

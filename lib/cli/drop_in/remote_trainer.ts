@@ -11,13 +11,8 @@ import { onlyProgress } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
-import {
-  moveProvenance,
-  PROVENANCE_NAME,
-  provenancePathOf,
-  readProvenance,
-  recordedOutcomes,
-} from "../../remote/run/provenance.ts";
+import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
+import { moveProvenance, readProvenance, recordedOutcomes } from "../../remote/run/provenance.ts";
 import { placeOfResult } from "../../remote/run/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";

@@ -19,13 +19,12 @@ import {
 import {
   columnsOf,
   isAnyMeasured,
-  QUALITY_TABLE,
   qualityCsv,
   qualityLine,
 } from "../../sleap/quality/quality_table.ts";
 import { downloadedQuality, withoutResults } from "../../sleap/quality/result_quality.ts";
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
-import { isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { isQualityFile, QUALITY_NAME, QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import {

@@ -16,7 +16,7 @@ import { withSlashes } from "../../os/platform/paths.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
-import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";
+import { QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { readTable, studyCsv, withoutStudyColumns } from "../study/study_columns.ts";
 import type { StudyState } from "../study/study_state.ts";

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
-import { PROVENANCE_NAME } from "../../remote/run/provenance.ts";
+import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
 import { ResultFolder, type SavedResults } from "../../remote/run/result_folder.ts";
 import { hasFilesAt, moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";

@@ -10,7 +10,8 @@ import {
   packagePlace,
   requestDigest,
 } from "../../remote/run/job_request.ts";
-import { provenancePathOf, readProvenance, type RequestInfo } from "../../remote/run/provenance.ts";
+import { provenancePathOf } from "../../sleap/runner/result_files.ts";
+import { readProvenance, type RequestInfo } from "../../remote/run/provenance.ts";
 import { localFiles, RequestComparison } from "../../remote/run/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";

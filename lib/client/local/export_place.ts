@@ -2,15 +2,15 @@
 
 import { existsSync, lstatSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import {
-  type FileGroup,
-  type Provenance,
-  provenancePathOf,
-  readProvenance,
-} from "../../remote/run/provenance.ts";
+import { type FileGroup, type Provenance, readProvenance } from "../../remote/run/provenance.ts";
 import { EXPORT_ENDING } from "../../planning/result_stems.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
-import { isExportedFile, isQualityFile, isRenderedVideo } from "../../sleap/runner/result_files.ts";
+import {
+  isExportedFile,
+  isQualityFile,
+  isRenderedVideo,
+  provenancePathOf,
+} from "../../sleap/runner/result_files.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import { VideoPlace, type VideoResults } from "./video_place.ts";
 

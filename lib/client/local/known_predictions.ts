@@ -7,7 +7,10 @@ import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
-import { poseDifferenceSchema, poseSignatureSchema } from "../../sleap/labels/pose_signature.ts";
+import {
+  poseDifferenceSchema,
+  poseSignatureSchema,
+} from "../../sleap/labels/core/pose_signature.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { isExportedFile } from "../../sleap/runner/result_files.ts";
 import { SeenResults } from "./seen_results.ts";

@@ -3,14 +3,14 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { type Provenance, provenancePathOf, readProvenance } from "../../remote/run/provenance.ts";
+import { type Provenance, readProvenance } from "../../remote/run/provenance.ts";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { readTextInline } from "../../os/disk/text_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
-import { isExportedFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
+import { isExportedFile, provenancePathOf, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 
 /** The downloaded results of one video. */

@@ -3,12 +3,8 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
-import {
-  PROVENANCE_NAME,
-  readProvenance,
-  type RequestInfo,
-  trackingRecord,
-} from "../../remote/run/provenance.ts";
+import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
+import { readProvenance, type RequestInfo, trackingRecord } from "../../remote/run/provenance.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";

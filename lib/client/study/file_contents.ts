@@ -8,7 +8,7 @@ import {
   type PoseDifference,
   type PoseSignature,
   sharePoses,
-} from "../../sleap/labels/pose_signature.ts";
+} from "../../sleap/labels/core/pose_signature.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";

@@ -7,8 +7,8 @@
 
 import { basename, join } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import { PROVENANCE_NAME } from "../../remote/run/provenance.ts";
-import { sharePoses } from "../../sleap/labels/pose_signature.ts";
+import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
+import { sharePoses } from "../../sleap/labels/core/pose_signature.ts";
 import type { CopyLinks } from "./copy_links.ts";
 import { type FileContents, recordingName } from "./file_contents.ts";
 import { downloadedDigest, type StudyFolders } from "./study_folders.ts";

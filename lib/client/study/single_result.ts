@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
-import type { Proofreading } from "../../sleap/quality/proofreading.ts";
+import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { proofreadingOf, StudyState } from "./study_state.ts";

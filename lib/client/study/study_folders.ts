@@ -6,20 +6,19 @@ import type { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
 import { badInput } from "../../base/usage_error.ts";
-import {
-  type Provenance,
-  PROVENANCE_NAME,
-  provenancePathOf,
-  readProvenance,
-} from "../../remote/run/provenance.ts";
+import { type Provenance, readProvenance } from "../../remote/run/provenance.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { readTextInline, readTextSync, TextFileError } from "../../os/disk/text_file.ts";
 import { isPublicMode } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
-import { isStorageFolder } from "../../os/storage_folder.ts";
+import { isStorageFolder } from "../../base/storage_folder.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
-import { MODEL_LOG_NAME } from "../../sleap/labels/model_log.ts";
+import {
+  MODEL_LOG_NAME,
+  PROVENANCE_NAME,
+  provenancePathOf,
+} from "../../sleap/runner/result_files.ts";
 import { OLD_COPY_RECORD, oldCopyRecordSchema } from "./compat/old_copies.ts";
 import {
   CORRECTION_ENDING,

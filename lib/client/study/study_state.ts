@@ -14,7 +14,7 @@ import { memoized } from "../../base/memoized.ts";
 import type { Provenance } from "../../remote/run/provenance.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import type { Proofreading, VideoExport } from "../../sleap/quality/proofreading.ts";
+import type { Proofreading, VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { foreignPathOf } from "../../sleap/runner/foreign_path.ts";
 import { ExportPlace } from "../local/export_place.ts";

@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import type { VideoExport } from "../../sleap/quality/proofreading.ts";
+import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import { EXPORT_FORMATS, EXPORT_REVISION } from "../../sleap/runner/prediction_export.ts";
 import type { FileContents } from "./file_contents.ts";
 import type { RecordingSearch } from "./recording_search.ts";

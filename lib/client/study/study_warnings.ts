@@ -5,7 +5,7 @@ import { count } from "../../text/amount.ts";
 import type { Provenance } from "../../remote/run/provenance.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../text/terminal_text.ts";
-import type { VideoExport } from "../../sleap/quality/proofreading.ts";
+import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { VideoState } from "./study_state.ts";

@@ -2,7 +2,7 @@
 
 import { basename, dirname, join } from "node:path";
 import { type Provenance, readProvenance, trackingRecord } from "../../remote/run/provenance.ts";
-import type { VideoExport } from "../../sleap/quality/proofreading.ts";
+import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import { EXPORT_REVISION, exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isExportedFile, isQualityFile, isWarningsFile } from "../../sleap/runner/result_files.ts";
 import { exportedInput, type ExportPlace } from "../local/export_place.ts";

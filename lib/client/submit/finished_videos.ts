@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { someNames } from "../../text/name_list.ts";
-import { PROVENANCE_NAME, provenancePathOf } from "../../remote/run/provenance.ts";
+import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
 import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";

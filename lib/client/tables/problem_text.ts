@@ -6,7 +6,7 @@ import { someNames } from "../../text/name_list.ts";
 import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import type { PoseDifference } from "../../sleap/labels/pose_signature.ts";
+import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import type { FileContents } from "../study/file_contents.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { ListedRecording, TableProblem } from "./study_listing.ts";

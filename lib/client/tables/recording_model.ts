@@ -2,7 +2,8 @@
 
 import { join } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import { type Provenance, PROVENANCE_NAME } from "../../remote/run/provenance.ts";
+import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
+import type { Provenance } from "../../remote/run/provenance.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { nameOf, parentOf } from "../../sleap/runner/foreign_path.ts";
 import { downloadedDigest, type StudyFolders, taskOf } from "../study/study_folders.ts";

@@ -7,7 +7,7 @@ import type { JobId } from "../../base/id.ts";
 import { badInput } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { QUALITY_TABLE } from "../../sleap/quality/quality_table.ts";
+import { QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import { foreignPathOf, nameOf, sharedTail } from "../../sleap/runner/foreign_path.ts";
 import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
 import type { TrackedVideo } from "../study/core/recording_groups.ts";

@@ -1,7 +1,8 @@
 /** Finds the recordings that a folder has predictions for, from their provenance records. */
 
 import { join } from "node:path";
-import { type FileGroup, provenancePathOf, readProvenance } from "../../remote/run/provenance.ts";
+import { provenancePathOf } from "../../sleap/runner/result_files.ts";
+import { type FileGroup, readProvenance } from "../../remote/run/provenance.ts";
 import { fileStamp } from "../../os/disk/file_stamp.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";

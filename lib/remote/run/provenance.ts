@@ -12,7 +12,7 @@ import { compiledForMany, decodeJson } from "../../protocol/decoding/decode.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
 import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
-import { MODEL_LOG_NAME, readLastEpoch } from "../../sleap/labels/model_log.ts";
+import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
 import {
@@ -20,14 +20,15 @@ import {
   isPredictionsFile,
   isWarningsFile,
   marksModelFolder,
+  MODEL_LOG_NAME,
+  PROVENANCE_NAME,
+  provenancePathOf,
 } from "../../sleap/runner/result_files.ts";
 import { reductionsIn, type ReportedOutcomes } from "../../sleap/runner/warning_outcome.ts";
 import { type TrainingOutcome, trainingOutcomeSchema } from "../core/job_state.ts";
 import { saveWithoutOverwriting } from "./safe_move.ts";
 import { replaceText } from "./staging_file.ts";
 
-/** The record in a folder that belongs to one job. */
-export const PROVENANCE_NAME = "provenance.json";
 /** Files per list. Higher: records of image folders grow; lower: fewer files are named. */
 export const LISTED_FILES_MAX = 100;
 const RECORD = { what: "provenance record", bytesMax: 4 * 1024 * 1024 };
@@ -134,11 +135,6 @@ const provenanceSchema = z.object({
 });
 /** A provenance record. */
 export type Provenance = z.infer<typeof provenanceSchema>;
-
-/** Returns the path of the record for a result that shares its folder with other jobs' results. */
-export function provenancePathOf(result: string): string {
-  return `${result}.${PROVENANCE_NAME}`;
-}
 
 /** Selects the properties of a worker that can affect results. */
 export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {

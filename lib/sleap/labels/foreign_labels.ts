@@ -22,7 +22,7 @@ import {
   poseDifferenceSchema,
   type PoseSignature,
   poseSignatureSchema,
-} from "./pose_signature.ts";
+} from "./core/pose_signature.ts";
 import type { PredictionCount } from "./prediction_summary.ts";
 import {
   type PoseRange,

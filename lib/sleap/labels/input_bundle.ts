@@ -8,7 +8,7 @@ import { basename, extname, join, resolve } from "node:path";
 import { videoExtensions } from "../../base/video_type.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
-import { isStorageFolder } from "../../os/storage_folder.ts";
+import { isStorageFolder } from "../../base/storage_folder.ts";
 import { nameKey } from "../../protocol/name/file_name.ts";
 import { unpackZip } from "./archive/unpacking.ts";
 import { isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";

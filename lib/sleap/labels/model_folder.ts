@@ -4,7 +4,7 @@ import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
-import { isStorageFolder } from "../../os/storage_folder.ts";
+import { isStorageFolder } from "../../base/storage_folder.ts";
 import { areSameStage, bodyPartCountIn, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";

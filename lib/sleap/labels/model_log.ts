@@ -2,9 +2,7 @@
 
 import { join } from "node:path";
 import { type EpochRow, TrainingLogParser } from "../runner/training_log.ts";
-
-/** The log's name in a model's folder. */
-export const MODEL_LOG_NAME = "training_log.csv";
+import { MODEL_LOG_NAME } from "../runner/result_files.ts";
 
 /** Maximum size of a log to read into memory: 10,000 epochs with a hundred metrics. */
 const LOG_BYTES_MAX = 32 * 1024 ** 2;

@@ -12,7 +12,7 @@ import {
   type PoseDifference,
   type PoseSignature,
   SAMPLED_POSES,
-} from "./pose_signature.ts";
+} from "./core/pose_signature.ts";
 import { reviewMarkSchema } from "./review/review_source.ts";
 import { LabelTable, rowsOf } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";

@@ -3,9 +3,6 @@
 import { csvCell } from "../../text/csv.ts";
 import type { QualityFigures, QualityFlag, VideoQuality } from "./video_quality.ts";
 
-/** The table's name beside a batch's predictions. */
-export const QUALITY_TABLE = "quality.csv";
-
 const FIGURES = [
   ["frames_expected", "framesExpected"],
   ["frames_read", "framesRead"],

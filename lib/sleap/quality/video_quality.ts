@@ -1,6 +1,6 @@
 /** Defines a row of the quality table, which every front end and both APIs show. */
 
-import type { Proofreading } from "./proofreading.ts";
+import type { Proofreading } from "./core/proofreading.ts";
 
 /** The first and last frame of a stretch, counted from 0. */
 export type QualityRange = readonly [first: number, last: number];

@@ -13,6 +13,20 @@ export function isWarningsFile(path: string): boolean {
   return /(?:^|[/.])sleap-rtc-warnings(?:\.job-[a-z0-9]+)?\.txt$/.test(path);
 }
 
+/** The provenance record in a folder that belongs to one job. */
+export const PROVENANCE_NAME = "provenance.json";
+
+/** Returns the path of the record for a result that shares its folder with other jobs' results. */
+export function provenancePathOf(result: string): string {
+  return `${result}.${PROVENANCE_NAME}`;
+}
+
+/** The log's name in a model's folder. */
+export const MODEL_LOG_NAME = "training_log.csv";
+
+/** The table's name beside a batch's predictions. */
+export const QUALITY_TABLE = "quality.csv";
+
 /** Returns whether the file's folder holds a model. */
 export function marksModelFolder(path: string): boolean {
   return /\.ckpt$|(^|\/)training_log\.csv$/.test(path);

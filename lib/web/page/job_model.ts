@@ -1,6 +1,6 @@
 /** Defines the data of a job's page, shared by `top --web` and the browser. */
 
-import type { Proofreading } from "../../sleap/quality/proofreading.ts";
+import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";
 import type { PossibleSwap } from "../../sleap/quality/video_quality.ts";
 import type { PageJob, PagePoint } from "./model.ts";
 

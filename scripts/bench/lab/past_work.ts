@@ -6,10 +6,9 @@ import { z } from "zod";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { MINUTE_MS } from "../../../lib/base/time.ts";
-import { provenancePathOf } from "../../../lib/remote/run/provenance.ts";
 import { sha256OfBytes } from "../../../lib/files/transfer/file_digest.ts";
 import { stampOf } from "../../../lib/os/disk/file_stamp.ts";
-import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { provenancePathOf, QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { measured } from "../../../tests/sleap/quality/sample_measures.ts";
 
 /** A finished batch whose first video is `videos/first.mp4` in `project`. */

@@ -6,7 +6,7 @@ import { LocalTasks } from "../../../lib/client/local/local_tasks.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant } from "../../../lib/base/time.ts";
-import { provenancePathOf } from "../../../lib/remote/run/provenance.ts";
+import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import { ResultFolder } from "../../../lib/remote/run/result_folder.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
