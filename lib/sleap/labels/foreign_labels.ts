@@ -16,7 +16,8 @@ import {
   reviewSourceSchema,
   type SuggestionQuery,
 } from "./review/review_source.ts";
-import type { LabelAnswer, LabelQuery } from "./label_thread.ts";
+import type { LabelAnswer, LabelMessage, LabelQuery } from "./label_thread.ts";
+import type { PoseOutline } from "./pose_outline.ts";
 import {
   type PoseDifference,
   poseDifferenceSchema,
@@ -31,6 +32,12 @@ import {
   type PredictionPreview,
   predictionPreviewSchema,
 } from "./preview_schema.ts";
+import {
+  type TableResult,
+  tableResultSchema,
+  type TableTargets,
+  TableUnwritable,
+} from "./tables/table_result.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
@@ -60,6 +67,13 @@ const predictionsSchema = z.object({
   hasOnlyCentroids: z.boolean(),
   hasLabels: z.literal(true).exactOptional(),
 });
+const outlineSchema = z.object({
+  bodyParts: z.array(z.string()),
+  fps: z.number().nullable(),
+  videoFrames: countSchema.nullable(),
+});
+
+const FAULTS = { refused: LabelsRefused, damaged: LabelsDamaged, unwritable: TableUnwritable };
 
 /** A video with its index in the labels' list. */
 export type IndexedVideo = ListedVideo & { readonly index: number };
@@ -151,6 +165,21 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "frame_rate", file }, z.number().optional());
   }
 
+  /** Returns what `file` records about its skeleton and its first video, without reading poses. */
+  async outline(file: string): Promise<PoseOutline> {
+    return await this.#ask({ type: "outline", file }, outlineSchema);
+  }
+
+  /**
+   * Writes the tables that a worker would export from `file`. It times out only if it stalls. After
+   * an error or disposal the targets may be incomplete, and the caller must remove them.
+   *
+   * @throws {TableUnwritable} If a target cannot be written.
+   */
+  async writeTables(file: string, targets: TableTargets): Promise<TableResult> {
+    return await this.#ask({ type: "write_tables", file, targets }, tableResultSchema);
+  }
+
   async poseDifference(file: string, other: string): Promise<PoseDifference> {
     return await this.#ask({ type: "pose_difference", file, other }, poseDifferenceSchema);
   }
@@ -184,12 +213,19 @@ export class ForeignLabels implements AsyncDisposable {
     const thread = this.#thread ??= startThread();
     const { worker } = thread;
     const answer = Promise.withResolvers<LabelAnswer | Error>();
-    worker.once("message", answer.resolve);
     thread.onEnd = answer.resolve;
     if (thread.end !== undefined) answer.resolve(thread.end);
-    const timer = setTimeout(() => answer.resolve(overLimit("reading timed out")), this.#readMs);
+    const timeOut = (): void => answer.resolve(overLimit("reading timed out"));
+    let timer = setTimeout(timeOut, this.#readMs);
+    const onMessage = (message: LabelMessage): void => {
+      if (message !== "progress") return answer.resolve(message);
+      clearTimeout(timer);
+      timer = setTimeout(timeOut, this.#readMs);
+    };
+    worker.on("message", onMessage);
     worker.postMessage(query);
     const got = await answer.promise;
+    worker.off("message", onMessage);
     clearTimeout(timer);
     if (got instanceof Error) {
       await this[Symbol.asyncDispose]();
@@ -197,7 +233,7 @@ export class ForeignLabels implements AsyncDisposable {
     }
     if (got.ok) return schema.parse(got.value);
     if (got.isSpent) await this[Symbol.asyncDispose]();
-    throw new (got.isDamaged ? LabelsDamaged : LabelsRefused)(got.reason);
+    throw new FAULTS[got.fault](got.reason);
   }
 }
 

@@ -4,9 +4,11 @@ import { parentPort } from "node:worker_threads";
 import { errorMessage } from "../../base/error_message.ts";
 import { type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import type { ReviewQuery, SuggestionQuery } from "./review/review_source.ts";
+import { readOutline } from "./pose_outline.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
+import { type TableTargets, TableUnwritable } from "./tables/table_result.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
@@ -16,6 +18,8 @@ import { listVideos, readFrameRate, relinkVideos } from "./training_package/vide
 const HDF5_BYTES_MAX = 1024 ** 3;
 /** The WebAssembly page size. */
 const PAGE_BYTES = 65_536;
+/** Frames or poses between two reports of progress. Higher: a slow disk times out sooner. */
+const PROGRESS_STEPS = 4_096;
 
 /** A query to the thread. */
 export type LabelQuery =
@@ -25,6 +29,10 @@ export type LabelQuery =
   | { readonly type: "videos"; readonly files: readonly string[] }
   /** The frame rate of the first video of `file`. */
   | { readonly type: "frame_rate"; readonly file: string }
+  /** The body parts of `file`, and the rate and length of its first video. */
+  | { readonly type: "outline"; readonly file: string }
+  /** Write the tables of `file`. */
+  | { readonly type: "write_tables"; readonly file: string; readonly targets: TableTargets }
   /** Write `target`, which is `source` with other paths for some videos. */
   | {
     readonly type: "relink_videos";
@@ -61,10 +69,13 @@ export type LabelAnswer =
   | {
     readonly ok: false;
     readonly reason: string;
-    readonly isDamaged?: boolean;
+    readonly fault: "refused" | "damaged" | "unwritable";
     /** Whether HDF5 itself failed. Its state is then undefined, so the thread must be replaced. */
     readonly isSpent: boolean;
   };
+
+/** A long query reports progress before its reply, which restarts its timeout. */
+export type LabelMessage = LabelAnswer | "progress";
 
 async function valueFor(query: LabelQuery): Promise<unknown> {
   switch (query.type) {
@@ -74,6 +85,15 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, listVideos);
     case "frame_rate":
       return await readFrameRate(query.file);
+    case "outline":
+      return await readOutline(query.file);
+    case "write_tables": {
+      const { writeTables } = await import("./tables/table_writer.ts");
+      let steps = 0;
+      return await writeTables(query.file, query.targets, () => {
+        if (++steps % PROGRESS_STEPS === 0) parentPort?.postMessage("progress");
+      });
+    }
     case "relink_videos":
       return await relinkVideos(query, query.replacements);
     case "shapes": {
@@ -130,7 +150,11 @@ async function answerTo(query: LabelQuery): Promise<LabelAnswer> {
   } catch (error) {
     const reason = errorMessage(error);
     const isSpent = error instanceof LabelsDamaged || !(error instanceof LabelsRefused);
-    return { ok: false, reason, isSpent, isDamaged: error instanceof LabelsDamaged };
+    if (error instanceof TableUnwritable) {
+      return { ok: false, reason, isSpent, fault: "unwritable" };
+    }
+    const fault = error instanceof LabelsDamaged ? "damaged" : "refused";
+    return { ok: false, reason, isSpent, fault };
   }
 }
 

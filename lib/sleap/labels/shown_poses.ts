@@ -16,11 +16,25 @@ export interface StoredPose {
  */
 export function shownPoses<Pose extends StoredPose>(poses: readonly Pose[]): readonly Pose[] {
   if (!poses.some(({ isLabel }) => isLabel)) return poses;
-  const hasTracks = poses.some(({ track }) => track >= 0);
-  const animalOf = ({ id, isLabel, track, source }: Pose) =>
-    hasTracks ? track : isLabel ? source : id;
+  const animalOf = animalRule(poses);
   const labelled = new Set(poses.filter(({ isLabel }) => isLabel).map(animalOf));
   return poses.filter((pose) =>
     pose.isLabel || animalOf(pose) < 0 || !labelled.has(animalOf(pose))
   );
+}
+
+/** Like {@linkcode shownPoses}, with each label in the place of the prediction that it hides. */
+export function shownInPlace<Pose extends StoredPose>(poses: readonly Pose[]): readonly Pose[] {
+  if (!poses.some(({ isLabel }) => isLabel)) return poses;
+  const animalOf = animalRule(poses);
+  const animals = poses.map(animalOf);
+  const placeOf = (pose: Pose): number =>
+    pose.isLabel && animalOf(pose) >= 0 ? animals.indexOf(animalOf(pose)) : poses.indexOf(pose);
+  return shownPoses(poses).toSorted((first, second) => placeOf(first) - placeOf(second));
+}
+
+/** Returns what identifies an animal among the poses of one frame. A negative number is none. */
+function animalRule(poses: readonly StoredPose[]): (pose: StoredPose) => number {
+  if (poses.some(({ track }) => track >= 0)) return ({ track }) => track;
+  return ({ id, isLabel, source }) => isLabel ? source : id;
 }

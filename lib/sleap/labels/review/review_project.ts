@@ -4,7 +4,7 @@
  */
 
 import { File, ready } from "h5wasm/node";
-import { asciiJson } from "../training_package/video_list.ts";
+import { asciiJson } from "../core/ascii_json.ts";
 import type { ReviewCandidate } from "./core/frame_choice.ts";
 import { REVIEW_MARK, type ReviewSource } from "./review_source.ts";
 

@@ -93,6 +93,13 @@ export class LabelTable {
     return this.#columns.has(column);
   }
 
+  /** Rounds a read's `rows` to whole chunks, because each read decompresses a chunk again. */
+  alignedRows(rows: number): number {
+    const chunks = this.#columns.values().map(({ dataset }) => dataset.metadata.chunks?.[0] ?? 1);
+    const chunkRows = Math.max(1, ...chunks);
+    return Math.min(SLICE_ROWS_MAX, chunkRows * Math.max(1, Math.floor(rows / chunkRows)));
+  }
+
   /**
    * Yields the columns `names` in slices. The arrays of one slice have the same length.
    *
@@ -108,15 +115,7 @@ export class LabelTable {
     ...names: string[]
   ): Generator<readonly Float64Array[]> {
     const columns = names.map((name) => this.#numbers(name));
-    // Align slices with chunks, because each read decompresses a chunk again.
-    const chunkRows = Math.max(
-      1,
-      ...columns.map(({ dataset }) => dataset.metadata.chunks?.[0] ?? 1),
-    );
-    const step = Math.min(
-      SLICE_ROWS_MAX,
-      chunkRows * Math.max(1, Math.floor(SLICE_ROWS / chunkRows)),
-    );
+    const step = this.alignedRows(SLICE_ROWS);
     const stop = Math.min(end, this.rows);
     for (let from = Math.max(0, start); from < stop; from += step) {
       const to = Math.min(from + step, stop);

@@ -70,7 +70,7 @@ export function hasTracks(file: File): boolean {
 export function trackNames(file: File, max = TEXTS_MAX): (string | undefined)[] {
   const list = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
   if (!(list instanceof Dataset) || (list.shape?.[0] ?? 0) > max) return [];
-  return textsIn(list).map((text) => {
+  return textsIn(list, max).map((text) => {
     const track = decodeJson(text, trackSchema);
     return track.ok ? track.value[1] : undefined;
   });

@@ -3,6 +3,7 @@
 import { Dataset, File } from "h5wasm/node";
 import { z } from "zod";
 import { videoPattern } from "../../../base/video_type.ts";
+import { asciiJson } from "../core/ascii_json.ts";
 import { TEXTS_MAX, textsIn } from "./label_texts.ts";
 import { withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
@@ -75,7 +76,7 @@ export function videosIn(file: File, path: string): ListedVideo[] {
 export function videoEntries(file: File, path: string): Listed[] {
   // An HDF5 video is not labels, and refers to no other file.
   if (videoPattern("hdf5").test(path) && !file.keys().includes("videos_json")) return [];
-  return textsIn(listOf(file, path)).map((text, index) => decodeVideo(text, index, path));
+  return videoTexts(file, path).map((text, index) => decodeVideo(text, index, path));
 }
 
 /** Returns the video that an entry describes, or `undefined` if the entry is invalid. */
@@ -100,7 +101,7 @@ export function portableVideos(
   path: string,
   moved?: ReadonlyMap<number, readonly string[]>,
 ): { path: string; entry: string }[] {
-  return textsIn(listOf(file, path)).map((text, index) => {
+  return videoTexts(file, path).map((text, index) => {
     const video = decodeVideo(text, index, path);
     const [stored] = filesOf(video);
     const files = moved?.get(index) ?? (stored ? undefined : [path]);
@@ -141,20 +142,25 @@ export function relinkedEntries(
   path: string,
   replacements: ReadonlyMap<number, readonly string[]>,
 ): string[] {
-  return textsIn(listOf(file, path)).map((text, index) => {
+  return videoTexts(file, path).map((text, index) => {
     const video = decodeVideo(text, index, path);
     const files = replacements.get(index);
     return asciiJson(files === undefined ? video : renamed(video, files));
   });
 }
 
-function listOf(file: File, path: string): Dataset {
+/**
+ * Returns the JSON of each video, as it is stored.
+ *
+ * @throws {LabelsRefused} If the list is missing or too long.
+ */
+export function videoTexts(file: File, path: string): string[] {
   const list = file.keys().includes("videos_json") ? file.get("videos_json") : null;
   if (!(list instanceof Dataset)) {
     throw new LabelsRefused(`${path} has no list of videos. Save it again in SLEAP.`);
   }
   const videos = list.shape?.[0] ?? 1;
-  if (videos <= TEXTS_MAX) return list;
+  if (videos <= TEXTS_MAX) return textsIn(list);
   throw new LabelsRefused(
     `${path} has ${videos} videos, but a labels file can have at most ${TEXTS_MAX}. ` +
       "Remove unused videos in SLEAP, or split the labels into several files.",
@@ -197,12 +203,4 @@ function renamed(video: Listed, files: readonly string[]): Listed {
   });
   const { backend, ...rest } = video;
   return { ...places(rest), ...(backend === undefined ? {} : { backend: places(backend) }) };
-}
-
-/** Returns JSON without the characters that a fixed-length HDF5 string cannot hold. */
-export function asciiJson(value: unknown): string {
-  return JSON.stringify(value).replace(
-    /[\u007f-\uffff]/g,
-    (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 }

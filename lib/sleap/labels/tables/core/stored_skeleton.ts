@@ -1,0 +1,64 @@
+/** Decodes the skeletons of a pose file with the edges and symmetries that sleap-io finds in them. */
+
+import { z } from "zod";
+import { decodeJson } from "../../../../protocol/decoding/decode.ts";
+
+const EDGE = 1;
+const SYMMETRY = 2;
+
+/** jsonpickle spells out a link's type once, and then refers to it by its number, from 1. */
+const linkTypeSchema = z.union([
+  z.object({ "py/reduce": z.tuple([z.unknown(), z.object({ "py/tuple": z.tuple([z.int()]) })]) }),
+  z.object({ "py/id": z.int() }),
+]);
+const graphSchema = z.object({
+  graph: z.object({ name: z.string().nullish() }),
+  nodes: z.array(z.object({ id: z.int() })),
+  links: z.array(z.object({ source: z.int(), target: z.int(), type: linkTypeSchema })),
+});
+const graphsSchema = z.array(
+  z.union([z.object({ nx_graph: graphSchema }).transform((one) => one.nx_graph), graphSchema]),
+);
+const namesSchema = z.array(z.object({ name: z.string() }).transform(({ name }) => name));
+
+/** Two positions in a skeleton's body parts. */
+type Link = readonly [source: number, target: number];
+
+export interface Skeleton {
+  readonly name: string;
+  readonly parts: readonly string[];
+  readonly edges: readonly Link[];
+  readonly symmetries: readonly Link[];
+}
+
+/** Takes the JSON of each member of the file's metadata. Returns `undefined` if that is invalid. */
+export function decodeSkeletons(metadata: ReadonlyMap<string, string>): Skeleton[] | undefined {
+  const graphs = decodeJson(metadata.get("skeletons") ?? "", graphsSchema);
+  const names = decodeJson(metadata.get("nodes") ?? "", namesSchema);
+  if (!graphs.ok || !names.ok) return undefined;
+  const skeletons = graphs.value.map((graph) => decodeGraph(graph, names.value));
+  return skeletons.every((skeleton) => skeleton !== undefined) ? skeletons : undefined;
+}
+
+function decodeGraph(
+  { graph, nodes, links }: z.infer<typeof graphSchema>,
+  names: readonly string[],
+): Skeleton | undefined {
+  const ids = nodes.map(({ id }) => id);
+  const parts = ids.map((id) => names[id]);
+  if (!parts.every((part) => part !== undefined)) return undefined;
+  const kinds: number[] = [];
+  const edges: Link[] = [];
+  // SLEAP stores each symmetry in both directions.
+  const symmetries = new Map<string, Link>();
+  for (const { source, target, type } of links) {
+    const link: Link = [ids.indexOf(source), ids.indexOf(target)];
+    if (link.includes(-1)) return undefined;
+    if ("py/reduce" in type) kinds.push(type["py/reduce"][1]["py/tuple"][0]);
+    const kind = "py/id" in type ? kinds[type["py/id"] - 1] ?? type["py/id"] : kinds.at(-1);
+    const ordered: Link = [Math.min(...link), Math.max(...link)];
+    if (kind === EDGE) edges.push(link);
+    if (kind === SYMMETRY) symmetries.set(ordered.join(), ordered);
+  }
+  return { name: graph.name ?? "", parts, edges, symmetries: [...symmetries.values()] };
+}

@@ -1,0 +1,37 @@
+/** Writes poses to a CSV file. */
+
+import { closeSync, openSync, writeFileSync } from "node:fs";
+import { PoseCsv } from "./core/pose_csv.ts";
+import type { TablePose } from "./core/table_pose.ts";
+import type { TrackSurvey } from "./core/track_survey.ts";
+import type { PoseHeader } from "./pose_header.ts";
+
+/** Characters per write. Higher: more memory; lower: more system calls. */
+const PENDING_MAX = 64 * 1024;
+
+export class CsvFile implements Disposable {
+  readonly #csv: PoseCsv;
+  readonly #file: number;
+  #pending: string;
+
+  constructor(path: string, { skeleton, tracks }: PoseHeader, survey: TrackSurvey) {
+    this.#csv = new PoseCsv(skeleton.parts, tracks);
+    // sleap-io writes no columns without poses. A worker keeps them if a person has deleted the poses.
+    this.#pending = survey.posesMax > 0 || tracks.length > 0 ? this.#csv.header : "\n";
+    this.#file = openSync(path, "w");
+  }
+
+  add(pose: TablePose): void {
+    this.#pending += this.#csv.line(pose);
+    if (this.#pending.length >= PENDING_MAX) this.flush();
+  }
+
+  flush(): void {
+    writeFileSync(this.#file, this.#pending);
+    this.#pending = "";
+  }
+
+  [Symbol.dispose](): void {
+    closeSync(this.#file);
+  }
+}

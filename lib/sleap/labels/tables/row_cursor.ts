@@ -1,0 +1,65 @@
+/** Reads the rows of a table in any order, with constant memory. Nearby rows are the fastest. */
+
+import type { File } from "h5wasm/node";
+import { damaged } from "../training_package/hdf5_number.ts";
+import { LabelTable } from "../training_package/label_table.ts";
+
+/** Rows per read. Higher: frames that are stored out of order take longer; lower: more reads. */
+const PAGE_ROWS = 4_096;
+/** Higher: more memory; lower: a file that was merged from more parts is read repeatedly. */
+const PAGES_MAX = 4;
+
+interface Page {
+  readonly start: number;
+  readonly end: number;
+  readonly columns: readonly Float64Array[];
+}
+
+export class RowCursor {
+  readonly #name: string;
+  readonly #table: LabelTable | undefined;
+  readonly #columns: readonly string[];
+  #page: Page = { start: 0, end: 0, columns: [] };
+  /** The most recently used come first. */
+  #pages: readonly Page[] = [];
+  #offset = 0;
+
+  constructor(file: File, name: string, columns: readonly string[]) {
+    this.#name = name;
+    this.#table = LabelTable.open(file, name, Infinity);
+    this.#columns = columns;
+  }
+
+  /** @throws {LabelsRefused} If the table lacks the row or a column. */
+  moveTo(row: number): void {
+    if (!holds(this.#page, row)) this.#turnTo(row);
+    this.#offset = row - this.#page.start;
+  }
+
+  /** Returns the current row's value in the column at this position of the constructor's list. */
+  value(column: number): number {
+    return this.#page.columns[column]?.[this.#offset] ?? NaN;
+  }
+
+  #turnTo(row: number): void {
+    const page = this.#pages.find((page) => holds(page, row)) ?? this.#read(row);
+    this.#pages = [page, ...this.#pages.filter((other) => other !== page)].slice(0, PAGES_MAX);
+    this.#page = page;
+  }
+
+  #read(row: number): Page {
+    const table = this.#table;
+    if (table === undefined || !(row >= 0 && row < table.rows)) {
+      throw damaged(`its ${this.#name} table has no row ${row}`);
+    }
+    const rows = table.alignedRows(PAGE_ROWS);
+    const start = row - row % rows;
+    const end = Math.min(start + rows, table.rows);
+    const [columns = []] = table.slicesBetween([start, end], ...this.#columns);
+    return { start, end, columns };
+  }
+}
+
+function holds({ start, end }: Page, row: number): boolean {
+  return row >= start && row < end;
+}
