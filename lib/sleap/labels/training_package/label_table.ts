@@ -245,9 +245,19 @@ function withRows(
 }
 
 function numbersIn(bytes: DataView, column: Column, rows: number): Float64Array {
-  const { rowBytes, offset } = column;
-  const read = readerOf(bytes, column);
+  const { rowBytes, offset, type, size, littleEndian } = column;
   const numbers = new Float64Array(rows);
+  // Most numbers are coordinates, and a call would allocate each of them.
+  if (type === FLOAT) {
+    for (let row = 0; row < rows; row++) {
+      const at = row * rowBytes + offset;
+      numbers[row] = size === 4
+        ? bytes.getFloat32(at, littleEndian)
+        : bytes.getFloat64(at, littleEndian);
+    }
+    return numbers;
+  }
+  const read = integerReader(bytes, column);
   for (let row = 0; row < rows; row++) numbers[row] = read(row * rowBytes + offset);
   return numbers;
 }
@@ -260,15 +270,10 @@ function writeNumber(bytes: DataView, column: Column, row: number, value: number
   else bytes[size === 4 ? "setInt32" : size === 2 ? "setInt16" : "setInt8"](at, value, isLittle);
 }
 
-function readerOf(
+function integerReader(
   bytes: DataView,
-  { type, size, signed, littleEndian: isLittle }: Column,
+  { size, signed, littleEndian: isLittle }: Column,
 ): (at: number) => number {
-  if (type === FLOAT) {
-    return size === 4
-      ? (at) => bytes.getFloat32(at, isLittle)
-      : (at) => bytes.getFloat64(at, isLittle);
-  }
   if (size === 1) return signed ? (at) => bytes.getInt8(at) : (at) => bytes.getUint8(at);
   if (size === 2) {
     return signed ? (at) => bytes.getInt16(at, isLittle) : (at) => bytes.getUint16(at, isLittle);

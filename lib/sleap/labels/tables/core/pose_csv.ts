@@ -20,9 +20,9 @@ export class PoseCsv {
   }
 
   line({ track, frame, score, points }: TablePose): string {
-    let line = `${this.#trackCells[track] ?? ""},${frame},${numberCell(score)}`;
-    for (const at of this.#order) line += `,${numberCell(points[at] ?? NaN)}`;
-    return `${line}\n`;
+    const numbers = [score];
+    for (const at of this.#order) numbers.push(points[at] ?? NaN);
+    return `${this.#trackCells[track] ?? ""},${frame},${numberCells(numbers)}\n`;
   }
 }
 
@@ -30,6 +30,13 @@ function textCell(text: string): string {
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-function numberCell(value: number): string {
-  return Number.isNaN(value) ? "" : pythonFloat(value);
+function numberCells(numbers: readonly number[]): string {
+  // JSON formats a row more than twice as fast as its numbers one by one.
+  if (numbers.every(isLikeJson)) return JSON.stringify(numbers).slice(1, -1).replaceAll("null", "");
+  return numbers.map((value) => Number.isNaN(value) ? "" : pythonFloat(value)).join(",");
+}
+
+/** Python writes whole, tiny and infinite numbers differently. */
+function isLikeJson(value: number): boolean {
+  return Number.isNaN(value) || Math.abs(value) >= 1e-4 && Math.trunc(value) !== value;
 }
