@@ -8,7 +8,7 @@ import { Worker } from "node:worker_threads";
 import { z } from "zod";
 import { BUNDLED, IS_BUNDLE } from "../../base/bundled.ts";
 import type { PathPair } from "../../text/path_translation.ts";
-import { MINUTE_MS } from "../../base/time.ts";
+import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { type VideoShape, videoShapeSchema } from "../../protocol/job/video_source.ts";
 import {
   type ReviewQuery,
@@ -46,6 +46,8 @@ import type { ListedVideo } from "./training_package/video_list.ts";
  * fail.
  */
 const READ_MS = 2 * MINUTE_MS;
+/** How long disposal waits for tables to be closed. Higher: a hung disk delays Ctrl-C. */
+const STOP_MS = 2 * SECOND_MS;
 /** The thread's heap limit, excluding HDF5's memory. Higher: untrusted labels can use more. */
 const HEAP_MB_MAX = 1_024;
 
@@ -93,6 +95,8 @@ export class ReaderCrashed extends Error {
  */
 export class ForeignLabels implements AsyncDisposable {
   readonly #readMs: number;
+  /** The stop flag of each unfinished {@linkcode writeTables}. */
+  readonly #stops = new Set<Int32Array>();
   #lastShapes: Promise<VideoShape[]> = Promise.resolve([]);
   #lastAnswer: Promise<unknown> = Promise.resolve();
   #thread: LabelThread | undefined;
@@ -175,9 +179,20 @@ export class ForeignLabels implements AsyncDisposable {
    * an error or disposal the targets may be incomplete, and the caller must remove them.
    *
    * @throws {TableUnwritable} If a target cannot be written.
+   * @throws {DOMException} An `AbortError`, on disposal.
    */
   async writeTables(file: string, targets: TableTargets): Promise<TableResult> {
-    return await this.#ask({ type: "write_tables", file, targets }, tableResultSchema);
+    const stop = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    this.#stops.add(stop);
+    try {
+      return await this.#ask({ type: "write_tables", file, targets, stop }, tableResultSchema);
+    } catch (error) {
+      // After a timeout, the thread must not go on when its disk answers again.
+      const wasStopped = Atomics.exchange(stop, 0, 1) === 1;
+      throw wasStopped ? new DOMException("The export was stopped", "AbortError") : error;
+    } finally {
+      this.#stops.delete(stop);
+    }
   }
 
   async poseDifference(file: string, other: string): Promise<PoseDifference> {
@@ -198,6 +213,17 @@ export class ForeignLabels implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#stops.size > 0) {
+      for (const stop of this.#stops) Atomics.store(stop, 0, 1);
+      const overdue = Promise.withResolvers<void>();
+      const timer = setTimeout(overdue.resolve, STOP_MS);
+      await Promise.race([this.#lastAnswer, overdue.promise]);
+      clearTimeout(timer);
+    }
+    await this.#endThread();
+  }
+
+  async #endThread(): Promise<void> {
     await this.#thread?.worker.terminate();
     this.#thread = undefined;
   }
@@ -228,11 +254,11 @@ export class ForeignLabels implements AsyncDisposable {
     worker.off("message", onMessage);
     clearTimeout(timer);
     if (got instanceof Error) {
-      await this[Symbol.asyncDispose]();
+      await this.#endThread();
       throw got;
     }
     if (got.ok) return schema.parse(got.value);
-    if (got.isSpent) await this[Symbol.asyncDispose]();
+    if (got.isSpent) await this.#endThread();
     throw new FAULTS[got.fault](got.reason);
   }
 }

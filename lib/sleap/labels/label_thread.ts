@@ -32,7 +32,13 @@ export type LabelQuery =
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
   /** Write the tables of `file`. */
-  | { readonly type: "write_tables"; readonly file: string; readonly targets: TableTargets }
+  | {
+    readonly type: "write_tables";
+    readonly file: string;
+    readonly targets: TableTargets;
+    /** Shared memory, in which 1 stops the writing. Deno lets a terminated thread finish its call. */
+    readonly stop: Int32Array;
+  }
   /** Write `target`, which is `source` with other paths for some videos. */
   | {
     readonly type: "relink_videos";
@@ -91,6 +97,7 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       const { writeTables } = await import("./tables/table_writer.ts");
       let steps = 0;
       return await writeTables(query.file, query.targets, () => {
+        if (Atomics.load(query.stop, 0) === 1) throw new LabelsRefused("Stopped");
         if (++steps % PROGRESS_STEPS === 0) parentPort?.postMessage("progress");
       });
     }

@@ -1,7 +1,7 @@
 /** Tests which of a frame's poses are shown. */
 
 import { deepEqual } from "node:assert/strict";
-import { shownPoses } from "../../../lib/sleap/labels/shown_poses.ts";
+import { shownInPlace, shownPoses } from "../../../lib/sleap/labels/shown_poses.ts";
 
 /** A prediction has only a track, and a label also a source. */
 type Row = readonly [track: number, source?: number];
@@ -25,3 +25,8 @@ for (const [what, rows, shown] of cases) {
     deepEqual(shownPoses(poses).map(({ id }) => id), shown);
   });
 }
+
+Deno.test("shown poses: in a table, a label takes the place of its prediction", () => {
+  const poses = [-1, -1, 0].map((source, id) => ({ id, isLabel: id === 2, track: -1, source }));
+  deepEqual(shownInPlace(poses).map(({ id }) => id), [2, 1]);
+});

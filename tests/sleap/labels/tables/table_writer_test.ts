@@ -1,0 +1,125 @@
+/** Tests the tables that this computer writes. `streamed_export_slow_test.ts` compares them with sleap-io's. */
+
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { Dataset } from "h5wasm/node";
+import { ForeignLabels } from "../../../../lib/sleap/labels/foreign_labels.ts";
+import { TableUnwritable } from "../../../../lib/sleap/labels/tables/table_result.ts";
+import { writeTables } from "../../../../lib/sleap/labels/tables/table_writer.ts";
+import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_table.ts";
+import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
+import { LabelsRefused } from "../../../../lib/sleap/labels/training_package/refusal.ts";
+import { withFolder } from "../../../support/condition.ts";
+
+const PREDICTIONS = fileURLToPath(new URL("../../../fixtures/predictions.slp", import.meta.url));
+
+function targetsIn(folder: string): { csv: string; h5: string } {
+  return { csv: join(folder, "a.csv"), h5: join(folder, "a.h5") };
+}
+
+/** Writes the tables of predictions that have `value` in the first row of a column, such as `frames.video`. */
+async function writeChanged(folder: string, place: string, value: number): Promise<unknown> {
+  const path = join(folder, "changed.slp");
+  const [table = "", column = ""] = place.split(".");
+  await Deno.copyFile(PREDICTIONS, path);
+  await withLabelsFile(path, "a", (file) => {
+    LabelTable.open(file, table)?.rewrite(
+      column,
+      [column],
+      (_, row) => row === 0 ? value : undefined,
+    );
+  });
+  return await writeTables(path, targetsIn(folder), () => {});
+}
+
+Deno.test("a pose without a track is in the CSV file, and is reported as missing from the other", () =>
+  withFolder(async (folder) => {
+    deepEqual(await writeChanged(folder, "instances.track", -1), {
+      type: "written",
+      skipped: [],
+      warnings: [
+        "The h5 file lacks 1 pose without a track, in frame 0 (counted from 0). In SLEAP, give " +
+        "each pose its own track or delete it, and export again.",
+      ],
+    });
+    const { csv, h5 } = targetsIn(folder);
+    deepEqual(Deno.readTextFileSync(csv).split("\n", 3), [
+      "track,frame_idx,instance.score,head.score,head.x,head.y,tail.score,tail.x,tail.y",
+      ",0,0.8999999761581421,1.0,20.5,16.0,1.0,11.5,20.0",
+      "track_1,0,0.8999999761581421,1.0,20.5,44.0,1.0,11.5,48.0",
+    ]);
+    const firstFrame = await withLabelsFile(
+      h5,
+      "r",
+      (file) => new Dataset(file.file_id, "/tracks").slice([[0, 2], [], [], [0, 1]]),
+    );
+    deepEqual(firstFrame, Float64Array.of(NaN, NaN, NaN, NaN, 20.5, 11.5, 44, 48));
+  }));
+
+Deno.test("an analysis file has the same bytes on another day", () =>
+  withFolder(async (folder) => {
+    const { h5 } = targetsIn(folder);
+    await writeTables(PREDICTIONS, { h5 }, () => {});
+    const first = Deno.readFileSync(h5);
+    using stack = new DisposableStack();
+    stack.adopt(Date.now, (now) => Date.now = now);
+    Date.now = () => Date.UTC(2020, 0);
+    await writeTables(PREDICTIONS, { h5 }, () => {});
+    deepEqual(Deno.readFileSync(h5), first);
+  }));
+
+Deno.test("an unusual file leaves no table", () =>
+  withFolder(async (folder) => {
+    const result = await writeChanged(folder, "frames.frame_idx", 1);
+    deepEqual(result, { type: "unusual", reason: "it lists frame 1 twice" });
+    deepEqual(readdirSync(folder), ["changed.slp"]);
+  }));
+
+for (const place of ["frames.instance_id_end", "instances.track", "instances.point_id_end"]) {
+  Deno.test(`a file is refused if its ${place} refers to nothing`, () =>
+    withFolder((folder) => rejects(writeChanged(folder, place, 1_000_000), LabelsRefused)));
+}
+
+Deno.test("a fault is blamed on the right file, and spares the queued queries", () =>
+  withFolder(async (folder) => {
+    const cut = join(folder, "cut.slp");
+    await Deno.writeFile(cut, Deno.readFileSync(PREDICTIONS).subarray(0, -100));
+    await using labels = new ForeignLabels();
+    const [, , written] = await Promise.all([
+      rejects(labels.writeTables(cut, targetsIn(folder)), LabelsRefused),
+      rejects(labels.writeTables(PREDICTIONS, targetsIn(join(folder, "gone"))), TableUnwritable),
+      labels.writeTables(PREDICTIONS, targetsIn(folder)),
+    ]);
+    equal(written.type, "written");
+  }));
+
+Deno.test("a full disk fails either table", { ignore: Deno.build.os !== "linux" }, async () => {
+  for (const targets of [{ csv: "/dev/full" }, { h5: "/dev/full" }]) {
+    await rejects(writeTables(PREDICTIONS, targets, () => {}), {
+      name: "TableUnwritable",
+      message: /no space left/i,
+    });
+  }
+});
+
+Deno.test("disposal stops the writing", () =>
+  withFolder(async (folder) => {
+    const labels = new ForeignLabels();
+    const stopped = rejects(labels.writeTables(PREDICTIONS, targetsIn(folder)), {
+      name: "AbortError",
+    });
+    await labels[Symbol.asyncDispose]();
+    await stopped;
+    deepEqual(readdirSync(folder), []);
+  }));
+
+Deno.test("an outline has what the file records, and null for the rest", async () => {
+  await using labels = new ForeignLabels();
+  deepEqual(await labels.outline(PREDICTIONS), {
+    bodyParts: ["head", "tail"],
+    fps: null,
+    videoFrames: 100,
+  });
+});
