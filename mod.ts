@@ -78,6 +78,7 @@ export type {
   ReviewOptions,
   StopOptions,
   StudyExport,
+  StudyFile,
   SubmittedJob,
   TaskStatus,
   TrackOptions,

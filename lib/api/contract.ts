@@ -11,6 +11,7 @@ export type {
   ExportOptions,
   StudyExport,
 } from "../client/tables/export_types.ts";
+export type { StudyFile } from "../client/tables/core/file_accounts.ts";
 export type { Proofreading, VideoExport } from "../sleap/quality/core/proofreading.ts";
 export type {
   PossibleSwap,

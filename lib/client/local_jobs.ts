@@ -15,7 +15,7 @@ import type { TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import type { Review, ReviewOptions } from "./review/review_types.ts";
 import type { ResultState } from "./study/single_result.ts";
-import { isWorkPlace } from "./study/study_records.ts";
+import { isWorkPlace } from "./study/core/study_records.ts";
 import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
 

@@ -142,7 +142,7 @@ export async function prepareTracking(
       seenFrames: await seenFramesOf(spec, bundle, models),
       notes: [
         isExportOnly
-          ? notice(`Exporting ${subject}, with all poses and tracks unchanged`)
+          ? notice(`Exporting the poses and tracks in ${subject}`)
           : models.paths.length === 0
           ? notice(`Tracking the existing predictions in ${subject}`)
           : detail(`Predicting on ${subject} with ${count(models.paths.length, "model")}`),

@@ -67,6 +67,9 @@ export async function offeredFiles(
     names.set(path, isTaken ? `corrected-${names.size}/${basename(path)}` : usual);
   }
   const warningOf = (path: string) => {
+    if (proofreading?.unreadable && (isPredictionsFile(basename(path)) || isExportedFile(path))) {
+      return "may lack corrections, because a file of this video cannot be read";
+    }
     if (state === "conflict" && versions.includes(path)) return "one of several differing versions";
     const isSuperseded = (state === "corrected" || state === "conflict") && path !== file;
     if (isPredictionsFile(basename(path)) && isSuperseded) return UNCORRECTED;

@@ -103,6 +103,7 @@ function pageProofreadingOf(video: Proofreading): PageProofreading {
     [state === "conflict" ? "Differing versions" : "Corrections moved away from"]: versions,
     "Current exports": state === "untouched" && stale.length === 0 ? [] : current,
     "Stale exports": stale,
+    "Cannot be read": video.unreadable ?? [],
   };
   return {
     state,

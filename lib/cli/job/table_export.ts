@@ -1,4 +1,4 @@
-/** Runs `export`, and prints its outcome. The room is loaded only if a worker has to make tables. */
+/** Runs `export`, and prints its outcome. The room is loaded only if a worker has work to do. */
 
 import { basename } from "node:path";
 import { jobsFolderIn } from "../../client/jobs_folder.ts";
@@ -11,6 +11,7 @@ import { installationFolder } from "../../settings/setting.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { ExportFlags } from "./table_job.ts";
+import type { StudyFile } from "../../client/tables/core/file_accounts.ts";
 
 /** @throws {UsageError | Failure} If a recording has no current table. */
 export async function exportTables(flags: ExportFlags, io: Io): Promise<number> {
@@ -26,6 +27,7 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
   });
   const { problems, jobError, hasCombined: _, ...fields } = report;
   for (const warning of report.warnings) io.err(`Warning: ${cleanText(warning)}`);
+  if (flags.verbose && !flags.json) { for (const file of report.files) io.err(accountLine(file)); }
   if (flags.json) io.out(jsonText(fields));
   else if (jobError === undefined) {
     const changes = changeText(report);
@@ -35,6 +37,11 @@ export async function exportTables(flags: ExportFlags, io: Io): Promise<number> 
   }
   requireTables(report, !flags.json);
   return EXIT.ok;
+}
+
+function accountLine({ file, state, reason, recording }: StudyFile): string {
+  const owner = recording === null ? "" : `, ${recording}`;
+  return cleanText(`${shownPath(file)}: ${state.replace("_", " ")} (${reason}${owner})`);
 }
 
 function changeText({ written, removed, hasCombined, combined }: ExportReport): string {

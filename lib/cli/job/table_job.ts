@@ -7,6 +7,7 @@ import type { Io } from "../terminal/io.ts";
 import { planContext } from "./job_planning.ts";
 import { JobScreens } from "./job_screens.ts";
 import { type JobSessionFlags, withRoom } from "./job_session.ts";
+import { count } from "../../text/amount.ts";
 
 /** The options of `export`. */
 export type ExportFlags = ExportOptions & JobSessionFlags & { readonly json: boolean };
@@ -22,7 +23,16 @@ export async function followTableJob(
   // Keep the job's events off standard output, which carries only the export's outcome.
   const screens = new JobScreens(flags.json ? [] : [io], flags, undefined);
   try {
-    return await withRoom(flags, io, (room) => room.runTableJob(job, screens), settings);
+    return await withRoom(flags, io, (room) => {
+      if (job.onlyMeasures && !flags.json) {
+        io.err(
+          `The tables are written. Asking a worker for the flags of ${
+            count(job.files.length, "corrected file")
+          }`,
+        );
+      }
+      return room.runTableJob(job, screens);
+    }, settings);
   } finally {
     screens.close();
   }

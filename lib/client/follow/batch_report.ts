@@ -1,12 +1,14 @@
 /** Ends a batch: saves its quality table, and warns of files and exports that no longer count. */
 
+import { basename } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import { downloadedDigest } from "../study/study_folders.ts";
-import { isWorkPlace } from "../study/study_records.ts";
-import { proofreadingOf, StudyState } from "../study/study_state.ts";
+import { downloadedDigest } from "../study/core/job_record.ts";
+import { isWorkPlace } from "../study/core/study_records.ts";
+import { proofreadingOf } from "../study/core/recording_state.ts";
+import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { mixedModelWarning, type ReportedVideo, studyWarning } from "../study/study_warnings.ts";
 import type { BatchQuality } from "../view/follow_result.ts";
@@ -35,7 +37,7 @@ export async function reportBatch(
   await using study = new StudyState(options.known, { exportPlaces });
   const finished = all.filter(({ results }) => results !== undefined);
   for (const { place, results } of finished) {
-    study.folders.addProvenance(place.record, results?.record);
+    if (results?.record) study.addProvenance(place.record, results.record);
   }
   const reported = new Map<string, ReportedVideo>();
   for (const { place: { stem, predictions: file }, results } of finished) {
@@ -47,9 +49,9 @@ export async function reportBatch(
   const changed = list.map(({ video }) => video).filter(({ state, files, copies }) =>
     exportPlaces.length > 0 || state !== "untouched" || files.length + copies.length > 1
   );
-  const models = list.map(({ file, video: { tracking } }) => ({
+  const models = list.map(({ file, video: { provenance } }) => ({
     name: shownPath(file),
-    model: tracking?.request.models.files ?? [],
+    model: provenance?.request.models.files ?? [],
   }));
   for (const warning of [...await updateRecords(study, changed), mixedModelWarning(models)]) {
     if (warning !== undefined) options.log.write("warning", warning);
@@ -73,7 +75,7 @@ export async function reportBatch(
 function withState(row: VideoAtPlace, reported: ReportedVideo | undefined): VideoAtPlace {
   if (reported === undefined) return row;
   const { video, file, record } = reported;
-  const downloaded = downloadedDigest(record, file);
+  const downloaded = downloadedDigest(record, basename(file));
   return {
     ...row,
     input: { ...row.input, proofreading: proofreadingOf(video) },

@@ -13,8 +13,9 @@ import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import type { ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { StudyState } from "../study/study_state.ts";
-import { readSavedExports, type SavedExport } from "../study/video_exports.ts";
+import { readSavedExports } from "../study/saved_exports.ts";
 import { VideoFolder } from "./video_folder.ts";
+import type { SavedExport } from "../study/core/job_record.ts";
 
 export class ExportFolder extends VideoFolder {
   readonly #place: ExportPlace;

@@ -31,6 +31,11 @@ const factsSchema = z.object({
   count: countSchema.optional(),
   sha256: z.string().optional(),
   signature: poseSignatureSchema.optional(),
+  outline: z.object({
+    bodyParts: z.array(z.string()),
+    fps: z.number().nullable(),
+    videoFrames: z.number().nullable(),
+  }).optional(),
   /** How it differs from other files, by their digests. */
   differences: z.record(z.string(), poseDifferenceSchema).optional(),
   /** Of a video. */

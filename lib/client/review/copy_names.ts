@@ -10,6 +10,9 @@ import { basename, dirname, join, relative } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { commonFolder, isWithin } from "../../os/platform/paths.ts";
 import type { StudyState } from "../study/study_state.ts";
+import { copiesListedIn, copiesOf } from "../study/core/copy_links.ts";
+import { areRelated } from "../study/core/pose_files.ts";
+import { requireReadable } from "../study/study_upkeep.ts";
 
 /**
  * Returns the path of each predictions file's copy.
@@ -19,10 +22,10 @@ import type { StudyState } from "../study/study_state.ts";
 export async function assignCopies(
   files: readonly string[],
   folder: string,
-  { links, folders, contents }: StudyState,
+  study: StudyState,
 ): Promise<Map<string, string>> {
-  const { byPath: listed } = links.listedIn(folder);
-  folders.requireReadable(folder);
+  const { byPath: listed } = await study.decide(copiesListedIn, folder);
+  await requireReadable(study, folder);
   // A copy stands for its video if the predictions are archived.
   const inside = files.find((file) => isWithin(folder, file) && !listed.has(file));
   if (inside !== undefined) {
@@ -37,7 +40,7 @@ export async function assignCopies(
     // A copy is also recognized if its record was lost.
     for (
       let number = 1;
-      taken.has(keyOf(path)) || await contents.areRelated(path, file) === false;
+      taken.has(keyOf(path)) || await study.decide(areRelated, path, file) === false;
       number++
     ) {
       path = join(
@@ -52,7 +55,7 @@ export async function assignCopies(
   const copies = new Map<string, string>();
   for (const file of files) {
     const own = listed.get(file) ??
-      (await links.copiesOf(file)).find(({ path }) => listed.has(path));
+      (await study.decide(copiesOf, file)).find(({ path }) => listed.has(path));
     copies.set(file, own?.path ?? await freePath(file));
   }
   return copies;

@@ -1,6 +1,5 @@
 /** Writes the proofreading copies of one folder, and records what each was made from. */
 
-import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { withStagingFile } from "../../remote/run/staging_file.ts";
@@ -8,11 +7,15 @@ import { digestFile } from "../../files/transfer/file_digest.ts";
 import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
-import { type CopyRecord, recordedPath } from "../study/study_records.ts";
-import type { StudyState, VideoFile } from "../study/study_state.ts";
-import { describeCopy } from "../study/study_upkeep.ts";
-import { versionProblem } from "../study/study_warnings.ts";
+import { recordedPath } from "../study/local_paths.ts";
+import type { CopyRecord } from "../study/core/study_records.ts";
+import type { PoseFile } from "../study/core/recording_state.ts";
+import type { StudyState } from "../study/study_state.ts";
+import { changeFolderRecord } from "../study/study_upkeep.ts";
+import { unreadableText, versionProblem } from "../study/study_warnings.ts";
 import { findMovedVideos } from "./moved_videos.ts";
+import { copiesListedIn } from "../study/core/copy_links.ts";
+import { describeCopy } from "../study/core/record_upkeep.ts";
 
 interface WantedCopy {
   readonly predictions: string;
@@ -26,7 +29,7 @@ interface WantedCopy {
 /** What became of one video. */
 export type CopyOutcome =
   /** `videos` has the first file of each of the copy's videos. */
-  | { readonly type: "written"; readonly base: VideoFile; readonly videos: readonly string[] }
+  | { readonly type: "written"; readonly base: PoseFile; readonly videos: readonly string[] }
   | { readonly type: "kept"; readonly file: string }
   | { readonly type: "left_out"; readonly reason: string };
 
@@ -53,12 +56,18 @@ export class CopyWriter implements AsyncDisposable {
   ): Promise<CopyOutcome> {
     const [folder, study] = [this.#folder, this.#study];
     const video = { ...await study.video(predictions), predictions };
-    const isListed = !isNew && study.links.listedIn(folder).byPath.has(file);
-    if (existsSync(file)) {
+    const isListed = !isNew && (await study.decide(copiesListedIn, folder)).byPath.has(file);
+    const fault = video.unreadable[0] ??
+      await study.decide((inventory) => inventory.ifUnknown("file", file));
+    const isThere = await study.ifPresent("file", file) !== undefined;
+    if (fault && !(isListed && isThere)) return { type: "left_out", reason: unreadableText(fault) };
+    if (isThere) {
       const base = video.files.find(({ path, isCorrected }) =>
         path === predictions && !isCorrected
       );
-      if (!isListed) this.#records.set(file, await describeCopy(study, video, { folder, base }));
+      if (!isListed) {
+        this.#records.set(file, await study.decide(describeCopy, video, { folder, base }));
+      }
       return { type: "kept", file };
     }
     const renamed = isListed && video.files.find(({ path }) => dirname(path) === dirname(file));
@@ -75,7 +84,7 @@ export class CopyWriter implements AsyncDisposable {
     const written = await this.#write(base.path, file, frames);
     if (written === undefined) return { type: "kept", file };
     this.#records.set(file, {
-      ...await describeCopy(study, video, { folder, base }),
+      ...await study.decide(describeCopy, video, { folder, base }),
       sha256: written.sha256,
       ...video.superseded.length > 0 && { lacks_corrections: true },
     });
@@ -85,8 +94,12 @@ export class CopyWriter implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#reader[Symbol.asyncDispose]();
     if (this.#records.size === 0) return;
-    await this.#study.folders.update(this.#folder, ({ copies }) => {
-      for (const [file, record] of this.#records) copies[recordedPath(this.#folder, file)] = record;
+    const folder = this.#folder;
+    await changeFolderRecord(this.#study, {
+      folder,
+      apply: ({ copies }) => {
+        for (const [file, record] of this.#records) copies[recordedPath(folder, file)] = record;
+      },
     });
   }
 

@@ -9,6 +9,7 @@ import { namesIn } from "../../os/folder_content.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "../study/study_state.ts";
+import { locate } from "../study/core/video_search.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
 const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
@@ -53,7 +54,7 @@ export async function trainingLabels(
   await using study = new StudyState(history.predictions);
   const folders: string[] = [];
   for (const file of models.files) {
-    folders.push(dirname(await study.search.locate(file, near) ?? file.path));
+    folders.push(dirname((await study.decide(locate, file, near)).place ?? file.path));
   }
   const trainings: (RequestInfo | undefined)[] = [];
   if (job !== undefined && isJobId(job)) {
@@ -73,7 +74,9 @@ export async function trainingLabels(
     if (record && kindTraits(record.request.options["kind"]).trains) trainings.push(record.request);
   }
   for (const { path } of trainings.flatMap((training) => training?.inputs.files ?? [])) {
-    const project = /\.slp$/i.test(path) ? await study.search.locate({ path }, near) : undefined;
+    const project = /\.slp$/i.test(path)
+      ? (await study.decide(locate, { path }, near)).place
+      : undefined;
     if (project !== undefined) saved.push(project);
   }
   return [...new Set(saved)];

@@ -68,8 +68,8 @@ export async function studyOfExport(
   await using study = new StudyState(store.predictions);
   const makers = new Map<string, string>();
   for (const file of files) {
-    const { predictions, tracking, copies } = await study.video(file);
-    if (predictions && tracking) makers.set(predictions, tracking.job_id);
+    const { predictions, provenance, copies } = await study.video(file);
+    if (predictions && provenance) makers.set(predictions, provenance.job_id);
     else if (copies.length === 0) return rows;
   }
   const [job] = [...makers.values()].filter(isJobId).map(parentJobId).filter((id) =>

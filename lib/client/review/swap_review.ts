@@ -13,7 +13,8 @@ import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "./review_types.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import { StudyState, type VideoFile, type VideoState } from "../study/study_state.ts";
+import type { PoseFile, RecordingState } from "../study/core/recording_state.ts";
+import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { versionProblem } from "../study/study_warnings.ts";
 import { assignCopies } from "./copy_names.ts";
@@ -25,10 +26,11 @@ import {
   unpredictedWarnings,
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
+import { sourceOf } from "../study/core/copy_links.ts";
 
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
-  readonly base: VideoFile;
+  readonly base: PoseFile;
   readonly rows: readonly VideoQuality[];
   readonly places: readonly SuggestedSwap[];
   readonly videos: readonly string[];
@@ -129,13 +131,13 @@ async function rowsByPredictions(
     const states = await Promise.all(named.map(([file]) => study.recording(file)));
     // The places of one tracking say nothing about another.
     const counting = states.findIndex(({ files, predictions }) =>
-      files.some(({ counts, family }) => counts && family.predictions === predictions)
+      files.some(({ counts, tracking }) => counts && tracking.predictions === predictions)
     );
     const [[file = "", rows = []] = [], video] = [
       named[counting] ?? named[0],
       states[counting] ?? states[0],
     ];
-    const own = video?.families.flatMap(({ copies }) => copies).find((copy) =>
+    const own = video?.trackings.flatMap(({ copies }) => copies).find((copy) =>
       copy.folder === folder
     );
     const isUndecided = counting < 0 && (video?.file !== null ||
@@ -144,9 +146,10 @@ async function rowsByPredictions(
       unsettled.push(file);
       continue;
     }
-    const source = (own && await study.links.sourceOf(own)) ?? video?.predictions ?? own?.path ??
+    const source = (own && await study.decide(sourceOf, own)) ?? video?.predictions ?? own?.path ??
       file;
-    const other = own && video?.families.slice(1).some(({ predictions }) => predictions === source);
+    const other = own &&
+      video?.trackings.slice(1).some(({ predictions }) => predictions === source);
     if (other && video?.file === null && video.files.every(({ isCorrected }) => !isCorrected)) {
       unsettled.push(file);
     }
@@ -235,7 +238,7 @@ async function copyWarnings(
 
 /** Updates the study's records, and warns of the copies that do not count. */
 async function stateWarnings(copies: readonly ReviewCopy[], study: StudyState): Promise<string[]> {
-  const videos: VideoState[] = [];
+  const videos: RecordingState[] = [];
   const behind: { file: string; current: string }[] = [];
   for (const { file, predictions } of copies) {
     const video = await study.video(predictions);

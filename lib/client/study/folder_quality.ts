@@ -1,6 +1,6 @@
 /** Builds the quality table of a study from its folders, on a computer that may know none of its jobs. */
 
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { badInput } from "../../base/usage_error.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
@@ -9,8 +9,9 @@ import { readFolderContents } from "../../planning/folder_contents.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
-import { recordedPath } from "./study_records.ts";
+import { recordedPath } from "./local_paths.ts";
 import type { StudyState } from "./study_state.ts";
+import { provenanceAt, provenanceOf } from "./core/record_lookup.ts";
 
 /**
  * Returns a row for each video that has results in or below `folders`. A proofreading copy stands for
@@ -25,7 +26,9 @@ export async function folderQuality(
   const inputs = new Map<string, QualityInput>();
   for (const folder of folders) {
     for (const found of await slpFilesBelow(folder)) {
-      const predictions = (await study.video(found)).files[0]?.path;
+      const video = await study.video(found);
+      // A review names the file that it cannot read.
+      const predictions = video.files[0]?.path ?? video.predictions;
       if (predictions === undefined || inputs.has(predictions)) continue;
       const paths = await resultNames(predictions, study);
       if (paths.length === 0) continue;
@@ -57,16 +60,19 @@ async function slpFilesBelow(folder: string): Promise<string[]> {
 }
 
 /** Returns the files that jobs have saved with predictions, those of their own job first. */
-async function resultNames(predictions: string, { folders }: StudyState): Promise<string[]> {
-  const tracking = await folders.tracking(predictions);
-  const exported = await folders.provenance(new ExportPlace(predictions).record);
-  const [folder, records] = [dirname(predictions), [tracking, exported]];
+async function resultNames(predictions: string, study: StudyState): Promise<string[]> {
+  const tracked = await study.decide(provenanceOf, predictions);
+  const exported = await study.decide(provenanceAt, new ExportPlace(predictions).record);
+  const folder = dirname(predictions);
   const name = recordedPath(folder, predictions);
   // Only the computer that submitted a job writes a provenance record.
   const unrecorded = isPredictionsFile(name)
     ? [name.replace(/predictions\.slp$/, QUALITY_NAME)]
     : [];
-  const listed = records.filter((record) => !kindTraits(record?.request.options["kind"]).trains)
+  const listed = [tracked, exported].filter((record) =>
+    !kindTraits(record?.request.options["kind"]).trains
+  )
     .flatMap((record) => record?.results.map(({ path }) => path) ?? []);
-  return [...listed, ...unrecorded].filter((path) => folders.has(join(folder, path)));
+  const listing = await study.ifPresent("listing", folder);
+  return [...listed, ...unrecorded].filter((path) => listing?.files.has(path));
 }

@@ -5,7 +5,8 @@ import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import { proofreadingOf, StudyState } from "./study_state.ts";
+import { proofreadingOf } from "./core/recording_state.ts";
+import { StudyState } from "./study_state.ts";
 import { updateRecords } from "./study_upkeep.ts";
 import { studyWarning } from "./study_warnings.ts";
 
@@ -24,7 +25,7 @@ export async function resultState(
   await using study = new StudyState(known);
   const file = join(folder, saved.path);
   const video = await study.video(file);
-  const warning = studyWarning({ video, file, record: video.tracking });
+  const warning = studyWarning({ video, file, record: video.provenance });
   return {
     proofreading: proofreadingOf(video),
     warnings: [...warning ? [warning] : [], ...await updateRecords(study, [video])],

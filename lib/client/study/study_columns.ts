@@ -13,8 +13,8 @@ import { type Proofreading, staleExports } from "../../sleap/quality/core/proofr
 import { QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import { qualityCsv, qualityLine } from "../../sleap/quality/quality_table.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
-import { recordedPath } from "./study_records.ts";
-import { proofreadingOf, type VideoState } from "./study_state.ts";
+import { recordedPath } from "./local_paths.ts";
+import { proofreadingOf, type RecordingState } from "./core/recording_state.ts";
 
 /** A larger file is not one of our tables. */
 const TABLE_BYTES_MAX = 64 * 1024 ** 2;
@@ -63,7 +63,7 @@ export async function readTable(path: string): Promise<string | undefined> {
  *
  * @throws {Error} If a table cannot be written.
  */
-export async function renewStudyColumns(videos: readonly VideoState[]): Promise<void> {
+export async function renewStudyColumns(videos: readonly RecordingState[]): Promise<void> {
   const byFile = new Map(videos.flatMap((video) => video.files.map(({ path }) => [path, video])));
   const paths = [
     ...byFile.keys(),

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "./study_state.ts";
+import { firstSourceIn } from "./core/copy_links.ts";
 
 /** The part that a batch plays in its study. */
 export interface StudyStep {
@@ -21,8 +22,7 @@ export async function studySteps(store: LocalStore): Promise<Map<JobId, StudySte
     .sort(([, one], [, other]) => one.submittedAtMs - other.submittedAtMs);
   const [steps, firstIn] = [new Map<JobId, StudyStep>(), new Map<string, JobId>()];
   for (const [id, { folders, isResumed, exportedFolder }] of batches) {
-    const [copy] = exportedFolder === null ? [] : study.links.lyingIn(exportedFolder).values();
-    const source = copy && await study.links.sourceOf(copy);
+    const source = exportedFolder && await study.decide(firstSourceIn, exportedFolder);
     const homes = exportedFolder === null ? folders : [source ? dirname(source) : exportedFolder];
     const [first = id] = isResumed ? homes.flatMap((folder) => firstIn.get(folder) ?? []) : [];
     for (const folder of homes) firstIn.set(folder, first);

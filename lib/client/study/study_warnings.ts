@@ -2,22 +2,24 @@
 
 import { basename, dirname, relative } from "node:path";
 import { count } from "../../text/amount.ts";
-import type { Provenance } from "../../remote/run/provenance.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import type { VideoState } from "./study_state.ts";
-import type { PlacedExport } from "./video_exports.ts";
+import type { RecordingState } from "./core/recording_state.ts";
+import type { PlacedExport } from "./core/video_exports.ts";
+import type { JobRecord, RecordedModelFile } from "./core/job_record.ts";
+import type { FactKind, Unreadable } from "./core/inventory.ts";
+import { isPoseFile } from "./core/pose_files.ts";
 
 /** A video, as one job's results show it. */
 export interface ReportedVideo {
-  readonly video: VideoState;
+  readonly video: RecordingState;
   /** The job's file. Its neighbours are named without their folder. */
   readonly file: string;
   /** The job's record. Only its own formats can be missing. */
-  readonly record: Provenance | undefined;
+  readonly record: JobRecord | undefined;
 }
 
 /** Warns if no file of the recording counts, or if an export is out of date and nothing replaces it. */
@@ -59,16 +61,36 @@ export function studyWarning(reported: ReportedVideo): string | undefined {
 }
 
 /** Explains why none of a recording's files counts, if that is so. */
-export function versionProblem({ state, versions, superseded }: VideoState): string | undefined {
-  const [first, [left]] = [versions[0], superseded];
+export function versionProblem(recording: RecordingState): string | undefined {
+  const { state, versions, superseded: [left], unreadable: [fault] } = recording;
+  if (fault !== undefined) return unreadableText(fault);
+  const [first] = versions;
   if (first === undefined) return undefined;
   if (state === "conflict") {
-    return `${
-      versions.map(shownPath).join(" and ")
-    } are different versions of the same video, so ` +
-      `none counts. To choose one, run: ${exportCommand(dirname(first))}`;
+    const names = versions.map(shownPath).join(" and ");
+    const choice = `${exportCommand(dirname(first))} ${useFlag(first)}`;
+    return `${names} are different versions of the same video, so none counts. ` +
+      `Choose one with --use, as in: ${choice}`;
   }
   return left === undefined ? undefined : `${lostVersion(first)} ${lostAdvice(left)}`;
+}
+
+const REVIEW_AGAIN = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.";
+const REPAIRS: Partial<Record<FactKind, string>> = {
+  tablesRecord: "Delete it, and repeat `sleap-rtc export` with your formats.",
+  folderRecord: REVIEW_AGAIN,
+  oldCopies: REVIEW_AGAIN,
+  correction: REVIEW_AGAIN,
+};
+
+/** Names a file or folder that cannot be read, with the reason and the next step. */
+export function unreadableText({ path, kind, reason, isDamaged }: Unreadable): string {
+  const name = shownPath(path);
+  if (!isDamaged) return `Cannot read ${name}: ${reason}. Check its disk and its permissions.`;
+  const damage = isPoseFile(path)
+    ? "damaged, or is still being saved"
+    : "damaged or from a later release";
+  return `${name} is ${damage}. ${REPAIRS[kind] ?? "Restore it, or move it away."}`;
 }
 
 /** Says that the file that counts has left the study. */
@@ -81,13 +103,6 @@ export function lostVersion(file: string): string {
 /** @param left The version that would count instead. */
 export function lostAdvice(left: string): string {
   return `Put it back, or give it up with: ${exportCommand(dirname(left))} ${useFlag(left)}`;
-}
-
-/** A file of a model. One that was not uploaded has only a fingerprint. */
-export interface RecordedModelFile {
-  readonly path: string;
-  readonly sha256: string | null;
-  readonly fingerprint?: string;
 }
 
 /** Warns if the videos were predicted with different weights. */

@@ -14,6 +14,8 @@ import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { exportCommand } from "../view/export_command.ts";
+import { copiesListedIn } from "../study/core/copy_links.ts";
+import { surveyStudy } from "../study/core/study_survey.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.
@@ -29,8 +31,8 @@ export async function hasCurrentExports(
   const results = await place.results();
   const [{ folder, files, record }, input] = [results, exportedInput(results.record)];
   if (record === undefined || input === undefined) return false;
-  study.folders.addProvenance(place.record, record);
-  if (input.sha256 !== await study.contents.sha256(place.predictions)) {
+  study.addProvenance(place.record, record);
+  if (input.sha256 !== await study.ifPresent("sha256", place.predictions)) {
     if (place.isBesideSource || !await isOtherFile(input.path, place.predictions, study)) {
       return false;
     }
@@ -80,8 +82,9 @@ export async function partialStudyWarnings(
 ): Promise<string[]> {
   const warnings: string[] = [];
   const paths = named.map((path) => resolve(path));
-  for (const folder of paths.filter((path) => study.links.listedIn(path).byPath.size > 0)) {
-    const { recordings } = await study.recordings(folder);
+  for (const folder of paths) {
+    if ((await study.decide(copiesListedIn, folder)).byPath.size === 0) continue;
+    const { recordings } = await study.decide(surveyStudy, folder);
     const absent = recordings.flatMap(({ state: { files } }) =>
       files.some((one) => paths.some((path) => isWithin(path, one.path))) ? [] : files.slice(0, 1)
     );
@@ -102,7 +105,8 @@ async function isOtherFile(recorded: string, file: string, study: StudyState): P
     return false;
   }
   const [then, now] = [await study.video(recorded), await study.video(file)];
-  const isSameVideo = now.tracking !== undefined && now.tracking.job_id === then.tracking?.job_id;
+  const isSameVideo = now.provenance !== undefined &&
+    now.provenance.job_id === then.provenance?.job_id;
   return !(isSameVideo && basename(recorded) === basename(file) &&
     now.files.some((one) => one.path === file && one.counts));
 }

@@ -4,28 +4,29 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { parse } from "csv-parse/sync";
 import { csvCell } from "../../text/csv.ts";
-import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 
 const FRAME_COLUMN = "frame_idx";
 
+/** Returns the time of a frame, in seconds since the first. */
+export type FrameTimes = (frame: number) => number;
+
 /** The table of one recording. */
-export interface CombinedPart {
+export interface TimedTable {
   readonly name: string;
   readonly table: string;
-  /** Its video, if this computer has it. */
-  readonly video: string | undefined;
-  readonly fps: number | null;
+  /** Returns `undefined` if its times are not known. */
+  readTimes(): Promise<FrameTimes | undefined>;
 }
 
 /**
  * Writes all rows to `path`, after the columns `video` and `time_s`. Tables with other body parts add
- * their columns at the end. Returns the recordings whose times are not known.
+ * their columns at the end.
  */
 export async function writeCombinedTable(
   path: string,
-  parts: readonly CombinedPart[],
+  parts: readonly TimedTable[],
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<void> {
   const all = new Set<string>();
   for (const { table } of parts) {
     for await (const [head = ""] of rowsIn(table)) {
@@ -33,26 +34,21 @@ export async function writeCombinedTable(
       break;
     }
   }
-  const [columns, timeless] = [[...all], new Array<string>()];
+  const columns = [...all];
   await pipeline(
     async function* () {
       yield `${["video", "time_s", ...columns].map(quoted).join(",")}\n`;
-      for (const part of parts) {
-        const timeOf = await clockOf(part);
-        if (timeOf === undefined) timeless.push(part.name);
-        yield* linesOf(part, columns, timeOf);
-      }
+      for (const part of parts) yield* linesOf(part, columns, await part.readTimes());
     },
     createWriteStream(path),
     { signal },
   );
-  return timeless;
 }
 
 async function* linesOf(
-  { name, table }: CombinedPart,
+  { name, table }: TimedTable,
   columns: readonly string[],
-  timeOf: ((frame: number) => number) | undefined,
+  timeOf: FrameTimes | undefined,
 ): AsyncGenerator<string, void> {
   const video = csvCell(name);
   let layout: { frameAt: number; order: number[] | undefined } | undefined;
@@ -71,17 +67,6 @@ async function* linesOf(
       return `${video},${time},${order?.map((at) => quoted(cells[at] ?? "")).join(",") ?? row}\n`;
     }).join("");
   }
-}
-
-/** Uses the video's own timestamps if it can, because a camera may drop frames. */
-async function clockOf(
-  { video, fps }: CombinedPart,
-): Promise<((frame: number) => number) | undefined> {
-  const { times, rate = fps } = (video === undefined ? undefined : await readTimeline(video)) ?? {};
-  if (rate === null) return undefined;
-  const last = (times?.length ?? 1) - 1;
-  return (frame) =>
-    (times?.[Math.min(frame, last)] ?? 0) - (times?.[0] ?? 0) + Math.max(0, frame - last) / rate;
 }
 
 /** Yields the rows in groups, without their line endings. The name of a track may hold a line feed. */

@@ -14,6 +14,8 @@ export interface TableJob {
   readonly output: string;
   readonly formats: readonly ExportFormat[];
   readonly animals: number | undefined;
+  /** Whether the tables exist already, and only their flags wait for the job. */
+  readonly onlyMeasures: boolean;
 }
 
 /** What became of one file of that job. `predictions` is its path. */

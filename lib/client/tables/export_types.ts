@@ -2,6 +2,7 @@
 
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
+import type { StudyFile } from "./core/file_accounts.ts";
 
 /** Which study to export, and how. The study remembers everything but `study` and `signal`. */
 export interface ExportOptions {
@@ -15,7 +16,7 @@ export interface ExportOptions {
   readonly combined?: boolean | undefined;
   /** The versions that count in a conflict: `.slp` files, or folders of results. */
   readonly use?: readonly string[] | undefined;
-  /** The names of recordings without a file, or of their folders, that no longer belong to the study. */
+  /** The recordings without a file, their folders, or unreadable paths, that the study goes on without. */
   readonly drop?: readonly string[] | undefined;
   /** Aborts the export. A later one continues its job. */
   readonly signal?: AbortSignal | undefined;
@@ -35,8 +36,10 @@ export interface StudyExport {
   readonly written: readonly string[];
   /** The tables that it has removed, without writing another in their place. */
   readonly removed: readonly string[];
-  /** What the user should know about the new tables. */
+  /** What the user should know about the tables. */
   readonly warnings: readonly string[];
+  /** Every video and pose file in the study, and what became of it. */
+  readonly files: readonly StudyFile[];
 }
 
 /** One recording of a study. */
@@ -61,4 +64,8 @@ export interface ExportedRecording {
   readonly flags: readonly QualityFlagKind[] | null;
   /** Where its tables differ from the file, such as poses that a format cannot hold. */
   readonly warnings: readonly string[];
+  /** The number of frames that were tracked, and that the video has. Each is null if it is not known. */
+  readonly frames: { readonly tracked: number | null; readonly total: number | null };
+  /** Whether `time_s` has the video's own timestamps, or assumes an even rate. Null if it is empty. */
+  readonly times: "video" | "assumed" | null;
 }

@@ -7,22 +7,72 @@ import { ancestorsOf, isWithin } from "../../os/platform/paths.ts";
 import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
-import type { FileContents } from "../study/file_contents.ts";
+import type { Unreadable } from "../study/core/inventory.ts";
+import { recordedPath } from "../study/local_paths.ts";
+import type { StudyState } from "../study/study_state.ts";
+import { lostAdvice, lostVersion, unreadableText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import type { ListedRecording, TableProblem } from "./study_listing.ts";
+import type { ExportPlan } from "./core/export_plan.ts";
+import type { ListedRecording } from "./core/study_listing.ts";
+import type { TableProblem } from "./core/table_problem.ts";
 
 /** Reasons and conflicts that are listed. The index has all recordings. */
 const LISTED_MAX = 5;
 
-/** Returns the lines that explain the problems, with the commands that settle them. */
+/**
+ * Returns the lines that explain the problems, with the commands that settle them.
+ *
+ * @param blocked Further files that could not be replaced or removed.
+ */
 export async function problemLines(
-  problems: ReadonlyMap<ListedRecording, TableProblem>,
-  home: string,
-  contents: FileContents,
+  plan: ExportPlan,
+  blocked: readonly string[],
+  state: StudyState,
 ): Promise<string[]> {
-  const command = exportCommand(home);
-  const all = [...problems.keys()];
-  const conflicts = all.filter((one) => problems.get(one)?.kind === "conflict");
+  const faults = [...plan.unreadable];
+  const edited: string[] = [];
+  for (const path of blocked) {
+    const fault = await state.decide((inventory) => inventory.ifUnknown("sha256", path));
+    if (fault === undefined) edited.push(path);
+    else faults.push(fault);
+  }
+  const lines = [...await recordingLines(plan, state), ...unreadableLines(faults, plan)];
+  return edited.length > 0 ? [...lines, foreignText(edited)] : lines;
+}
+
+/** Names the unknown paths that are no recording's problem. */
+function unreadableLines(
+  faults: readonly Unreadable[],
+  { study, recordings }: ExportPlan,
+): string[] {
+  const named = new Set(
+    recordings.map(({ problem }) => problem?.type === "unreadable" && problem.fault.path),
+  );
+  const others = faults.filter(({ path }) => !named.has(path));
+  const lines = others.slice(0, LISTED_MAX).map(unreadableText);
+  const more = others.length - lines.length;
+  if (more > 0) lines.push(`--verbose lists ${count(more, "more path")} that cannot be read.`);
+  const first = others.find((fault) => study.unreadable.includes(fault));
+  if (first === undefined) return lines;
+  const name = shellWord(recordedPath(study.home, first.path));
+  return [
+    ...lines,
+    `If it has no results of this study: ${exportCommand(study.home)} --drop ${name}`,
+  ];
+}
+
+async function recordingLines(
+  { recordings, study }: ExportPlan,
+  state: StudyState,
+): Promise<string[]> {
+  const command = exportCommand(study.home);
+  const all = recordings.filter(({ problem }) => problem !== undefined);
+  const edited = foreignText(
+    all.flatMap(({ problem }) => problem?.type === "edited" ? problem.path : []),
+  );
+  const textOf = ({ problem }: ListedRecording) =>
+    problem && problemText(problem, { command, edited });
+  const conflicts = all.filter(({ problem }) => problem?.type === "conflict");
   const retracked = conflicts.filter(isTrackedTwice);
   const groups = retracked.length > 1
     ? [retracked, ...conflicts.filter((one) => !isTrackedTwice(one)).map((one) => [one])]
@@ -30,9 +80,9 @@ export async function problemLines(
   const paragraphs: { size: number; lines: () => Promise<string[]> | string[] }[] = [
     ...groups.map((some) => ({
       size: some.length,
-      lines: () => conflictLines(some, command, contents),
+      lines: () => conflictLines(some, command, state),
     })),
-    ...[...Map.groupBy(all, (one) => problems.get(one)?.text)].flatMap(([text, some]) =>
+    ...[...Map.groupBy(all, textOf)].flatMap(([text, some]) =>
       text === undefined
         ? []
         : { size: some.length, lines: () => [`${recordingNames(some)}: ${text}`] }
@@ -42,9 +92,67 @@ export async function problemLines(
   for (const paragraph of paragraphs.slice(0, LISTED_MAX)) lines.push(...await paragraph.lines());
   const more = paragraphs.slice(LISTED_MAX).reduce((sum, { size }) => sum + size, 0);
   if (more > 0) lines.push(`The index lists ${count(more, "more recording")} with a problem.`);
-  const absent = all.find(({ state }) => !state?.files.length);
+  const absent = all.find(({ state, problem }) =>
+    !state?.files.length && problem?.type !== "unreadable"
+  );
   if (absent === undefined) return lines;
   return [...lines, `To go on without a recording: ${command} --drop ${shellWord(absent.name)}`];
+}
+
+/** Returns whole sentences, which do not name the recording. A conflict needs several lines. */
+function problemText(
+  problem: TableProblem,
+  { command, edited }: { readonly command: string; readonly edited: string },
+): string | undefined {
+  switch (problem.type) {
+    case "conflict":
+      return undefined;
+    case "unreadable":
+      return unreadableText(problem.fault);
+    case "lost_predictions":
+      return `The predictions are no longer in ${
+        shownPath(dirname(problem.predictions))
+      }. Put them back.`;
+    case "lost_version":
+      return `${lostVersion(problem.file)} ${lostAdvice(problem.left)}`;
+    case "lost":
+      return `The predictions are not in the study. Put them back, or run \`sleap-rtc results ${problem.job}\`.`;
+    case "failed":
+      return problem.job === undefined
+        ? "The tracking has failed. Repeat `track` with --resume."
+        : `The tracking has failed. Run \`sleap-rtc rerun ${problem.job} --failed\`.`;
+    case "unfinished":
+      return `The predictions have not arrived yet. Run \`sleap-rtc follow ${problem.job}\`.`;
+    case "video_replaced":
+      return `${
+        shownPath(problem.video)
+      } is not the video that was tracked. Put that one back, or ` +
+        `track the new one. If it has the same frames, run: ${command} ${useFlag(problem.file)}`;
+    case "other_video":
+      return `${shownPath(problem.file)} has the poses of another video, ${
+        shownPath(problem.video)
+      }. ` +
+        `Put the right file back. If this is the right one, run: ${command} ${
+          useFlag(problem.file)
+        }`;
+    case "video_renamed":
+      return `${
+        shownPath(problem.file)
+      } refers to its video by a name that another video has now. ` +
+        `Open it in SLEAP, choose File > Replace Videos, and select ${shownPath(problem.video)}.`;
+    case "name_taken":
+      return `Its table will be called ${problem.name}, once the problem of that recording is settled.`;
+    case "edited":
+      return edited;
+    case "export_failed":
+      return `The export has failed: ${problem.reason}`;
+    case "old_worker":
+      return "The worker's exports may be wrong. Upgrade it, and export again.";
+    case "not_written":
+      return "The export is unfinished, or the file has changed meanwhile. Export again.";
+    default:
+      return problem satisfies never;
+  }
 }
 
 export function recordingNames(recordings: readonly { readonly name: string }[]): string {
@@ -55,7 +163,7 @@ export function recordingNames(recordings: readonly { readonly name: string }[])
 function originsOf({ state }: ListedRecording): (string | undefined)[] {
   return (state?.versions ?? []).map((version) => {
     const file = state?.files.find(({ path }) => path === version);
-    return file?.tracking === undefined ? version : file.family.predictions;
+    return file?.origin === undefined ? version : file.tracking.predictions;
   });
 }
 
@@ -67,12 +175,13 @@ function isTrackedTwice(recording: ListedRecording): boolean {
 async function conflictLines(
   recordings: readonly ListedRecording[],
   command: string,
-  contents: FileContents,
+  { observer }: StudyState,
 ): Promise<string[]> {
   const [first] = recordings;
   const versions = first?.state?.versions ?? [];
   const [one = "", other = ""] = versions;
-  const where = framesText(await contents.difference(one, other));
+  const difference = await observer.difference(one, other);
+  const where = difference.state === "present" ? framesText(difference.value) : "";
   if (recordings.length === 1) {
     const subject = versions.length === 2 ? "which differ" : "of which the first two differ";
     return [
@@ -114,8 +223,8 @@ function widestFolder(folder: string, others: readonly string[]): string | undef
   return ancestorsOf(folder).findLast((one) => !others.some((other) => isWithin(one, other)));
 }
 
-function framesText(difference: PoseDifference | undefined): string {
-  if (!difference?.frames) return "";
+function framesText(difference: PoseDifference): string {
+  if (difference.frames === 0) return "";
   const { frames, ranges } = difference;
   const listed = ranges.map(([first, last]) => first === last ? `${first}` : `${first}-${last}`);
   const rest = frames - ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
@@ -125,7 +234,7 @@ function framesText(difference: PoseDifference | undefined): string {
 }
 
 /** Says that files of the user's are in the way. */
-export function foreignText(paths: readonly string[]): string {
+function foreignText(paths: readonly string[]): string {
   const [first = ""] = paths;
   const more = paths.length > 1 ? ` and ${count(paths.length - 1, "more file")}` : "";
   const [was, it] = more ? ["were", "them"] : ["was", "it"];

@@ -1,9 +1,9 @@
-/** Finds the frame rate, the flags and the warnings of the recordings that have new tables. */
+/** Reads what the index says about recordings: their times, frames, flags and warnings. */
 
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
+import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
-import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
-import { type QualityRecord, readQualityRecord } from "../../sleap/quality/quality_record.ts";
+import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality } from "../../sleap/quality/quality_rules.ts";
 import {
   flagKinds,
@@ -11,65 +11,90 @@ import {
   orderedKinds,
   type QualityFlagKind,
 } from "../../sleap/quality/video_quality.ts";
-import { isQualityFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
-import { recordedPath, type RecordingFacts } from "../study/study_records.ts";
-import type { Family, StudyState } from "../study/study_state.ts";
-import { type ReadyRecording, workPlaceOf } from "./table_folder.ts";
+import type { KnownRecording, RecordingFacts } from "../study/core/study_records.ts";
+import { recordedPath } from "../study/local_paths.ts";
+import type { StudyState } from "../study/study_state.ts";
+import {
+  type FactPlan,
+  type FactSources,
+  frameCoverage,
+  measurementsOf,
+} from "./core/fact_plan.ts";
+import { predictionOf } from "./core/recording_model.ts";
+import type { ReadyRecording } from "./core/study_listing.ts";
+import { readClock } from "./video_clock.ts";
 
-/** Returns the facts of a recording, except its flags, which depend on the other recordings. */
-export async function readFacts(
-  recording: ReadyRecording,
-  home: string,
-  { contents }: StudyState,
-): Promise<RecordingFacts> {
-  const { file, state, video } = recording;
-  const saved = state?.exports.flatMap((one) => one.state === "current" ? one.place : []) ?? [];
-  const all = await Promise.all(
-    [workPlaceOf(recording, home), ...saved].map((one) => one.results()),
-  );
-  const exported = all.find(({ record }) => record !== undefined);
-  const own = file.isCorrected
-    ? exported?.files.find(({ path }) => isQualityFile(path))
-    : undefined;
-  const measured = exported && own ? join(exported.folder, own.path) : measurementsOf(file.family);
-  const tracked = {
-    folder: dirname(file.family.predictions ?? ""),
-    files: file.family.tracking?.results ?? [],
-  };
-  const fps = await contents.frameRate(file.path) ??
-    (video.place === undefined ? undefined : (await readTimeline(video.place))?.rate);
-  return {
-    input: file.sha256,
-    poses: file.poses,
-    measured: measured === undefined ? null : recordedPath(home, measured),
-    fps: fps ?? null,
-    flags: null,
-    warnings: exported || saved.length > 0 ? await readWarnings(exported ?? tracked) : [],
-  };
-}
-
-/** How the recordings are judged. */
-export interface FlagOptions {
+export interface FactContext {
   readonly home: string;
+  readonly state: StudyState;
   /** Replaces the number that each video was tracked with. */
   readonly animals: number | undefined;
   readonly ignored: readonly QualityFlagKind[];
+  readonly signal: AbortSignal;
 }
 
-/** Sets the flags of all recordings. An export does not see the picture, so its tracking judges that. */
-export async function assessFlags(
-  facts: ReadonlyMap<ReadyRecording, RecordingFacts>,
-  { home, animals, ignored }: FlagOptions,
+/** Completes the entries in `finished`. A fact whose file cannot be read keeps its earlier value. */
+export async function renewFacts(
+  { finished, toTime, toDescribe }: FactPlan,
+  context: FactContext,
+): Promise<void> {
+  for (const [recording, known] of finished) {
+    context.signal.throwIfAborted();
+    if (toTime.has(recording)) known.clock = undefined;
+    const video = toTime.get(recording);
+    const clock = video === undefined ? undefined : await readClock(video, context.home);
+    if (clock?.state === "present") known.clock = clock.value;
+    const sources = toDescribe.get(recording);
+    if (sources) known.facts = await readFacts(recording, { known, sources }, context);
+  }
+  // An arena is no outlier among animals.
+  for (const alike of Map.groupBy(finished, ([{ label }]) => label).values()) {
+    await assessFlags(alike, context);
+  }
+}
+
+/** Leaves the flags as they are, because they depend on the other recordings. */
+async function readFacts(
+  recording: ReadyRecording,
+  { known: { clock, facts: old }, sources }: { known: KnownRecording; sources: FactSources },
+  { home, state, animals }: FactContext,
+): Promise<RecordingFacts> {
+  const { file } = recording;
+  const outline = await state.ifPresent("outline", file.path);
+  const prediction = predictionOf(recording) ?? file.tracking;
+  const record = await readQualityRecord(
+    asResult(measurementsOf(state.inventory.paths, prediction)),
+  );
+  const measures = "videos" in record ? record.videos[0] : undefined;
+  const length = clock?.frames ?? outline?.videoFrames ?? null;
+  const frames = frameCoverage(prediction.provenance, measures, length);
+  const hasWarnings = sources.warnings && await state.ifPresent("file", sources.warnings);
+  return {
+    input: file.sha256,
+    poses: file.poses,
+    measured: sources.measured === undefined ? null : recordedPath(home, sources.measured),
+    fps: outline?.fps ?? clock?.rate ?? old?.fps ?? null,
+    flags: old?.flags ?? null,
+    warnings: hasWarnings ? await readWarnings(asResult(sources.warnings)) : old?.warnings ?? [],
+    frames: { tracked: frames.tracked ?? old?.frames?.tracked ?? null, total: frames.total },
+    animals,
+  };
+}
+
+/** An export does not see the picture, so a recording's tracking judges that. */
+async function assessFlags(
+  recordings: readonly (readonly [ReadyRecording, KnownRecording])[],
+  { home, state, animals, ignored }: FactContext,
 ): Promise<void> {
   const inputs = [];
-  for (const [{ name, file }, own] of facts) {
-    const [path, original] = [
-      own.measured && resolve(home, own.measured),
-      measurementsOf(file.family),
-    ];
-    const tracked = await readMeasurements(original);
+  for (const [{ name, file }, { facts }] of recordings) {
+    if (facts === undefined) continue;
+    const tracked = await readQualityRecord(
+      asResult(measurementsOf(state.inventory.paths, file.tracking)),
+    );
+    const own = facts.measured === null ? undefined : resolve(home, facts.measured);
     // An uncorrected file has the measurements of its tracking, wherever that is now.
-    const record = file.isCorrected && path ? await readMeasurements(path) : tracked;
+    const record = file.isCorrected ? await readQualityRecord(asResult(own)) : tracked;
     const [first] = "videos" in tracked ? tracked.videos : [];
     const videos = ("videos" in record ? record.videos : []).map((measures) => ({
       ...measures,
@@ -80,24 +105,18 @@ export async function assessFlags(
     const row = { video: name, taskId: name, predictions: file.path };
     const faults = flagKinds(assessQuality([{ ...row, record: tracked }], ignored))
       ?.filter((kind) => isPictureFault({ kind }));
-    inputs.push({ ...row, record: videos.length > 0 ? { videos } : record, own, faults });
+    inputs.push({ ...row, record: videos.length > 0 ? { videos } : record, facts, faults });
   }
   const rows = Map.groupBy(assessQuality(inputs, ignored), ({ taskId }) => taskId);
-  for (const { taskId, own, faults = [] } of inputs) {
+  for (const { taskId, facts, faults = [] } of inputs) {
     const kinds = flagKinds(rows.get(taskId) ?? []);
-    own.flags = kinds && orderedKinds([...kinds, ...faults]);
+    if (kinds) facts.flags = orderedKinds([...kinds, ...faults]);
   }
 }
 
-function measurementsOf({ predictions, tracking }: Family): string | undefined {
-  const name = tracking?.results.find(({ path }) => isQualityFile(path))?.path;
-  if (predictions === undefined) return undefined;
-  return name === undefined
-    ? predictions.replace(/predictions\.slp$/, QUALITY_NAME)
-    : join(dirname(predictions), basename(name));
-}
-
-function readMeasurements(path: string | undefined): Promise<QualityRecord> {
-  const files = path === undefined ? [] : [{ path: basename(path) }];
-  return readQualityRecord({ folder: dirname(path ?? ""), files });
+function asResult(path: string | undefined): ResultFiles {
+  return {
+    folder: dirname(path ?? ""),
+    files: path === undefined ? [] : [{ path: basename(path) }],
+  };
 }

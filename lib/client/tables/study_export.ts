@@ -1,35 +1,44 @@
 /**
  * Implements `export`: gives each recording of a study one current table.
  *
- * A pass does all that this computer can do alone, and leaves the study consistent. If tables are still
- * due, a job exports them to a hidden folder, and another pass moves them into place. An interrupted
- * export therefore only has to be repeated.
+ * A pass does all that this computer can do alone, and leaves the study consistent. If a worker has to
+ * make tables or measure corrections, a job saves them in a hidden folder, and another pass takes them
+ * from there. An interrupted export therefore only has to be repeated.
  */
 
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
-import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
-import { pathKind } from "../../os/folder_content.ts";
-import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
-import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
+import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
-import type { ExportPlace } from "../local/export_place.ts";
+import { count } from "../../text/amount.ts";
 import { LocalStore } from "../local/local_store.ts";
-import type { ExportOptions, StudyExport } from "./export_types.ts";
-import { TABLES_WORK } from "../study/study_records.ts";
+import { TABLES_WORK } from "../study/core/study_records.ts";
+import { findStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
+import { unreadableText } from "../study/study_warnings.ts";
 import { selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
-import type { ExportContext, ExportReport, TableJob, TableOutcome } from "./export_contract.ts";
-import { type PassOutcome, runPass } from "./export_pass.ts";
-import { workFolderOf, workPlaceOf } from "./table_folder.ts";
-import type { SurveyedStudy } from "./untracked_videos.ts";
+import type { ReadyRecording } from "./core/study_listing.ts";
+import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
+import { ExportPasses } from "./export_pass.ts";
+import type { Summary } from "./export_summary.ts";
+import type { ExportOptions, StudyExport } from "./export_types.ts";
+import { recordingNames } from "./problem_text.ts";
+import { workFolderOf } from "./work_folder.ts";
 
 /** Higher: an export keeps up with a busy watch for longer, before it reports the new videos. */
 const JOBS_MAX = 3;
+
+/** What one job does. */
+interface WorkerOrder {
+  readonly recordings: readonly ReadyRecording[];
+  readonly formats: readonly ExportFormat[];
+  /** Whether no table depends on it. */
+  readonly onlyMeasures: boolean;
+}
 
 /** @throws {UsageError} If an option is invalid, or the folder belongs to no study. */
 export async function exportStudy(
@@ -37,72 +46,93 @@ export async function exportStudy(
   context: ExportContext,
 ): Promise<ExportReport> {
   requireValid(options);
+  const { store = new LocalStore(context.jobsFolder), signal } = context;
   const folder = resolve(options.study ?? ".");
-  if (await pathKind(folder) !== "folder") {
+  await using state = new StudyState(store.predictions, { signal });
+  const fault = await state.decide((inventory) => inventory.ifUnknown("listing", folder));
+  if (fault !== undefined) throw badInput(unreadableText(fault));
+  if (!await state.ifPresent("listing", folder)) {
     throw badInput(`${options.study} is not a folder. Name a folder of the study.`);
   }
-  const { store = new LocalStore(context.jobsFolder), tell } = context;
-  await using states = new AsyncDisposableStack();
-  const survey = async (start: string, hints = {}): Promise<SurveyedStudy> => {
-    const state = states.use(new StudyState(store.predictions, hints));
-    return { ...await state.recordings(start), state };
-  };
-  let study = await findStudy(folder, survey);
-  const { home } = study;
-  let hasWaited = false;
-  using _lock = await waitForLock(["export", home], context, () => {
-    hasWaited = true;
-    tell("Waiting until another command has exported this study");
+  const study = await state.decide(findStudy, folder);
+  const use = options.use?.map((path) => resolve(path)) ?? [];
+  await using passes = new ExportPasses({ study, state }, { ...options, use }, {
+    ...context,
+    store,
   });
-  const again = async (hints = {}) => ({ ...await survey(home, hints), home });
-  if (hasWaited) study = await again();
-  const warnings: string[] = [];
-  if (options.use?.length) {
-    const videos = study.recordings.map(({ state }) => state);
-    const dropped = await selectVersions(
-      options.use.map((path) => resolve(path)),
-      videos,
-      study.state,
-    );
-    warnings.push(...setAsideWarnings(dropped));
-    study = await again();
+  let hasWaited = false;
+  using _lock = await waitForLock(["export", study.home], context, () => {
+    hasWaited = true;
+    context.tell("Waiting until another command has exported this study");
+  });
+  if (hasWaited) await passes.observe();
+  if (use.length > 0) {
+    const recordings = passes.observed.study.recordings.map((one) => one.state);
+    const setAside = await selectVersions(use, recordings, passes.observed.state);
+    for (const warning of setAsideWarnings(setAside)) passes.warnings.add(warning);
+    await passes.observe();
   }
-  let pass = await runPass(study, options, { ...context, store, failures: undefined });
-  const passes: [PassOutcome, ...PassOutcome[]] = [pass];
-  const [failures, tried] = [new Map<string, string>(), new Map<string, ExportPlace>()];
+  const report = await runWithWorkers(passes, context);
+  return { ...report, warnings: [...new Set([...passes.warnings, ...report.warnings])] };
+}
+
+async function runWithWorkers(passes: ExportPasses, context: ExportContext): Promise<ExportReport> {
+  const tried = new Set<string>();
+  let summary = await passes.run();
+  let { hasCombined } = summary.report;
+  let failure: { readonly error: unknown; readonly order: WorkerOrder } | undefined;
   // A watch may deliver more results during a job, and a proofreader may save.
-  while (passes.length <= JOBS_MAX) {
-    const due = new Map(pass.due.entries().filter(([one]) => !tried.has(workFolderOf(one))));
-    if (due.size === 0) break;
-    for (const one of due.keys()) tried.set(workFolderOf(one), workPlaceOf(one, home));
-    const failed = await context.run(tableJob(due, pass.animals, home)).then(
-      (outcomes) => addFailures(failures, outcomes),
-      (jobError: unknown) => ({ jobError }),
-    );
+  for (let jobs = 0; jobs < JOBS_MAX && failure === undefined; jobs++) {
+    const order = nextOrder(summary, tried);
+    if (order.recordings.length === 0) break;
+    const files = order.recordings.map(({ file }) => file.path);
+    const subfolders = order.recordings.map(workFolderOf);
+    for (const subfolder of subfolders) tried.add(subfolder);
+    const { formats, onlyMeasures } = order;
+    const { study, record: { animals } } = summary.plan;
+    const output = join(study.home, TABLES_WORK);
+    try {
+      const outcomes = await context.run({
+        files,
+        subfolders,
+        output,
+        formats,
+        animals,
+        onlyMeasures,
+      });
+      for (const file of files) passes.sent.set(file, undefined);
+      for (const outcome of outcomes) passes.sent.set(outcome.predictions, failureOf(outcome));
+    } catch (error) {
+      failure = { error, order };
+    }
     context.signal.throwIfAborted();
-    // The tables that did arrive are moved into place even if the job has failed.
-    study = await again({ exportPlaces: [...tried.values()] });
-    passes.push(pass = await runPass(study, options, { ...context, store, failures }));
-    if (failed) return { ...reportOf(passes, warnings), ...failed };
+    // What has arrived is used even if the job has failed.
+    await passes.observe();
+    summary = await passes.run();
+    hasCombined ||= summary.report.hasCombined;
   }
-  return reportOf(passes, warnings);
+  const report = { ...summary.report, hasCombined };
+  if (failure && !failure.order.onlyMeasures) return { ...report, jobError: failure.error };
+  const [first] = summary.toMeasure;
+  if (first === undefined) return report;
+  const reason = failure ? errorMessage(failure.error) : passes.sent.get(first.file.path);
+  const warning = `The flags of ${recordingNames(summary.toMeasure)} are unmeasured since the ` +
+    `corrections. A later export fills them in if it reaches a worker. ${reason ?? ""}`;
+  return { ...report, warnings: [...report.warnings, warning.trim()] };
 }
 
-function tableJob(due: PassOutcome["due"], animals: number | undefined, home: string): TableJob {
-  return {
-    files: [...due.keys()].map(({ file }) => file.path),
-    subfolders: [...due.keys()].map(workFolderOf),
-    output: join(home, TABLES_WORK),
-    formats: [...new Set([...due.values()].flat())],
-    animals,
-  };
+/** Tables come before measurements. No version of a file is sent twice. */
+function nextOrder({ plan, toMeasure }: Summary, tried: ReadonlySet<string>): WorkerOrder {
+  const isNew = (recording: ReadyRecording) => !tried.has(workFolderOf(recording));
+  const recordings = [...plan.forWorker.keys()].filter(isNew);
+  const formats = [...new Set(recordings.flatMap((one) => plan.forWorker.get(one) ?? []))];
+  if (recordings.length > 0) return { recordings, formats, onlyMeasures: false };
+  // Workers measure a file only along with an export, and CSV is the quickest.
+  return { recordings: toMeasure.filter(isNew), formats: ["csv"], onlyMeasures: true };
 }
 
-function addFailures(failures: Map<string, string>, outcomes: readonly TableOutcome[]): undefined {
-  for (const { predictions, error, warnings = [], outcomes: codes } of outcomes) {
-    const failure = error === undefined ? failedExports(warnings, codes)[0] : errorMessage(error);
-    if (failure !== undefined) failures.set(predictions, failure);
-  }
+function failureOf({ error, warnings = [], outcomes }: TableOutcome): string | undefined {
+  return error === undefined ? failedExports(warnings, outcomes)[0] : errorMessage(error);
 }
 
 /**
@@ -131,20 +161,6 @@ export function requireTables(report: ExportReport, isExplained = false): StudyE
   throw hasFailed ? new Failure("job_failed", message) : badInput(message);
 }
 
-/** A folder of videos belongs to the study that has their results beside it. */
-async function findStudy(
-  folder: string,
-  survey: (folder: string) => Promise<SurveyedStudy>,
-): Promise<SurveyedStudy> {
-  const own = await survey(folder);
-  if (own.recordings.length > 0 || !own.state.folders.maySearch(dirname(folder))) return own;
-  if (own.state.folders.tablesRecord(own.home) !== undefined) return own;
-  const above = await survey(dirname(folder));
-  return above.recordings.some(({ video }) => video.place && isWithin(folder, video.place))
-    ? above
-    : own;
-}
-
 /** Programs may pass anything. */
 function requireValid({ formats = [], maxTracks = 1 }: ExportOptions): void {
   const unknown = formats.find((format) => !EXPORT_FORMATS.includes(format));
@@ -164,18 +180,4 @@ function setAsideWarnings(files: readonly string[]): string[] {
       files.length > 1 ? ` and ${count(files.length - 1, "more file")}` : ""
     } no longer count.`
   );
-}
-
-function reportOf(
-  passes: readonly [PassOutcome, ...PassOutcome[]],
-  warnings: string[],
-): ExportReport {
-  const { report } = passes.at(-1) ?? passes[0];
-  const written = new Set(passes.flatMap(({ report }) => report.written));
-  return {
-    ...report,
-    written: [...written],
-    removed: passes.flatMap(({ report }) => report.removed).filter((path) => !written.has(path)),
-    warnings: [...new Set([...warnings, ...passes.flatMap(({ report }) => report.warnings)])],
-  };
 }

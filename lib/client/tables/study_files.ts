@@ -1,96 +1,95 @@
 /** Writes the files beside a study's tables: their record, their index and the combined table. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { isDeepStrictEqual } from "node:util";
+import { digestFile } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import type { FileContents } from "../study/file_contents.ts";
-import { TABLES_FOLDER, TABLES_RECORD, type TablesRecord } from "../study/study_records.ts";
-
-/** They lie outside the folder, so that a script can take every file in it for a recording's table. */
-export const INDEX_NAME = `${TABLES_FOLDER}-index.csv`;
-export const COMBINED_NAME = `${TABLES_FOLDER}-combined.csv`;
-
-/** A combined table that may have to be written. */
-export interface WantedCombination {
-  /** Identifies its content. */
-  readonly basis: string;
-  write(path: string): Promise<void>;
-}
+import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
+import {
+  COMBINED_NAME,
+  INDEX_NAME,
+  tableName,
+  TABLES_FOLDER,
+  TABLES_RECORD,
+  type TablesRecord,
+} from "../study/core/study_records.ts";
+import type { StudyState } from "../study/study_state.ts";
+import type { CombinedStep } from "./core/combined_plan.ts";
+import { digestOf } from "./work_folder.ts";
 
 /** A file's new digest is recorded before the file is replaced, so a crash leaves one that is known. */
 export class StudyFiles {
-  /** Changes are written by {@linkcode save}. */
-  readonly record: TablesRecord;
   readonly #home: string;
-  readonly #contents: FileContents;
-  #saved: string | undefined;
+  readonly #state: StudyState;
+  #savedText: string;
 
-  constructor(home: string, saved: TablesRecord | undefined, contents: FileContents) {
-    this.record = structuredClone(saved) ??
-      { format: 1, formats: ["csv"], dropped: [], recordings: {}, tables: {}, index: [] };
+  constructor(home: string, saved: TablesRecord | undefined, state: StudyState) {
     this.#home = home;
-    this.#contents = contents;
-    this.#saved = saved && JSON.stringify(saved);
+    this.#state = state;
+    this.#savedText = JSON.stringify(saved ?? null);
   }
 
-  readonly save = async (): Promise<void> => {
-    const text = JSON.stringify(this.record);
-    if (text !== this.#saved) await replaceText(join(this.#home, TABLES_RECORD), text);
-    this.#saved = text;
-  };
+  /** Writes the record, unless only the order of its keys has changed. A study may be read-only. */
+  async save(record: TablesRecord): Promise<void> {
+    const text = JSON.stringify(record);
+    const isSame = text === this.#savedText ||
+      isDeepStrictEqual(JSON.parse(text), JSON.parse(this.#savedText));
+    if (!isSame) await replaceText(join(this.#home, TABLES_RECORD), text);
+    this.#savedText = text;
+  }
 
-  /** Returns false if a file of the user's has the name. */
-  async saveIndex(text: string): Promise<boolean> {
+  /** Returns false if a file that may be the user's has the name. Changes `record`. */
+  async saveIndex(text: string, record: TablesRecord): Promise<boolean> {
     const path = join(this.#home, INDEX_NAME);
-    const [sha256, found] = [
-      sha256OfBytes(new TextEncoder().encode(text)),
-      await this.#digest(path),
-    ];
-    if (found !== sha256) {
-      if (found !== undefined && !this.record.index.includes(found)) return false;
-      this.record.index = [sha256, ...found ? [found] : []];
-      await this.save();
+    const sha256 = digestOf(text);
+    const found = await this.#state.decide((inventory) => inventory.fact("sha256", path));
+    if (found.state === "unknown") return false;
+    const old = found.state === "present" ? [found.value] : [];
+    if (!old.includes(sha256)) {
+      if (!old.every((one) => record.index.includes(one))) return false;
+      await this.save({ ...record, index: [sha256, ...old] });
       await replaceText(path, text);
     }
-    this.record.index = [sha256];
+    record.index = [sha256];
     return true;
   }
 
-  /** @param wanted Absent if a recording lacks its table. A part of a study must not pass for the whole. */
-  async saveCombined(
-    wanted: WantedCombination | undefined,
-  ): Promise<"none" | "kept" | "written" | "edited"> {
-    const [path, known] = [join(this.#home, COMBINED_NAME), this.record.combined];
-    if (known === undefined) return "none";
-    const found = await this.#digest(path);
-    const isOwn = found !== undefined && known.sha256.includes(found);
-    if (isOwn && known.sha256.length === 1 && known.basis === wanted?.basis) return "kept";
-    if (found !== undefined && !isOwn && known.sha256.length > 0) return "edited";
-    if (isOwn) {
-      // Until the new one is complete, there is none.
-      await removeIfPresent(path);
-      known.sha256 = [];
-      await this.save();
-    }
-    if (wanted === undefined) return "none";
-    return await withStagingFile(path, async (staged) => {
-      await wanted.write(staged);
-      const { sha256 } = await digestFile(staged);
-      // A file without a record is ours if it has the same bytes.
-      if (found !== undefined && !isOwn && found !== sha256) return "edited";
-      await flushTree(staged);
-      await renamePath(staged, path);
-      this.record.combined = { sha256: [sha256], basis: wanted.basis };
-      return "written";
-    });
+  /** Changes `record`. */
+  async removeCombined(record: TablesRecord): Promise<void> {
+    await removeIfPresent(join(this.#home, COMBINED_NAME));
+    record.combined = { sha256: [], basis: "" };
   }
 
-  /** Something unreadable has an empty digest. */
-  async #digest(path: string): Promise<string | undefined> {
-    return await this.#contents.sha256(path) ?? (existsSync(path) ? "" : undefined);
+  /** Returns false if a file of the user's has the name. Changes `record`. */
+  async writeCombined(
+    { parts, basis, unrecorded }: Extract<CombinedStep, { type: "write" }>,
+    record: TablesRecord,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { writeCombinedTable } = await import("./combined_table.ts");
+    const { frameTimesOf } = await import("./video_clock.ts");
+    const path = join(this.#home, COMBINED_NAME);
+    const tables = parts.map((part) => ({
+      name: part.name,
+      table: join(this.#home, TABLES_FOLDER, tableName(part.name, "csv")),
+      readTimes: () => frameTimesOf(part, this.#home),
+    }));
+    return await withStagingFile(path, async (staged) => {
+      await writeCombinedTable(staged, tables, signal);
+      const { sha256, bytes } = await digestFile(staged);
+      if (unrecorded !== undefined && unrecorded !== sha256) return false;
+      await flushTree(staged);
+      await this.#state.requireUnchanged([path]);
+      const old = record.combined?.sha256 ?? [];
+      if (old.length > 0) {
+        await this.save({ ...record, combined: { sha256: [sha256, ...old], basis } });
+      }
+      await renamePath(staged, path);
+      await this.#state.known.addMoved(path, { bytes, sha256 });
+      record.combined = { sha256: [sha256], basis };
+      return true;
+    });
   }
 }

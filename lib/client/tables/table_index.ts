@@ -2,52 +2,51 @@
 
 import { join } from "node:path";
 import { csvCell } from "../../text/csv.ts";
-import { isWithin } from "../../os/platform/paths.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ExportedRecording } from "./export_types.ts";
-import {
-  recordedPath,
-  tableName,
-  TABLES_FOLDER,
-  type TablesRecord,
-} from "../study/study_records.ts";
-import type { ListedRecording, TableProblem } from "./study_listing.ts";
+import { localPaths } from "../study/local_paths.ts";
+import { tableName, TABLES_FOLDER, type TablesRecord } from "../study/core/study_records.ts";
+import { timeSourceOf } from "./core/combined_plan.ts";
+import type { ListedRecording } from "./core/study_listing.ts";
+import { type ProblemKind, problemKind } from "./core/table_problem.ts";
 
 /** A recording, and why it has no current table. */
 export interface IndexRow extends Omit<ExportedRecording, "file"> {
   readonly file: string | null;
-  readonly problem: TableProblem["kind"] | null;
+  readonly problem: ProblemKind | null;
 }
 
 export function indexRow(
   recording: ListedRecording,
-  problem: TableProblem | undefined,
   { home, record, model }: {
     readonly home: string;
     readonly record: TablesRecord;
     readonly model: string | null;
   },
 ): IndexRow {
-  const { name, video, file } = recording;
-  const { flags, fps = null, warnings = [] } = record.recordings[name]?.facts ?? {};
-  const formats = problem
-    ? []
-    : record.formats.filter((format) => record.tables[tableName(name, format)]?.sha256);
+  const { name, video, file, problem } = recording;
+  const known = problem ? undefined : record.recordings[name];
+  const { flags, fps = null, warnings = [], frames } = known?.facts ?? {};
+  const tableIn = (format: ExportFormat) => known && record.tables[tableName(name, format)];
+  const tableWarnings = record.formats.flatMap((format) => tableIn(format)?.warnings ?? []);
+  const formats = record.formats.filter((format) => tableIn(format)?.sha256);
   return {
     name,
-    video: video.place ?? video.recorded,
+    video: video.place ?? video.unreadAt ?? video.recorded,
     tables: Object.fromEntries(
       formats.map((format) => [format, join(home, TABLES_FOLDER, tableName(name, format))]),
     ),
     file: file?.path ?? null,
     corrected: file?.isCorrected ?? false,
     model,
-    job: file?.family.tracking?.job_id ?? null,
+    job: file?.tracking.provenance?.job_id ?? null,
     fps,
     flags: flags ? QUALITY_FLAG_KINDS.filter((kind) => flags.includes(kind)) : null,
-    warnings,
-    problem: problem?.kind ?? null,
+    warnings: [...new Set([...warnings, ...tableWarnings])],
+    frames: frames ?? { tracked: null, total: null },
+    times: known ? timeSourceOf(known) : null,
+    problem: problem ? problemKind(problem) : null,
   };
 }
 
@@ -57,24 +56,32 @@ export function indexCsv(
   formats: readonly ExportFormat[],
   home: string,
 ): string {
+  const paths = localPaths();
   // `csvCell` would put an apostrophe before such a name, which a script could then not open.
   const pathOf = (path: string | null | undefined) =>
-    path && isWithin(home, path)
-      ? recordedPath(home, path).replace(/^[=+\-@\t\r]/, "./$&")
+    path && paths.isWithin(home, path)
+      ? paths.recordedPath(home, path).replace(/^[=+\-@\t\r]/, "./$&")
       : path ?? null;
-  const head = [
-    ...["video", ...formats, "problem", "corrected", "source_file", "video_file"],
-    ...["model", "job", "fps", "flags", "warnings"],
-  ];
-  const lines = rows.map((row) =>
-    [
-      ...[row.name, ...formats.map((format) => pathOf(row.tables[format])), row.problem].map(
-        csvCell,
-      ),
-      row.file === null ? "" : row.corrected,
-      ...[pathOf(row.file), pathOf(row.video), row.model, row.job, row.fps].map(csvCell),
-      ...[row.flags?.join(" ") || null, row.warnings.join(" ") || null].map(csvCell),
-    ].join(",")
-  );
-  return [head.join(","), ...lines].map((line) => `${line}\r\n`).join("");
+  const columns: Record<string, (row: IndexRow) => string> = {
+    video: ({ name }) => csvCell(name),
+    ...Object.fromEntries(
+      formats.map((format) => [format, ({ tables }: IndexRow) => csvCell(pathOf(tables[format]))]),
+    ),
+    problem: ({ problem }) => csvCell(problem),
+    corrected: ({ file, corrected }) => file === null ? "" : String(corrected),
+    source_file: ({ file }) => csvCell(pathOf(file)),
+    video_file: ({ video }) => csvCell(pathOf(video)),
+    model: ({ model }) => csvCell(model),
+    job: ({ job }) => csvCell(job),
+    fps: ({ fps }) => csvCell(fps),
+    flags: ({ flags }) => csvCell(flags?.join(" ") || null),
+    warnings: ({ warnings }) => csvCell(warnings.join(" ") || null),
+    flag_state: ({ flags }) => csvCell(flags === null ? "unmeasured" : "measured"),
+    frames_tracked: ({ frames }) => csvCell(frames.tracked),
+    frames_total: ({ frames }) => csvCell(frames.total),
+    times: ({ times }) => csvCell(times),
+  };
+  const cells = Object.values(columns);
+  const lines = [Object.keys(columns), ...rows.map((row) => cells.map((cellOf) => cellOf(row)))];
+  return lines.map((line) => `${line.join(",")}\r\n`).join("");
 }

@@ -8,7 +8,7 @@
 
 from .accuracy import Accuracy
 from .error import SleapRtcError
-from .export import ExportedRecording, StudyExport
+from .export import ExportedRecording, StudyExport, StudyFile
 from .job import Job
 from .model import Epoch, ModelProgress
 from .quality import PossibleSwap, Proofreading, QualityFlag, QualityTable, SwapTrack, VideoExport, VideoQuality
@@ -43,6 +43,7 @@ __all__ = [
     "Room",
     "SleapRtcError",
     "StudyExport",
+    "StudyFile",
     "SwapTrack",
     "TaskFailure",
     "TrainedModel",

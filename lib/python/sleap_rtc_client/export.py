@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from .program import Event
@@ -24,6 +24,10 @@ class ExportedRecording:
         fps: The video's frames per second, if they are known.
         flags: The names of its quality flags, or ``None`` if it was not measured.
         warnings: Where its tables differ from the file.
+        frames_tracked: The number of frames that were tracked, if it is known.
+        frames_total: The number of frames in the video, if it is known.
+        times: ``video`` if ``time_s`` has the video's own timestamps, ``assumed`` if it assumes
+            an even frame rate, or ``None`` if it is empty.
     """
 
     name: str
@@ -36,6 +40,26 @@ class ExportedRecording:
     fps: float | None
     flags: list[str] | None
     warnings: list[str]
+    frames_tracked: int | None = field(default=None, compare=False)
+    frames_total: int | None = field(default=None, compare=False)
+    times: str | None = field(default=None, compare=False)
+
+
+@dataclass(frozen=True)
+class StudyFile:
+    """What an export has made of one video or pose file, or of a folder that it has not entered.
+
+    Attributes:
+        file: Its path.
+        state: ``exported``, ``left_out`` or ``reported``.
+        reason: Why, such as ``untracked``.
+        recording: The name of the recording that it belongs to, if any.
+    """
+
+    file: Path
+    state: str
+    reason: str
+    recording: str | None
 
 
 @dataclass(frozen=True)
@@ -49,7 +73,8 @@ class StudyExport:
         recordings: In the order of their names.
         written: The tables that this export has written.
         removed: The tables that it has removed, without writing another in their place.
-        warnings: What you should know about the new tables.
+        warnings: What you should know about the tables.
+        files: Every video and pose file in the study.
     """
 
     folder: Path
@@ -59,6 +84,7 @@ class StudyExport:
     written: list[Path]
     removed: list[Path]
     warnings: list[str]
+    files: list[StudyFile] = field(default_factory=list, compare=False)
 
     def __fspath__(self) -> str:
         return os.fspath(self.folder)
@@ -74,6 +100,10 @@ def study_export(answer: Event) -> StudyExport:
         written=[Path(path) for path in answer["written"]],
         removed=[Path(path) for path in answer["removed"]],
         warnings=answer["warnings"],
+        files=[
+            StudyFile(Path(one["file"]), one["state"], one["reason"], one["recording"])
+            for one in answer.get("files", [])
+        ],
     )
 
 
@@ -89,4 +119,7 @@ def _recording(row: Event) -> ExportedRecording:
         fps=row["fps"],
         flags=row["flags"],
         warnings=row["warnings"],
+        frames_tracked=row.get("frames", {}).get("tracked"),
+        frames_total=row.get("frames", {}).get("total"),
+        times=row.get("times"),
     )

@@ -83,12 +83,14 @@ class Proofreading:
         file: The file that counts. ``None`` in a conflict, or if it was moved away.
         versions: The files in a conflict, or the corrected file that was moved away.
         exports: The exports of all the video's files.
+        unreadable: The files that cannot be read, if any could decide which one counts. None then does.
     """
 
     state: str
     file: Path | None
     versions: list[Path]
     exports: list[VideoExport]
+    unreadable: list[Path] = field(default_factory=list, compare=False)
 
 
 @dataclass(frozen=True)
@@ -168,6 +170,7 @@ def _video_quality(row: dict[str, Any]) -> VideoQuality:
             found["file"] and Path(found["file"]),
             [Path(one) for one in found["versions"]],
             [VideoExport(Path(one["file"]), one["state"]) for one in found["exports"]],
+            [Path(one) for one in found.get("unreadable", [])],
         )
     return VideoQuality(**values)
 

@@ -239,7 +239,7 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
   });
 }
 
-const nextProvenanceSchema = compiledForMany(provenanceSchema);
+export const nextProvenanceSchema = compiledForMany(provenanceSchema);
 
 /** Returns the record at `path`, or `undefined` if there is no readable one. */
 export async function readProvenance(

@@ -164,11 +164,6 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "pose_signature", file }, poseSignatureSchema);
   }
 
-  /** Returns the frame rate that `file` records for its first video. */
-  async frameRate(file: string): Promise<number | undefined> {
-    return await this.#ask({ type: "frame_rate", file }, z.number().optional());
-  }
-
   /** Returns what `file` records about its skeleton and its first video, without reading poses. */
   async outline(file: string): Promise<PoseOutline> {
     return await this.#ask({ type: "outline", file }, outlineSchema);

@@ -12,7 +12,7 @@ import { type TableTargets, TableUnwritable } from "./tables/table_result.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
-import { listVideos, readFrameRate, relinkVideos } from "./training_package/video_list.ts";
+import { listVideos, relinkVideos } from "./training_package/video_list.ts";
 
 /** HDF5's memory limit. Higher: untrusted labels can use more; lower: long image lists fail. */
 const HDF5_BYTES_MAX = 1024 ** 3;
@@ -27,8 +27,6 @@ export type LabelQuery =
   | { readonly type: "are_whole"; readonly files: readonly string[] }
   /** List the external videos of each of `files`. */
   | { readonly type: "videos"; readonly files: readonly string[] }
-  /** The frame rate of the first video of `file`. */
-  | { readonly type: "frame_rate"; readonly file: string }
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
   /** Write the tables of `file`. */
@@ -89,8 +87,6 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, (path) => withLabelsFile(path, "r", () => true));
     case "videos":
       return await forEach(query.files, listVideos);
-    case "frame_rate":
-      return await readFrameRate(query.file);
     case "outline":
       return await readOutline(query.file);
     case "write_tables": {

@@ -4,7 +4,8 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import fc from "fast-check";
-import { proofreadingOf, StudyState } from "../../../lib/client/study/study_state.ts";
+import { proofreadingOf } from "../../../lib/client/study/core/recording_state.ts";
+import { StudyState } from "../../../lib/client/study/study_state.ts";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -177,7 +178,11 @@ class Owner {
       const [open, table] = [this.#openVersions(video), tables.get(join(folder, `${name}.csv`))];
       tables.delete(join(folder, `${name}.csv`));
       if (row.problem !== null) {
-        equal(table, undefined, `${name} has a problem and a table`);
+        // The table of a lost recording may be all that is left of it.
+        ok(
+          table === undefined || row.problem === "lost",
+          `${name} is ${row.problem} and has a table`,
+        );
         ok(problems.length > 0);
         const isPlain = new Set(open.map(versionKey)).size === 1 && !this.#hasArchived.has(video);
         ok(!isPlain, `${name} has only one version, but is ${row.problem}`);

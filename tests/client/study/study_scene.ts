@@ -1,6 +1,7 @@
-/** Builds studies without a worker: small `.slp` files, and exports that list their input's edits. */
+/** Builds studies without a worker: small `.slp` files, and a stand-in whose exports list their edits. */
 
-import { existsSync } from "node:fs";
+import { equal } from "node:assert/strict";
+import { existsSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { Dataset, File, ready } from "h5wasm/node";
@@ -14,7 +15,8 @@ import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { VideoPlace } from "../../../lib/client/local/video_place.ts";
 import type { ExportOptions, Review } from "../../../lib/api/contract.ts";
 import { reviewFolder } from "../../../lib/client/review/reviews.ts";
-import { StudyState, type VideoState } from "../../../lib/client/study/study_state.ts";
+import type { RecordingState } from "../../../lib/client/study/core/recording_state.ts";
+import { StudyState } from "../../../lib/client/study/study_state.ts";
 import {
   hasCurrentExports,
   partialStudyWarnings,
@@ -47,6 +49,8 @@ export interface Poses {
   readonly edits: readonly number[];
   /** Each model finds the animal in another place. */
   readonly model?: number;
+  /** The only body part. The default is `nose`. */
+  readonly part?: string | undefined;
   /** The path that the file gives its video. */
   readonly path?: string | undefined;
 }
@@ -58,6 +62,12 @@ export function write(path: string, content: string | Uint8Array): string {
     typeof content === "string" ? new TextEncoder().encode(content) : content,
   );
   return path;
+}
+
+export function exchange(one: string, other: string): void {
+  renameSync(one, `${one}~`);
+  renameSync(other, one);
+  renameSync(`${one}~`, other);
 }
 
 /** Like SLEAP, it never writes the same bytes twice. */
@@ -84,15 +94,27 @@ export function savePoses(path: string, poses: Poses): string {
     (at) => ({ video: 0, frame_idx: at, instance_id_start: at, instance_id_end: at + 1 }),
   );
   table("instances", (at) => ({
+    instance_id: at,
+    skeleton: 0,
+    score: 1,
+    tracking_score: 1,
     instance_type: 1,
     track: Number(edits.includes(at)),
     from_predicted: -1,
     point_id_start: at,
     point_id_end: at + 1,
   }));
-  table("pred_points", (at) => ({ x: at + model / 8, y: parseInt(video, 36) % 9973, visible: 1 }));
+  table(
+    "pred_points",
+    (at) => ({ x: at + model / 8, y: parseInt(video, 36) % 9973, visible: 1, score: 1 }),
+  );
   texts("videos_json", [{ backend: { filename: poses.path ?? `${video}.mp4` } }]);
-  texts("tracks_json", [[0, "female"], [0, "male"]]);
+  texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
+  const metadata = file.create_group("metadata");
+  metadata.create_attribute("format_id", 1.2, [], "<d");
+  const skeletons = [{ graph: { name: "animal" }, nodes: [{ id: 0 }], links: [] }];
+  const json = JSON.stringify({ nodes: [{ name: poses.part ?? "nose" }], skeletons });
+  metadata.create_attribute("json", json, [], `S${json.length}`);
   texts("scene", [poses, crypto.randomUUID()]);
   file.close();
   return path;
@@ -110,8 +132,35 @@ export function posesIn(path: string): Poses {
   }
 }
 
+/** Reads a CSV or analysis file, or an export of the stand-in. */
 export function tableIn(path: string): Poses {
-  return JSON.parse(parse(Deno.readTextFileSync(path))[0]?.[0] ?? "");
+  const text = Deno.readTextFileSync(path);
+  if (text.startsWith('"')) return JSON.parse(parse(text)[0]?.[0] ?? "");
+  const rows = path.endsWith(".h5") ? analysisRows(path) : parse(text).slice(1)
+    .map(([track = "", frame, _score, _pointScore, x]) => ({
+      track,
+      frame: Number(frame),
+      x: Number(x),
+    }));
+  equal(rows.length, FRAMES, `the rows of ${path}`);
+  const [{ track = "", x = NaN } = {}] = rows;
+  const edits = rows.filter((row) => row.track.endsWith(" male")).map(({ frame }) => frame);
+  return { video: track.replace(/ \w+$/, ""), model: x * 8, edits };
+}
+
+function analysisRows(path: string) {
+  const file = new File(path, "r");
+  const valuesOf = (name: string) => {
+    const dataset = file.get(name);
+    return dataset instanceof Dataset ? [dataset.json_value].flat() : [];
+  };
+  const coordinates = valuesOf("tracks");
+  const rows = valuesOf("track_names").flatMap((track, slot) =>
+    coordinates.slice(2 * slot * FRAMES, (2 * slot + 1) * FRAMES)
+      .map((x, frame) => ({ track: String(track), frame, x: Number(x ?? NaN) }))
+  );
+  file.close();
+  return rows.filter(({ x }) => !Number.isNaN(x)).sort((one, other) => one.frame - other.frame);
 }
 
 /** Opens a file, adds edits, and saves it as `target`. */
@@ -124,7 +173,10 @@ export function edit(path: string, edits: readonly number[], target = path): str
 export interface JobFacts {
   readonly exportRevision?: number;
   readonly model?: number;
+  readonly part?: string;
   readonly ending?: string;
+  /** The video's bytes. By default, they are its name. */
+  readonly content?: Uint8Array;
   /** Where the video is. By default, it lies outside the study. */
   readonly videoPath?: string;
   /** Whether the job exports nothing. */
@@ -135,6 +187,7 @@ export interface JobFacts {
 /** One person's computer. */
 export class Laptop {
   readonly store: LocalStore;
+  hasRoom = true;
   readonly #home: string;
 
   constructor(home: string) {
@@ -190,12 +243,18 @@ export class Laptop {
       edits: [],
       model: facts.model ?? 0,
       path: facts.videoPath,
+      part: facts.part,
     }];
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
-    await this.download(place, write(facts.videoPath ?? join(this.#home, `${video}.mp4`), video), {
-      "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
-      ...facts.isBare ? bare : exported(poses, facts),
-    }, facts);
+    await this.download(
+      place,
+      write(facts.videoPath ?? join(this.#home, `${video}.mp4`), facts.content ?? video),
+      {
+        "predictions.slp": Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses)),
+        ...facts.isBare ? bare : exported(poses, facts),
+      },
+      facts,
+    );
     return place.predictions;
   }
 
@@ -235,6 +294,7 @@ export class Laptop {
       tell() {},
       ignoredFlags: () => Promise.resolve([]),
       run: async ({ files, subfolders, output, formats }) => {
+        if (!this.hasRoom) throw new Error("Not in a room");
         const stems = exportStems(files, output, subfolders);
         for (const [at, file] of files.entries()) {
           const results = formats.map((ending) => exported(posesIn(file), { ending }));
@@ -282,7 +342,7 @@ export class Laptop {
     return [...logged, ...end.videos.flatMap(({ warnings = [] }) => warnings)].join("\n");
   }
 
-  async state(file: string): Promise<VideoState> {
+  async state(file: string): Promise<RecordingState> {
     await using study = new StudyState(this.store.predictions);
     return await study.video(file);
   }

@@ -5,14 +5,15 @@ import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { ExportPlace } from "../../../lib/client/local/export_place.ts";
-import { OLD_COPY_RECORD } from "../../../lib/client/study/compat/old_copies.ts";
-import { StudyFolders } from "../../../lib/client/study/study_folders.ts";
-import { FOLDER_RECORD, recordedPath } from "../../../lib/client/study/study_records.ts";
+import { neighboursOf } from "../../../lib/client/study/core/study_folders.ts";
+import { recordedPath } from "../../../lib/client/study/local_paths.ts";
+import { FOLDER_RECORD, OLD_COPY_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { readPoseSignature } from "../../../lib/sleap/labels/pose_hashing.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { edit, Laptop, posesIn, savePoses, write } from "./study_scene.ts";
+import { StudyState } from "../../../lib/client/study/study_state.ts";
 
 const [TRACKED, COPY] = ["tracked/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
 const SAVED_AS = "proofread/cage1.predictions copy.slp";
@@ -96,10 +97,15 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   },
   async "other poses under a similar name are no version"({ at, summary }) {
     savePoses(at("tracked/cage1.labels.slp"), { video: "cage1", edits: [], model: 1 });
-    write(at(SAVED_AS), "damaged");
     deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
     savePoses(at(COPY), { video: "cage2", edits: [1] });
     deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+  },
+  async "no file counts beside a version that is damaged"({ laptop, at, summary }) {
+    write(at(SAVED_AS), "damaged");
+    deepEqual(await summary(), ["unrecorded"]);
+    match(await laptop.report(at(TRACKED)), /copy\.slp is damaged/);
+    await rejects(laptop.review(at("tracked"), at("second")), /copy\.slp is damaged/);
   },
   async "tracking again discards no correction, and finds none in the old result"(
     { laptop, at, summary },
@@ -221,14 +227,15 @@ Deno.test("the signature that studies have recorded stays the same", async () =>
   deepEqual([digest, sample[0]], ["a70d4ebc020b98e739dd2e6046e8cecd", 13189505]);
 });
 
-Deno.test("the search for a renamed folder stays out of links and the rest of the home folder", () => {
+Deno.test("the search for a renamed folder stays out of links and the rest of the home folder", async () => {
+  await using study = new StudyState(new Laptop(homedir()).store.predictions);
   const at = (name: string) => join(homedir(), name);
   for (const name of ["share", "study/tracked", "study/checked"]) {
     Deno.mkdirSync(at(name), { recursive: true });
   }
   Deno.symlinkSync(at("share"), at("study/videos"), { type: "junction" });
   deepEqual(
-    new StudyFolders().neighbours(at("study/tracked")),
+    await study.decide(neighboursOf, at("study/tracked")),
     ["study/tracked", "study", "study/checked"].map(at),
   );
 });

@@ -7,22 +7,28 @@ import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts
 import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_index.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
+import { frameTimesOf, readClock } from "../../../lib/client/tables/video_clock.ts";
 
 function combine(tables: Record<string, [text: string, fps: number | null, video?: string]>) {
   return withFolder(async (folder) => {
     const parts = Object.entries(tables).map(([name, [text, fps, video]], at) => {
       const table = join(folder, `${at}.csv`);
       Deno.writeTextFileSync(table, text);
-      return { name, table, fps, video };
+      const readTimes = async () => {
+        const found = video === undefined ? undefined : await readClock(video, folder);
+        const clock = found?.state === "present" ? found.value ?? undefined : undefined;
+        return await frameTimesOf({ clock, fps }, folder);
+      };
+      return { name, table, readTimes };
     });
     const path = join(folder, "all.csv");
-    const timeless = await writeCombinedTable(path, parts, new AbortController().signal);
-    return { timeless, rows: parse(Deno.readTextFileSync(path)) };
+    await writeCombinedTable(path, parts, new AbortController().signal);
+    return { rows: parse(Deno.readTextFileSync(path)) };
   });
 }
 
 Deno.test("tables with other body parts, odd names and no rows are joined", async () => {
-  const { rows, timeless } = await combine({
+  const { rows } = await combine({
     "day1/a,b": ['track,frame_idx,nose.x\r\n"one, ""big""\nmouse",15,1.5\r\nt,30,\r\n', 30],
     "empty": ["track,frame_idx,nose.x\n", 30],
     "=cmd": ["track,frame_idx,ear.x,nose.x\n,2,7,8", null],
@@ -33,7 +39,6 @@ Deno.test("tables with other body parts, odd names and no rows are joined", asyn
     ["day1/a,b", "1", "t", "30", "", ""],
     ["'=cmd", "", "", "2", "8", "7"],
   ]);
-  deepEqual(timeless, ["=cmd"]);
 });
 
 Deno.test("rows that span the reader's blocks stay whole", async () => {

@@ -1,6 +1,6 @@
 /** Tests what `export` leaves in a study's folder after each thing that its owner does. */
 
-import { deepEqual, equal, match, rejects, throws } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import {
   copyFileSync,
   cpSync,
@@ -9,15 +9,18 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
 } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
-import { recordedPath, TABLES_RECORD } from "../../../lib/client/study/study_records.ts";
+import { recordedPath } from "../../../lib/client/study/local_paths.ts";
+import { TABLES_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { withFolder } from "../../support/condition.ts";
-import { edit, type JobFacts, Laptop, tableIn, write } from "../study/study_scene.ts";
+import { edit, exchange, type JobFacts, Laptop, tableIn, write } from "../study/study_scene.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 
 const [FIRST, COPY] = ["day1/predictions/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
 
@@ -78,6 +81,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       ...{ video: "day1/cage1", csv: "tables/day1/cage1.csv", problem: "", corrected: "false" },
       ...{ source_file: FIRST, video_file: "day1/cage1.mp4", model: "model0" },
       ...{ fps: "", flags: "", warnings: "" },
+      flag_state: "measured",
+      frames_tracked: "1000",
+      frames_total: "1000",
+      times: "",
     });
     deepEqual((await run()).written, []);
   },
@@ -122,17 +129,21 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const edits = [[2], [3], [4], [5]];
     const save = () => edits.splice(0, 1).map((frames) => edit(at(COPY), frames));
     edit(at(COPY), [1]);
-    const { recordings } = await laptop.tables(at("."), {}, save);
-    deepEqual([recordings[0]?.problem, tables()], ["unfinished", { "day1/cage2.csv": "0" }]);
-    deepEqual((await laptop.tables(at("."), {}, save)).problems, []);
-    equal(tables()["day1/cage1.csv"], "0,1,2,3,4,5");
+    const { recordings } = await laptop.tables(at("."), { formats: ["nwb"] }, save);
+    deepEqual([recordings[0]?.problem, tables()], ["unfinished", { "day1/cage2.nwb": "0" }]);
+    deepEqual((await laptop.tables(at("."), { formats: ["nwb"] }, save)).problems, []);
+    equal(tables()["day1/cage1.nwb"], "0,1,2,3,4,5");
   },
   async "an interrupted job's tables are kept"({ laptop, at, review, tables }) {
     await review();
     edit(at(COPY), [1]);
-    const report = await laptop.tables(at("."), {}, () => Promise.reject(new Error("lost")));
+    const report = await laptop.tables(
+      at("."),
+      { formats: ["nwb"] },
+      () => Promise.reject(new Error("lost")),
+    );
     throws(() => requireTables(report), /lost/);
-    equal(tables()["day1/cage1.csv"], "0,1");
+    equal(tables()["day1/cage1.nwb"], "0,1");
   },
   async "every folder leads to the whole study, with the videos tracked after the review"(
     { at, run, review, track, tables },
@@ -217,7 +228,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run({ use: [saved] });
     edit(saved, [9]);
     await run();
-    equal(tables()["day1/cage1.csv"], "0,1,7,8,20,9");
+    equal(tables()["day1/cage1.csv"], "0,1,7,8,9,20");
     renameSync(saved, at("../archived.slp"));
     deepEqual((await run()).recordings.map(({ problem }) => problem), ["lost", null]);
     renameSync(at("../archived.slp"), saved);
@@ -323,6 +334,172 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal((await run({ use: [at("second")] })).hasCombined, true);
     rmSync(at("tables-combined.csv"));
     equal((await run()).combined, null);
+  },
+  async "a correction that cannot be read keeps its table, its mark and the combined table"(
+    { laptop, at, run, review, tables },
+  ) {
+    await review();
+    edit(at(COPY), [1]);
+    await run({ combined: true });
+    rmSync(at(COPY));
+    symlinkSync(at("../unmounted"), at(COPY), "junction");
+    const report = await run();
+    throws(() => requireTables(report), {
+      kind: "bad_input",
+      message: /Cannot read .*proofread.cage1/,
+    });
+    match(report.warnings.join(), /tables-combined.csv was not renewed/);
+    deepEqual((await laptop.state(at(FIRST))).file, null);
+    await rejects(run({ use: [at(FIRST)] }), /Cannot read/);
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
+    ok(
+      existsSync(at(`${FIRST}.provenance.corrected.json`)) && existsSync(at("tables-combined.csv")),
+    );
+  },
+  async "an unknown folder fails the export until it is dropped"({ at, run, track, tables }) {
+    for (const name of ["2026.01.02", "lost+found"]) {
+      symlinkSync(at("../usb"), at(name), "junction");
+    }
+    const { problems, combined } = await run({ combined: true });
+    match(problems.join("\n"), /^Cannot read .*2026\.01\.02: .*\n.*--drop 2026\.01\.02$/);
+    deepEqual([combined, tables()], [null, PLAIN]);
+    await run({ drop: ["2026.01.02"] });
+    deepEqual((await run()).problems, []);
+    Deno.mkdirSync(at("../usb"));
+    await track("2026.01.02/cage1");
+    equal((await run()).recordings.length, 3);
+  },
+  async "without a room, corrections get their tables, and their flags later"(
+    { laptop, at, run, review, tables, index },
+  ) {
+    await review();
+    edit(at(COPY), [1]);
+    laptop.hasRoom = false;
+    match(
+      requireTables(await run({ formats: ["h5"] })).warnings.join(),
+      /day1.cage1 are unmeasured/,
+    );
+    deepEqual(tables(), { "day1/cage1.analysis.h5": "0,1", "day1/cage2.analysis.h5": "0" });
+    deepEqual(index().map((row) => row["flag_state"]), ["unmeasured", "measured"]);
+    laptop.hasRoom = true;
+    const { sent, written, warnings } = await run();
+    deepEqual([sent, written, warnings], [[at(COPY)], [], []]);
+    deepEqual(index().map((row) => row["flag_state"]), ["measured", "measured"]);
+  },
+  async "tables stay until a worker has made those of a new format"({ laptop, run, tables }) {
+    await run();
+    laptop.hasRoom = false;
+    const report = await run({ formats: ["nwb"] });
+    throws(() => requireTables(report), /Not in a room/);
+    deepEqual(tables(), PLAIN);
+    laptop.hasRoom = true;
+    await run();
+    deepEqual(tables(), { "day1/cage1.nwb": "0", "day1/cage2.nwb": "0" });
+  },
+  async "tables follow videos that exchange their names, also outside the study"(
+    { at, run, track },
+  ) {
+    for (const day of ["day2", "day3"]) {
+      await track(`${day}/cage1`, { videoPath: at(`../nas/${day}/cage1.mp4`) });
+    }
+    const owners = () =>
+      ["day1", "day2"].map((day) => tableIn(at(`tables/${day}/cage1.csv`)).video);
+    await run();
+    for (const expected of [["day1cage2", "day3cage1"], ["day1cage1", "day2cage1"]]) {
+      exchange(at("day1/cage1.mp4"), at("day1/cage2.mp4"));
+      exchange(at("../nas/day2/cage1.mp4"), at("../nas/day3/cage1.mp4"));
+      deepEqual([(await run()).problems, owners()], [[], expected]);
+    }
+  },
+  async "no worker draws poses on the video that has taken their video's name"({ at, run }) {
+    exchange(at("day1/cage1.mp4"), at("day1/cage2.mp4"));
+    const { sent, problems } = await run({ formats: ["mp4"] });
+    deepEqual(sent, []);
+    match(problems.join(), /Replace Videos/);
+  },
+  async "a video that is archived within the study keeps its table's name"(
+    { at, run, tables, index },
+  ) {
+    await run();
+    renameSync(at("day1/cage1.mp4"), write(at("archive/cage1.mp4"), ""));
+    deepEqual([(await run()).warnings, tables()], [[], PLAIN]);
+    equal(index()[0]?.["video_file"], "archive/cage1.mp4");
+  },
+  async "another video under a table's name must be accepted or tracked"(
+    { laptop, at, run, tables },
+  ) {
+    await run();
+    write(at("day1/cage1.mp4"), "compressed");
+    match((await run()).problems.join(), /cage1\.mp4 is not the video that was tracked/);
+    await run({ use: [at(FIRST)] });
+    deepEqual([requireTables(await run()).warnings, tables()], [[], PLAIN]);
+    await laptop.track(at("second/cage1"), "new", { videoPath: at("day1/cage1.mp4"), model: 1 });
+    await run();
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "1", "day1/cage1 (replaced).csv": "0" });
+  },
+  async "pose files that exchange their names are not each other's corrections"(
+    { at, run, track },
+  ) {
+    exchange(at(FIRST), await track("day2/cage1"));
+    deepEqual((await run()).recordings.map(({ problem }) => problem), [
+      "other_video",
+      null,
+      "other_video",
+    ]);
+  },
+  async "every export names what its tables do not cover"({ at, run }) {
+    const record = JSON.parse(Deno.readTextFileSync(at(`${FIRST}.provenance.json`)));
+    record.request.options.frames = "0-9";
+    write(at(`${FIRST}.provenance.json`), JSON.stringify(record));
+    await run();
+    write(at("day1/washout.mp4"), "late");
+    write(at("labels.v001.slp"), "labels");
+    edit(at(FIRST), [1], at("final/cage1 fixed.slp"));
+    const { warnings, files } = requireTables(await run());
+    match(
+      warnings.join("\n"),
+      /^1 video .*washout.mp4.\n.*cage1 fixed.slp.*\nOnly a part .* day1.cage1.$/,
+    );
+    deepEqual(
+      files.map(({ reason }) => reason),
+      ["video", "video", "poses", "poses", "untracked", "unlinked", "labels"],
+    );
+  },
+  async "times become the video's own when it returns, and stay so without it"(
+    { at, run, track, index },
+  ) {
+    const content = Deno.readFileSync(fixture("dropped.mp4"));
+    await track("day2/cage1", { videoPath: at("../usb/day2/cage1.mp4"), content, isBare: true });
+    const lastRow = () =>
+      Deno.readTextFileSync(at("tables-combined.csv")).trim().split("\n").at(-1) ?? "";
+    renameSync(at("../usb"), at("../unplugged"));
+    await run({ combined: true, formats: ["nwb"] });
+    match(lastRow(), /^"day2.cage1",,/);
+    renameSync(at("../unplugged"), at("../usb"));
+    deepEqual((await run()).written, [at("tables/day2/cage1.nwb")]);
+    const timed = lastRow();
+    match(timed, /^"day2.cage1",\d/);
+    rmSync(at("../usb"), { recursive: true });
+    rmSync(at("tables-combined.csv"));
+    await run({ combined: true });
+    deepEqual([lastRow(), index().at(-1)?.["times"]], [timed, "video"]);
+  },
+  async "an animal and its arena each get a table"({ laptop, at, run, track, tables }) {
+    await run();
+    const arena = await track("day1/cage1", { output: "arena", model: 1, part: "corner" });
+    edit(at(FIRST), [1]);
+    deepEqual(requireTables(await run()).warnings, []);
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1", "day1/cage1 (corner).csv": "1" });
+    equal((await laptop.state(arena)).file, arena);
+  },
+  async "a study within another stays separate"({ at, run, track, tables }) {
+    await track("day2/cage1");
+    await run();
+    await track("day1/cage1", { output: "day2/again", model: 1 });
+    Deno.mkdirSync(at("day2/tables"));
+    equal(requireTables(await run({}, "day2")).recordings.length, 2);
+    match(requireTables(await run()).warnings.join(), /day2, because .* a study of its own/);
+    deepEqual(tables(), PLAIN);
   },
   async "a second download does not make a corrected recording untouched"(
     { laptop, at, run, review },

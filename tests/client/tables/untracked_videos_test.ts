@@ -199,3 +199,11 @@ test("a moved study of single jobs still misses the unfinished one", async (scen
   renameSync(at("study"), at("paper"));
   deepEqual(await problems("paper"), ["day2/c unfinished"]);
 });
+
+test("dropping a failed video does not hide a later one of that name", async (scene) => {
+  await scene.submit("study/day2/b.mp4", "failed");
+  await scene.laptop.tables(scene.at("study"), { drop: ["day2/b"] });
+  deepEqual(await scene.problems(), []);
+  await scene.submit("study/day2/b.mp4", "running", { submitted_at_ms: 5, content: "new" });
+  deepEqual(await scene.problems(), ["day2/b unfinished"]);
+});

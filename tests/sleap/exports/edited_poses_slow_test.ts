@@ -13,6 +13,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import { sized } from "../../support/test_size.ts";
 import EDITED_POSES from "./edited_poses.py" with { type: "text" };
 import EXPORT_FOLDERS from "./export_folders.py" with { type: "text" };
+import { frameTimesOf } from "../../../lib/client/tables/video_clock.ts";
 
 const SEEDS = sized(30, 200);
 const FIRST_SEED = Number(Deno.env.get("TEST_SEED") ?? 1);
@@ -36,7 +37,11 @@ async function readSeen(study: string): Promise<z.infer<typeof seenSchema>> {
 /** Writes the table that the tutorial reads. */
 async function combine(study: string): Promise<void> {
   const [table, { fps }] = [join(study, "cage.predictions.csv"), await readSeen(study)];
-  const part = { name: "day1/cage3", table, video: undefined, fps };
+  const part = {
+    name: "day1/cage3",
+    table,
+    readTimes: () => frameTimesOf({ clock: undefined, fps }, study),
+  };
   await writeCombinedTable(
     join(study, "tables-combined.csv"),
     [part],

@@ -5,6 +5,7 @@
  * 2. Videos with the same content are one recording, so that a moved or renamed video stays the same.
  * 3. Copies of one video are the exception: if both still exist, or were tracked by one job or into one
  *    folder, the user treats them as two.
+ * 4. Trackings with no body part in common, such as of an animal and its arena, do not compete.
  */
 
 import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
@@ -15,6 +16,14 @@ export interface TrackedVideo {
   readonly recorded: string;
   /** Where it is now, if it was found. */
   readonly place: string | undefined;
+  /** Set if it was not found, because the file that may be it cannot be read. */
+  readonly unreadAt?: string | undefined;
+  /** Set if only its content has led to it, because it was renamed or put into another folder. */
+  readonly isMoved?: boolean;
+  /** Set if it was not found under its name, because another file has its recorded path. */
+  readonly isReplaced?: boolean;
+  /** Set if no job has recorded its content. The fingerprint is then that of whatever has its name. */
+  readonly isUnverified?: boolean;
   /** Absent if only poses were tracked, and their video was not found. */
   readonly fingerprint: string | undefined;
 }
@@ -40,6 +49,24 @@ export function groupByRecording<One extends Groupable>(trackings: readonly One[
     return only !== undefined && others.length === 0 ? only : `path ${recorded}`;
   };
   return [...Map.groupBy(trackings, contentOf).values()].flatMap(separateCopies);
+}
+
+/**
+ * Divides the trackings of one video by rule 4. Those without known body parts stay with the first.
+ *
+ * @param partsOf Maps each tracking to its body parts.
+ */
+export function separateSubjects<One>(partsOf: ReadonlyMap<One, readonly string[]>): One[][] {
+  let subjects: ReadonlySet<string>[] = [];
+  for (const parts of partsOf.values().filter(({ length }) => length > 0)) {
+    const own = new Set(parts);
+    const related = subjects.filter((subject) => !subject.isDisjointFrom(own));
+    const merged = related.reduce((all, subject) => all.union(subject), own);
+    subjects = [...subjects.filter((subject) => !related.includes(subject)), merged];
+  }
+  const subjectOf = (one: One) =>
+    subjects.find((subject) => partsOf.get(one)?.some((part) => subject.has(part))) ?? subjects[0];
+  return [...Map.groupBy(partsOf.keys(), subjectOf).values()];
 }
 
 function separateCopies<One extends Groupable>(trackings: readonly One[]): One[][] {

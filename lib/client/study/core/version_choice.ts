@@ -11,7 +11,7 @@ export interface Version {
    * Equal for the versions of one tracking, and of trackings with identical results. Absent if its
    * tracking was replaced by another. Such a version competes only if it has corrections.
    */
-  readonly tracking: string | undefined;
+  readonly origin: string | undefined;
 }
 
 /** The version that counts, or all that compete. */
@@ -37,8 +37,8 @@ export function chooseVersion<One extends Version>(
     !edited.some((other) => descends(other, one) && !descends(one, other))
   );
   // Corrections replace only the tracking that they were made to.
-  const rivals = [...Map.groupBy(versions, ({ tracking }) => tracking)].flatMap(([key, own]) =>
-    key === undefined || latest.some(({ tracking }) => tracking === key) ? [] : own.slice(0, 1)
+  const rivals = [...Map.groupBy(versions, ({ origin }) => origin)].flatMap(([key, own]) =>
+    key === undefined || latest.some(({ origin }) => origin === key) ? [] : own.slice(0, 1)
   );
   const chosen = [...rivals, ...latest].filter((one, at, all) =>
     all.findIndex(({ poses }) => poses === one.poses) === at

@@ -53,16 +53,6 @@ export async function readVideos(path: string): Promise<ListedVideo[]> {
   return await withLabelsFile(path, "r", (file) => videosIn(file, path));
 }
 
-/**
- * Returns the frame rate that the file at `path` records for its first video.
- *
- * @throws {LabelsRefused} As {@linkcode listVideos}.
- */
-export async function readFrameRate(path: string): Promise<number | undefined> {
-  const [first] = await withLabelsFile(path, "r", (file) => videoEntries(file, path));
-  return z.number().positive().safeParse(first?.backend?.["fps"]).data;
-}
-
 /** Like {@linkcode readVideos}, for an open file. */
 export function videosIn(file: File, path: string): ListedVideo[] {
   return videoEntries(file, path).map(describeVideo);

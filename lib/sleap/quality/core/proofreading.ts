@@ -15,6 +15,8 @@ export interface Proofreading {
   readonly exports: readonly VideoExport[];
   /** The folder and name of the input that it was tracked from, if it has proofreading copies. */
   readonly recording?: string;
+  /** The files and folders that cannot be read, if any could decide which file counts. None then does. */
+  readonly unreadable?: readonly string[];
 }
 
 /** A table or rendered video that a job has saved. */

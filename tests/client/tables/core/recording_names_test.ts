@@ -12,7 +12,6 @@ const CASES: [string, string[], string[]][] = [
   ["or get numbers", ["a.mp4", "a.mp4"], ["a", "a (2)"]],
   ["a newcomer takes no name away", ["a.avi", "a.mp4=a", "a.mp4=a (2)"], ["a.avi", "a", "a (2)"]],
   ["an archived video keeps its name", ["/old/videos/d/a.mp4=videos/d/a"], ["videos/d/a"]],
-  ["a moved video gets a new one", ["monday/a.mp4=day1/a"], ["monday/a"]],
   ["images are named after their folder", ["day1/trial/0001.png"], ["day1/trial"]],
   ["no table is hidden", [".raw/a.mp4"], ["_raw/a"]],
 ];

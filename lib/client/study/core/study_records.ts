@@ -3,18 +3,18 @@
  * a study can be moved or copied as a whole.
  */
 
-import { isAbsolute, relative } from "node:path";
 import { z } from "zod";
-import { withSlashes } from "../../os/platform/paths.ts";
 import {
   EXPORT_FORMATS,
   EXPORT_TYPES,
   type ExportFormat,
   isRendered,
-} from "../../sleap/runner/prediction_export.ts";
+} from "../../../sleap/runner/prediction_export.ts";
 
 /** The hidden record of a folder that has proofreading copies, or whose files have some elsewhere. */
 export const FOLDER_RECORD = ".sleap-rtc-study.json";
+/** The record of proofreading copies that version 0.3.0 wrote. It is only read. */
+export const OLD_COPY_RECORD = ".sleap-rtc-copies.json";
 /** Follows the name of a file whose corrections are in another file. */
 export const CORRECTION_ENDING = ".provenance.corrected.json";
 
@@ -23,10 +23,13 @@ export const TABLES_FOLDER = "tables";
 export const TABLES_RECORD = ".sleap-rtc-tables.json";
 /** The hidden folder beside those, to which its jobs download. */
 export const TABLES_WORK = ".sleap-rtc-tables";
+/** They lie outside the folder, so that a script can take every file in it for a recording's table. */
+export const INDEX_NAME = `${TABLES_FOLDER}-index.csv`;
+export const COMBINED_NAME = `${TABLES_FOLDER}-combined.csv`;
 
 /** Other people may write to a folder, so its record cannot name a file outside it. */
 const innerPathSchema = z.string().refine((name) =>
-  !isAbsolute(name) && !name.split(/[\\/]/).includes("..")
+  !/^([A-Za-z]:)?[\\/]/.test(name) && !name.split(/[\\/]/).includes("..")
 );
 export const copyNameSchema = innerPathSchema.refine((name) => /\.slp$/i.test(name));
 
@@ -88,6 +91,10 @@ const tableSchema = z.object({
   poses: z.string(),
   /** The `EXPORT_REVISION` by which it was last found to be right. */
   revision: z.int(),
+  /** Set if its format takes times from the video, and it was made while that was away. */
+  lacks_video: z.literal(true).optional(),
+  /** Where it differs from the poses, if this computer has written it. */
+  warnings: z.array(z.string()).optional(),
 });
 /** A file that `export` has written, and may therefore replace or remove. */
 export type TableRecord = z.infer<typeof tableSchema>;
@@ -99,15 +106,38 @@ const factsSchema = tableSchema.pick({ input: true, poses: true }).extend({
   /** Null if it was not measured. */
   flags: z.array(z.string()).nullable(),
   warnings: z.array(z.string()),
+  /** The frames that were tracked, and those of the video. Version 0.5.0 has not recorded them. */
+  frames: z.object({ tracked: z.int().nullable(), total: z.int().nullable() }).optional(),
+  /** The study's number of animals when the flags were set. */
+  animals: z.int().optional(),
 });
 /** What the index says about the version of a recording that has tables. */
 export type RecordingFacts = z.infer<typeof factsSchema>;
+
+const clockSchema = z.object({
+  frames: z.int(),
+  rate: z.number(),
+  /** The file in the work folder that has each frame's time. Absent if they follow from the rate. */
+  times: innerPathSchema.optional(),
+});
+/** The timestamps of a video. They are kept, so that archiving the video changes no table. */
+export type VideoClock = z.infer<typeof clockSchema>;
 
 const knownSchema = z.object({
   /** The video's path when it was tracked, and its fingerprint. */
   video: z.string(),
   fingerprint: z.string().optional(),
   predictions: z.string(),
+  /** The file that counted, if that is another. */
+  source: z.string().optional(),
+  /** Its body parts, if its video was also tracked with quite different ones. */
+  parts: z.array(z.string()).optional(),
+  /** Ends its name, to tell it from those other trackings. */
+  label: z.string().optional(),
+  /** The fingerprints and paths of other videos that the user has accepted as this one. */
+  accepted: z.array(z.string()).optional(),
+  /** Null if the video has no readable timestamps, and absent until it has been read. */
+  clock: clockSchema.nullable().optional(),
   facts: factsSchema.optional(),
 });
 /** A recording that an export has seen. It counts as lost if its files vanish. */
@@ -119,14 +149,27 @@ export const tablesRecordSchema = z.object({
   animals: z.int().min(1).optional(),
   /** The names of the recordings without a file that the user has given up. */
   dropped: z.array(z.string()),
+  /** What had each of those names then, so that a later video of that name is not given up too. */
+  dropped_videos: z.record(
+    z.string(),
+    z.object({ job: z.string().optional(), fingerprint: z.string().optional() }),
+  ).optional(),
+  /** The paths that the user goes on without, for as long as they cannot be read. */
+  dropped_paths: z.array(z.string()).optional(),
+  /** The folders that have had files of a recording. They matter even while they cannot be read. */
+  pose_folders: z.array(z.string()).optional(),
   /** By the name of their tables, without an extension. */
   recordings: z.record(innerPathSchema, knownSchema),
   /** By their paths in the folder of the tables. */
   tables: z.record(innerPathSchema, tableSchema),
+  /** The tables that are being moved into place. After a crash, a path may have either version. */
+  arriving: z.record(innerPathSchema, tableSchema).optional(),
   /** The digests of the index. Two are listed while it is being replaced. */
   index: z.array(z.string()),
   /** Set while the user wants a combined table. `basis` identifies the tables that it has. */
   combined: z.object({ sha256: z.array(z.string()), basis: z.string() }).optional(),
+  /** The digests of a combined table that has vanished. It is kept current again if it returns. */
+  vanished_combined: z.array(z.string()).optional(),
 });
 export type TablesRecord = z.infer<typeof tablesRecordSchema>;
 
@@ -138,10 +181,5 @@ export function tableName(recording: string, format: ExportFormat): string {
 
 /** Returns whether a job downloads to `path` on behalf of `export`. */
 export function isWorkPlace(path: string): boolean {
-  return withSlashes(path).includes(`/${TABLES_WORK}/`);
-}
-
-/** Returns `path` as a record in `folder` stores it. */
-export function recordedPath(folder: string, path: string): string {
-  return withSlashes(relative(folder, path)) || ".";
+  return path.split(/[\\/]/).includes(TABLES_WORK);
 }

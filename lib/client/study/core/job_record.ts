@@ -1,0 +1,72 @@
+/** Defines the part of a provenance record that decisions about a study use. */
+
+import { isJobId, type JobId } from "../../../base/id.ts";
+import { jobOfRunId } from "../../../protocol/job/run.ts";
+
+/** A file that a job has read. */
+export interface RecordedInput {
+  readonly path: string;
+  readonly fingerprint: string;
+  /** Null if it was not uploaded. */
+  readonly sha256: string | null;
+  readonly modified?: string | null;
+  readonly inode?: number;
+}
+
+/** A file of a model. One that was not uploaded has only a fingerprint. */
+export interface RecordedModelFile {
+  readonly path: string;
+  readonly sha256: string | null;
+  readonly fingerprint?: string;
+}
+
+/** A file that a job has saved. Its path is relative to the record. */
+export interface RecordedResult {
+  readonly path: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+/** An export as a job has saved it, with the digest of the file that it shows. */
+export interface SavedExport extends RecordedResult {
+  readonly input_sha256: string;
+  readonly export_revision?: number;
+}
+
+export interface JobRecord {
+  readonly job_id: string;
+  readonly request: {
+    readonly submitted_at: string;
+    readonly inputs: { readonly files: readonly RecordedInput[] };
+    readonly videos: { readonly files: readonly RecordedInput[] };
+    readonly models: { readonly files: readonly RecordedInput[] };
+    readonly model_job?: string;
+    readonly model_name?: string;
+    readonly options: Readonly<Record<string, unknown>>;
+  };
+  readonly results: readonly RecordedResult[];
+  readonly export_revision?: number;
+  readonly earlier_exports?: readonly SavedExport[];
+  readonly stage_outcomes?: readonly { readonly code: string }[] | undefined;
+}
+
+/** Returns the digest that the result of this name had when it was downloaded. */
+export function downloadedDigest(record: JobRecord | undefined, name: string): string | undefined {
+  const wanted = name.normalize();
+  return record?.results.find(({ path }) => path.normalize() === wanted)?.sha256;
+}
+
+/** Returns the task that has made a result. */
+export function taskOf(record: JobRecord | undefined): JobId | undefined {
+  return record && isJobId(record.job_id) ? jobOfRunId(record.job_id) : undefined;
+}
+
+/** Returns the video or the poses that a job was given. */
+export function inputOf(record: JobRecord | undefined): RecordedInput | undefined {
+  return record?.request.inputs.files[0];
+}
+
+/** Identifies the video of predictions, or the poses that were tracked without it. */
+export function videoFingerprint(record: JobRecord | undefined): string | undefined {
+  return (record?.request.videos.files[0] ?? inputOf(record))?.fingerprint;
+}

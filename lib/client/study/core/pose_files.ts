@@ -1,0 +1,64 @@
+/** Compares `.slp` files by their content. */
+
+import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
+import { nameOf } from "../../../sleap/runner/foreign_path.ts";
+import type { Decision, Inventory } from "./inventory.ts";
+
+export function isPoseFile(path: string): boolean {
+  return /\.slp$/i.test(path);
+}
+
+/** Returns `cage1` for the path of `cage1.mp4` or of `cage1.predictions.slp`, from any system. */
+export function recordingName(path: string): string {
+  return nameOf(path).replace(/\.predictions\.slp$|\.[^.]+$/i, "").normalize();
+}
+
+/** Returns the name of a file's first video. Its folder and format may differ between computers. */
+export function* videoNameIn(inventory: Inventory, file: string): Decision<string | undefined> {
+  const [first] = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
+  return first && recordingName(first);
+}
+
+/** Returns a digest of a file's poses, or of its bytes if those cannot be compared. */
+export function* poseDigest(inventory: Inventory, file: string): Decision<string | undefined> {
+  return (yield* inventory.ifPresent("signature", file))?.digest ??
+    (yield* inventory.ifPresent("sha256", file));
+}
+
+/** Returns whether two files come from the same predictions, if both can be read. */
+export function* areRelated(
+  inventory: Inventory,
+  one: string,
+  other: string,
+): Decision<boolean | undefined> {
+  const first = yield* inventory.ifPresent("signature", one);
+  const second = first && (yield* inventory.ifPresent("signature", other));
+  if (first === undefined || second === undefined) return undefined;
+  if (first.sample.length > 0 && second.sample.length > 0) {
+    return sharePoses(first.sample, second.sample);
+  }
+  return (yield* videoNameIn(inventory, one)) === (yield* videoNameIn(inventory, other));
+}
+
+/** Returns the body parts of the first of `files` that can be read. */
+export function* bodyPartsIn(
+  inventory: Inventory,
+  files: readonly string[],
+): Decision<readonly string[]> {
+  for (const file of files) {
+    const outline = yield* inventory.ifPresent("outline", file);
+    if (outline !== undefined) return outline.bodyParts;
+  }
+  return [];
+}
+
+/** Returns whether two files are known to have no body part in common. */
+export function* haveOtherParts(
+  inventory: Inventory,
+  one: string,
+  other: string,
+): Decision<boolean> {
+  const first = yield* bodyPartsIn(inventory, [one]);
+  const second = first.length > 0 ? yield* bodyPartsIn(inventory, [other]) : [];
+  return second.length > 0 && !first.some((part) => second.includes(part));
+}

@@ -1,0 +1,218 @@
+/** Lists the files of one recording with their poses, and everything about them that is unknown. */
+
+import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
+import type { RecordedCopy } from "./copy_links.ts";
+import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
+import { inputOf } from "./job_record.ts";
+import type { PathRules } from "./path_rules.ts";
+import { areRelated, haveOtherParts, poseDigest, videoNameIn } from "./pose_files.ts";
+import {
+  correctionOf,
+  folderFault,
+  linkedFolders,
+  provenanceFault,
+  type Rejection,
+  rejectionOf,
+} from "./record_lookup.ts";
+import { versionsIn } from "./saved_as.ts";
+import { isListed } from "./study_folders.ts";
+import { CORRECTION_ENDING, type CorrectionRecord } from "./study_records.ts";
+import type { Tracking } from "./trackings.ts";
+import type { Version } from "./version_choice.ts";
+
+/** Where a file of a recording comes from. */
+interface Descent {
+  readonly tracking: Tracking;
+  /** The copy that it is, or was saved from. */
+  readonly copy: RecordedCopy | undefined;
+}
+
+/** A file of a recording that can be read. */
+export interface ReadVersion extends Version, Descent {
+  readonly sha256: string;
+}
+
+/** All that decides which file of a recording counts. */
+export interface RecordingFiles {
+  /** Every path that belongs to it, whether its file is present, absent or unknown. */
+  readonly members: readonly string[];
+  readonly versions: readonly ReadVersion[];
+  /** Maps the digests of its present and earlier files to those of their poses. */
+  readonly poses: ReadonlyMap<string | undefined, string>;
+  /** The marks beside its files, with absolute paths. */
+  readonly corrections: ReadonlyMap<string, CorrectionRecord>;
+  readonly rejections: readonly Rejection[];
+  readonly unreadable: readonly Unreadable[];
+}
+
+export function* listFiles(
+  inventory: Inventory,
+  trackings: readonly Tracking[],
+): Decision<RecordingFiles> {
+  const members = yield* membersOf(inventory, trackings);
+  const { corrections, rejections } = yield* followRecords(inventory, members);
+  const faults: (Unreadable | undefined)[] = [];
+  for (const tracking of trackings) faults.push(yield* trackingFault(inventory, tracking));
+  const poses = new Map<string | undefined, string>();
+  for (const { record: { base, sha256 } } of trackings.flatMap(({ copies }) => copies)) {
+    if (base !== undefined) poses.set(base.sha256, base.poses).set(sha256, base.poses);
+  }
+  const read: Omit<ReadVersion, "origin">[] = [];
+  for (const [path, { tracking, copy }] of members) {
+    faults.push(yield* fileFault(inventory, path));
+    const sha256 = yield* inventory.ifPresent("sha256", path);
+    if (sha256 === undefined) continue;
+    if (!poses.has(sha256)) {
+      // A recording's only file has nothing to be compared with, so its poses are not read.
+      const isAlone = members.size === 1 && !copy && corrections.size + rejections.length === 0;
+      const mayBeDamaged = sha256 !== tracking.downloaded && !(isAlone && !tracking.downloaded);
+      const damage = mayBeDamaged &&
+        (yield* inventory.ifUnknown(isAlone ? "videoFiles" : "signature", path));
+      if (damage) {
+        faults.push(damage);
+        continue;
+      }
+      if (!isAlone) poses.set(sha256, (yield* poseDigest(inventory, path)) ?? sha256);
+    }
+    const ancestors = ancestorsOf({ path, copy }, trackings, inventory.paths);
+    read.push({ path, sha256, poses: poses.get(sha256) ?? sha256, ancestors, tracking, copy });
+  }
+  const versions: ReadVersion[] = [];
+  for (const version of read) {
+    const isReplaced = isTrackerInput(version.tracking, trackings) ||
+      (yield* isOfOtherPredictions(inventory, version));
+    const origin = version.tracking.downloaded ?? version.tracking.predictions ?? "";
+    versions.push({ ...version, origin: isReplaced ? undefined : poses.get(origin) ?? origin });
+  }
+  const unreadable = [...new Set(faults)].filter((fault) => fault !== undefined);
+  return { members: [...members.keys()], versions, poses, corrections, rejections, unreadable };
+}
+
+function* membersOf(
+  inventory: Inventory,
+  trackings: readonly Tracking[],
+): Decision<Map<string, Descent>> {
+  const members = new Map<string, Descent>();
+  for (const tracking of trackings) {
+    if (tracking.predictions) members.set(tracking.predictions, { tracking, copy: undefined });
+    for (const copy of tracking.copies) {
+      // A copy whose predictions are archived may be listed for several trackings.
+      if (!members.has(copy.path) || copy.record.run === tracking.provenance?.job_id) {
+        members.set(copy.path, { tracking, copy });
+      }
+    }
+  }
+  for (const [path, descent] of [...members]) {
+    const { versions } = yield* versionsIn(inventory, inventory.paths.dirname(path));
+    for (const version of versions.get(path) ?? []) members.set(version, descent);
+  }
+  return members;
+}
+
+/**
+ * Returns the members' marks and rejections. It adds the files that those name to `members`, if they
+ * have the same predictions or cannot be read, because no search may have found them.
+ */
+function* followRecords(
+  inventory: Inventory,
+  members: Map<string, Descent>,
+): Decision<Pick<RecordingFiles, "corrections" | "rejections">> {
+  const { paths } = inventory;
+  const corrections = new Map<string, CorrectionRecord>();
+  const rejections: Rejection[] = [];
+  /** Returns whether the record applies. Version 0.5.0 let files with other body parts compete. */
+  function* follow(path: string, named: string, tracking: Tracking): Decision<boolean> {
+    if (members.has(named)) return true;
+    if (yield* haveOtherParts(inventory, named, path)) return false;
+    const belongs = (yield* inventory.ifUnknown("signature", named)) ||
+      (yield* areRelated(inventory, named, path));
+    if (belongs) members.set(named, { tracking, copy: undefined });
+    return true;
+  }
+  for (const [path, { tracking }] of members) {
+    const mark = yield* correctionOf(inventory, path);
+    if (mark !== undefined) {
+      const corrected_in = paths.resolve(paths.dirname(path), mark.corrected_in);
+      if (yield* follow(path, corrected_in, tracking)) {
+        corrections.set(path, { ...mark, corrected_in });
+      }
+    }
+    const rejection = yield* rejectionOf(inventory, path);
+    if (rejection && (yield* follow(path, rejection.chosen, tracking))) rejections.push(rejection);
+  }
+  return { corrections, rejections };
+}
+
+/** Returns what hides a file, its neighbours or the records about it. */
+function* fileFault(inventory: Inventory, path: string): Decision<Unreadable | undefined> {
+  const fault = (yield* folderFault(inventory, inventory.paths.dirname(path))) ??
+    (yield* inventory.ifUnknown("sha256", path));
+  if (fault || !(yield* isListed(inventory, path + CORRECTION_ENDING))) return fault;
+  return yield* inventory.ifUnknown("correction", path + CORRECTION_ENDING);
+}
+
+/** Returns what hides a tracking's predictions, its record or its copies. */
+function* trackingFault(
+  inventory: Inventory,
+  { predictions, provenance, copies }: Tracking,
+): Decision<Unreadable | undefined> {
+  const { paths } = inventory;
+  if (predictions === undefined) {
+    const [copy] = copies;
+    if (copy === undefined) return undefined;
+    const source = paths.resolve(copy.folder, copy.record.source);
+    return (yield* inventory.ifUnknown("listing", paths.dirname(source))) ??
+      (yield* provenanceFault(inventory, source));
+  }
+  const fault = yield* copyFolderFault(inventory, paths.dirname(predictions));
+  if (fault || provenance || !isPredictionsFile(paths.basename(predictions))) return fault;
+  return yield* provenanceFault(inventory, predictions);
+}
+
+const copyFolderFault = remembered(
+  function* (inventory, results: string): Decision<Unreadable | undefined> {
+    for (const folder of yield* linkedFolders(inventory, results)) {
+      const fault = yield* folderFault(inventory, folder);
+      if (fault !== undefined) return fault;
+    }
+    return undefined;
+  },
+);
+
+/** Returns the poses that a file is known to have had, or to descend from. */
+function ancestorsOf(
+  { path, copy }: Pick<ReadVersion, "path" | "copy">,
+  trackings: readonly Tracking[],
+  paths: PathRules,
+): string[] {
+  return trackings.flatMap(({ predictions, copies }) =>
+    copies.flatMap((other) => {
+      const { base, source } = other.record;
+      if (base === undefined) return [];
+      const copied = base.file === source ? predictions : paths.resolve(other.folder, base.file);
+      return other === copy || copied === path ? [base.poses, ...base.ancestors] : [];
+    })
+  );
+}
+
+/** Returns whether predictions without tracks were only a step towards another of the trackings. */
+function isTrackerInput({ downloaded, provenance }: Tracking, all: readonly Tracking[]): boolean {
+  return downloaded !== undefined && provenance?.request.options["tracking"] !== true &&
+    all.some((other) => inputOf(other.provenance)?.sha256 === downloaded);
+}
+
+function* isOfOtherPredictions(
+  inventory: Inventory,
+  { path, poses, copy, tracking: { predictions, provenance } }: Omit<ReadVersion, "origin">,
+): Decision<boolean> {
+  if (copy === undefined || predictions === undefined) return false;
+  const { run, base } = copy.record;
+  if (run !== undefined && run !== provenance?.job_id) {
+    return (yield* poseDigest(inventory, predictions)) !== base?.poses;
+  }
+  if (poses === base?.poses) return false;
+  if ((yield* areRelated(inventory, path, predictions)) !== false) return false;
+  // A script may move every pose of a recorded copy. Another video's file may also have replaced it.
+  return base === undefined ||
+    (yield* videoNameIn(inventory, path)) !== (yield* videoNameIn(inventory, predictions));
+}

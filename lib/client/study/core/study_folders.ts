@@ -1,0 +1,144 @@
+/** Decides which folders belong to a study, and which others may be searched for its files. */
+
+import { isStorageFolder } from "../../../base/storage_folder.ts";
+import { MODEL_LOG_NAME } from "../../../sleap/runner/result_files.ts";
+import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
+import { TABLES_RECORD, TABLES_WORK } from "./study_records.ts";
+
+/** Levels above a folder that are searched for a renamed one. Three reach over `study/day1/predictions`. */
+const LEVELS_MAX = 3;
+/** A folder with more subfolders is not searched. Higher: a study with a folder per video is slower. */
+const SUBFOLDERS_MAX = 256;
+/** A dangling link with such an ending has led to a file. `2026.01.02` is a folder's name. */
+const FILE_ENDING = /\.[a-z][a-z\d]{0,4}$/i;
+
+const NO_NAMES: Listing = { files: new Set(), folders: new Set() };
+
+/** Why the files in a folder are no part of the study around it. */
+export type FolderRule = "hidden" | "storage_folder" | "model" | "other_study";
+
+/** A folder and its subfolders at all depths, including those that cannot be read. */
+export interface FolderTree {
+  readonly folders: readonly string[];
+  readonly leftOut: ReadonlyMap<string, FolderRule>;
+  readonly isComplete: boolean;
+}
+
+/** Returns the names that can be seen in a folder. */
+export function* visibleIn(inventory: Inventory, folder: string): Decision<Listing> {
+  return (yield* inventory.ifPresent("listing", folder)) ?? NO_NAMES;
+}
+
+/** Returns whether its folder shows a file, which may still be unreadable. */
+export function* isListed(inventory: Inventory, path: string): Decision<boolean> {
+  const { paths } = inventory;
+  const listing = yield* inventory.ifPresent("listing", paths.dirname(path));
+  return listing !== undefined && listing.files.has(paths.basename(path));
+}
+
+/**
+ * Returns whether a folder may be one study's. The folders in `/mnt`, `/tmp` or a home folder belong to
+ * anything, may be shares that hang, or need macOS's consent.
+ */
+export const maySearch = remembered(function* (inventory, folder: string): Decision<boolean> {
+  const { paths } = inventory;
+  if (paths.ancestorsOf(folder).length <= 2 || paths.isWithin(folder, paths.userHome)) return false;
+  return !(yield* inventory.ifPresent("folder", folder))?.isPublic;
+});
+
+/** Returns a folder and those above it that may hold the rest of its study, the nearest first. */
+export const foldersAround = remembered(function* (inventory, folder: string): Decision<string[]> {
+  const ancestors = inventory.paths.ancestorsOf(folder);
+  const around = ancestors.slice(0, 2);
+  for (const above of ancestors.slice(2, LEVELS_MAX + 1)) {
+    if (yield* maySearch(inventory, above)) around.push(above);
+  }
+  return around;
+});
+
+/** Returns the folders in which the rest of a study may lie, the nearest first. */
+export const neighboursOf = remembered(function* (inventory, folder: string): Decision<string[]> {
+  const neighbours: string[] = [];
+  for (const above of yield* foldersAround(inventory, folder)) {
+    neighbours.push(...yield* withSubfolders(inventory, above));
+  }
+  return [...new Set(neighbours)];
+});
+
+/** Links are left out, because they may lead to a share that has nothing to do with the study. */
+export const withSubfolders = remembered(function* (inventory, folder: string): Decision<string[]> {
+  const { files, folders } = yield* visibleIn(inventory, folder);
+  const names = [...folders].filter((name) => !files.has(name) && !name.startsWith(".")).sort();
+  if (names.length > SUBFOLDERS_MAX) return [folder];
+  return [folder, ...names.map((name) => inventory.paths.join(folder, name))];
+});
+
+/** Returns the folders at or above `folder` that have been exported, the nearest first. */
+export const exportedAround = remembered(function* (inventory, folder: string): Decision<string[]> {
+  const exported: string[] = [];
+  for (const above of inventory.paths.ancestorsOf(folder)) {
+    if (above !== folder && !(yield* maySearch(inventory, above))) continue;
+    if (yield* isExported(inventory, above)) exported.push(above);
+  }
+  return exported;
+});
+
+const isExported = remembered(function* (inventory, folder: string): Decision<boolean> {
+  const path = inventory.paths.join(folder, TABLES_RECORD);
+  const { state } = yield* inventory.fact("file", path);
+  // In a folder that cannot be entered, every name is unknown.
+  return state === "unknown" ? yield* isListed(inventory, path) : state === "present";
+});
+
+/** How far {@linkcode walkFolders} goes. */
+interface WalkLimits {
+  readonly max: number;
+  readonly followsLinks: boolean;
+  /** The only exported folder below the top that is entered. */
+  readonly study?: string | undefined;
+}
+
+/** Lists `top` and its subfolders. One that is also reached through a link keeps its own path. */
+export function* walkFolders(
+  inventory: Inventory,
+  top: string,
+  { max, followsLinks, study }: WalkLimits,
+): Decision<FolderTree> {
+  const { paths } = inventory;
+  const folders: string[] = [];
+  const leftOut = new Map<string, FolderRule>();
+  const visited = new Set<string>();
+  const waiting = [{ folder: top, real: (yield* inventory.ifPresent("realPath", top)) ?? top }];
+  const linked: typeof waiting = [];
+  for (let next; folders.length < max && (next = waiting.pop() ?? linked.pop());) {
+    const { folder, real } = next;
+    if (visited.has(real)) continue;
+    visited.add(real);
+    const listing = yield* visibleIn(inventory, folder);
+    const rule = folder === top || folder === study ? undefined : ruleByContent(listing);
+    if (rule !== undefined) {
+      leftOut.set(folder, rule);
+      continue;
+    }
+    folders.push(folder);
+    for (const name of [...listing.folders].sort().reverse()) {
+      const path = paths.join(folder, name);
+      if (name === TABLES_WORK) continue;
+      if (isStorageFolder(name)) leftOut.set(path, "storage_folder");
+      else if (name.startsWith(".")) leftOut.set(path, "hidden");
+      else if (!listing.files.has(name)) {
+        waiting.push({ folder: path, real: paths.join(real, name) });
+      } else if (followsLinks) {
+        const { state } = yield* inventory.fact("folder", path);
+        if (state === "absent" || state === "unknown" && FILE_ENDING.test(name)) continue;
+        linked.push({ folder: path, real: (yield* inventory.ifPresent("realPath", path)) ?? path });
+      }
+    }
+  }
+  return { folders, leftOut, isComplete: waiting.length + linked.length === 0 };
+}
+
+function ruleByContent({ files }: Listing): FolderRule | undefined {
+  if (files.has(TABLES_RECORD)) return "other_study";
+  return files.has(MODEL_LOG_NAME) ? "model" : undefined;
+}

@@ -1,0 +1,66 @@
+/** Finds the tables that `export` has written for a recording, and judges each by its content. */
+
+import type { VideoExport } from "../../../sleap/quality/core/proofreading.ts";
+import { EXPORT_FORMATS, EXPORT_REVISION } from "../../../sleap/runner/prediction_export.ts";
+import { type Decision, type Inventory, remembered } from "./inventory.ts";
+import { exportedAround } from "./study_folders.ts";
+import {
+  tableName,
+  type TableRecord,
+  TABLES_FOLDER,
+  TABLES_RECORD,
+  type TablesRecord,
+} from "./study_records.ts";
+import type { InputJudge } from "./video_exports.ts";
+
+/** Returns whether something was made from the poses that count, perhaps before their file was saved again. */
+export function isMadeFrom(
+  { current, counts }: InputJudge,
+  { input, poses }: Pick<TableRecord, "input" | "poses">,
+): boolean {
+  return poses === current?.poses || counts(input);
+}
+
+/** Returns the state of a table that nobody has edited. */
+export function tableState(table: TableRecord, judge: InputJudge): VideoExport["state"] {
+  if (!isMadeFrom(judge, table)) return "stale";
+  return table.revision >= EXPORT_REVISION ? "current" : "outdated";
+}
+
+export function* judgeTables(inventory: Inventory, judge: InputJudge): Decision<VideoExport[]> {
+  const { paths } = inventory;
+  const homes = new Set<string>();
+  for (const file of judge.members) {
+    for (const home of yield* exportedAround(inventory, paths.dirname(file))) homes.add(home);
+  }
+  const judged: VideoExport[] = [];
+  for (const home of homes) {
+    const { names, tables } = yield* tablesIn(inventory, home);
+    const [name] = judge.members.flatMap((file) => names.get(file) ?? []);
+    if (name === undefined) continue;
+    for (const path of EXPORT_FORMATS.map((format) => tableName(name, format))) {
+      const table = tables[path];
+      if (table === undefined) continue;
+      const file = paths.join(home, TABLES_FOLDER, path);
+      const sha256 = yield* inventory.ifPresent("sha256", file);
+      if (sha256 === undefined) continue;
+      const state = sha256 === table.sha256 ? tableState(table, judge) : "changed";
+      judged.push({ file, state, table: `${TABLES_FOLDER}/${path}` });
+    }
+  }
+  return judged;
+}
+
+/** `names` maps the predictions of a study to the names of their recordings. */
+const tablesIn = remembered(function* (
+  inventory,
+  home: string,
+): Decision<{ names: Map<string, string>; tables: TablesRecord["tables"] }> {
+  const { paths } = inventory;
+  const record = yield* inventory.ifPresent("tablesRecord", paths.join(home, TABLES_RECORD));
+  const names = new Map<string, string>();
+  for (const [name, { predictions }] of Object.entries(record?.recordings ?? {})) {
+    names.set(paths.resolve(home, predictions), name);
+  }
+  return { names, tables: record?.tables ?? {} };
+});

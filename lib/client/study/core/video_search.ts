@@ -1,0 +1,116 @@
+/** Finds where the files that a job has read are now. Their content decides, if it is known. */
+
+import { videoPattern } from "../../../base/video_type.ts";
+import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
+import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
+import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
+import type { RecordedInput } from "./job_record.ts";
+import type { TrackedVideo } from "./recording_groups.ts";
+import { exportedAround, foldersAround, visibleIn } from "./study_folders.ts";
+
+const VIDEO = videoPattern("movie", "foreign");
+/** Such a file is a recording only if it has the content of one. */
+const POSSIBLE_VIDEO = videoPattern("movie", "foreign", "tiff", "hdf5");
+
+type WantedFile = Pick<RecordedInput, "path"> & Partial<RecordedInput>;
+
+/** Returns whether a file of this name is a video that a camera may have recorded. */
+export function isVideoName(name: string): boolean {
+  return VIDEO.test(name) && !isRenderedVideo(name);
+}
+
+/**
+ * Looks for a file under its recorded name. A study that was copied has its own, so the end of the path
+ * is looked for near `folder` first.
+ */
+export function* locate(
+  inventory: Inventory,
+  wanted: WantedFile,
+  folder: string,
+): Decision<Pick<TrackedVideo, "place" | "unreadAt" | "isReplaced">> {
+  const { paths } = inventory;
+  const { parts } = foreignPathOf(wanted.path);
+  const near: string[] = [];
+  for (const [base, { files, folders }] of yield* listingsAround(inventory, folder)) {
+    for (const [at, first] of parts.entries()) {
+      const names = at === parts.length - 1 ? files : folders;
+      if (names.has(first)) near.push(paths.join(base, ...parts.slice(at)));
+    }
+  }
+  // A relative path was typed in an unknown folder, which need not be the current one.
+  const own = paths.isAbsolute(wanted.path) ? [wanted.path] : [];
+  const candidates = wanted.fingerprint === undefined ? [...own, ...near] : [...near, ...own];
+  let unreadAt: string | undefined;
+  let isReplaced = false;
+  for (const path of candidates) {
+    const match = yield* compareContent(inventory, path, wanted);
+    if (match === "same") return { place: path };
+    if (match === "unknown") unreadAt ??= path;
+    isReplaced ||= match === "other" && path === wanted.path;
+  }
+  return { place: undefined, unreadAt, isReplaced };
+}
+
+const listingsAround = remembered(
+  function* (inventory, folder: string): Decision<Map<string, Listing>> {
+    const listings = new Map<string, Listing>();
+    const exported = yield* exportedAround(inventory, folder);
+    for (const base of [...yield* foldersAround(inventory, folder), ...exported]) {
+      listings.set(base, yield* visibleIn(inventory, base));
+    }
+    return listings;
+  },
+);
+
+function* compareContent(
+  inventory: Inventory,
+  path: string,
+  { fingerprint, modified, inode }: WantedFile,
+): Decision<"same" | "other" | "absent" | "unknown"> {
+  const file = yield* inventory.fact("file", path);
+  if (file.state !== "present") return file.state;
+  if (fingerprint === undefined) return "same";
+  // A fingerprint begins with the size, which settles most candidates without a read.
+  if (file.value.bytes !== parseInt(fingerprint)) return "other";
+  if (inode && inode === file.value.inode && modified === file.value.modified) return "same";
+  const found = yield* inventory.fact("fingerprint", path);
+  if (found.state !== "present") return found.state;
+  return found.value === fingerprint ? "same" : "other";
+}
+
+/**
+ * Finds videos that are no longer under their names, in `folders` and where any of them was tracked.
+ * Returns the new place of each that has exactly one.
+ */
+export function* findMovedVideos(
+  inventory: Inventory,
+  videos: readonly TrackedVideo[],
+  folders: readonly string[],
+): Decision<Map<TrackedVideo, string>> {
+  const { paths } = inventory;
+  const moved = new Map<TrackedVideo, string>();
+  // While a video's own place cannot be read, a file with its content may be a mere backup.
+  const sought = videos.filter((video) => video.fingerprint && !video.place && !video.unreadAt);
+  if (sought.length === 0) return moved;
+  const sizes = new Set(sought.map(({ fingerprint = "" }) => parseInt(fingerprint)));
+  const taken = new Set(videos.map(({ place }) => place));
+  const origins = sought.map(({ recorded }) => recorded).filter(paths.isAbsolute).map(
+    paths.dirname,
+  );
+  const fingerprints = new Map<string, string | undefined>();
+  for (const folder of new Set([...folders, ...origins])) {
+    for (const name of (yield* visibleIn(inventory, folder)).files) {
+      if (!POSSIBLE_VIDEO.test(name) || name.startsWith(".")) continue;
+      const path = paths.join(folder, name);
+      const file = taken.has(path) ? undefined : yield* inventory.ifPresent("file", path);
+      if (file === undefined || !sizes.has(file.bytes)) continue;
+      fingerprints.set(path, yield* inventory.ifPresent("fingerprint", path));
+    }
+  }
+  const places = Map.groupBy(fingerprints.keys(), (path) => fingerprints.get(path));
+  for (const [content, [video, twin]] of Map.groupBy(sought, ({ fingerprint }) => fingerprint)) {
+    const [place, secondPlace] = places.get(content) ?? [];
+    if (video && place && !twin && !secondPlace) moved.set(video, place);
+  }
+  return moved;
+}

@@ -1,0 +1,103 @@
+/** Decides what becomes of the combined table, once the single tables are in place. */
+
+import type { Decision, Inventory } from "../../study/core/inventory.ts";
+import {
+  COMBINED_NAME,
+  type KnownRecording,
+  tableName,
+  type TablesRecord,
+  type VideoClock,
+} from "../../study/core/study_records.ts";
+import type { ListedRecording } from "./study_listing.ts";
+
+/** Where `time_s` comes from: the video's timestamps, or the frame number and an even rate. */
+export type TimeSource = "video" | "assumed";
+
+/** The table of one recording, and the source of its times. */
+export interface CombinedPart {
+  readonly name: string;
+  readonly sha256: string;
+  readonly fps: number | null;
+  readonly clock: VideoClock | undefined;
+}
+
+export type CombinedStep =
+  | { readonly type: "none" | "current" }
+  /** The file at its path was edited, or cannot be read. */
+  | { readonly type: "blocked" }
+  /** A recording lacks its table. The old file stays, unless a conflict has taken a part's table away. */
+  | { readonly type: "leave" | "remove" }
+  /** A file with the digest `unrecorded` is there. It is ours only if the new one has the same bytes. */
+  | {
+    readonly type: "write";
+    readonly parts: readonly CombinedPart[];
+    readonly basis: string;
+    readonly unrecorded: string | undefined;
+  };
+
+/** A combined table that the user has deleted is no longer wanted. One that an export has removed still is. */
+export function* withCombinedWish(
+  inventory: Inventory,
+  record: TablesRecord,
+  { home, isAsked }: { readonly home: string; readonly isAsked: boolean },
+): Decision<TablesRecord> {
+  let { combined, vanished_combined: vanished } = record;
+  if (combined?.sha256.length || vanished) {
+    const found = yield* inventory.fact("sha256", inventory.paths.join(home, COMBINED_NAME));
+    if (found.state === "absent" && combined) {
+      vanished = combined.sha256;
+      combined = undefined;
+    }
+    if (found.state === "present" && vanished?.includes(found.value)) {
+      combined = { sha256: vanished, basis: "" };
+    }
+  }
+  if (isAsked) combined ??= { sha256: [], basis: "" };
+  return { ...record, combined, vanished_combined: combined ? undefined : vanished };
+}
+
+export function timeSourceOf({ clock, facts }: KnownRecording): TimeSource | null {
+  if (clock) return "video";
+  return facts?.fps ? "assumed" : null;
+}
+
+interface CombinedInput {
+  readonly home: string;
+  readonly record: TablesRecord;
+  readonly recordings: readonly ListedRecording[];
+  readonly hasUnknowns: boolean;
+  digestOf(text: string): string;
+}
+
+export function* planCombined(
+  inventory: Inventory,
+  { home, record, recordings, hasUnknowns, digestOf }: CombinedInput,
+): Decision<CombinedStep> {
+  const known = record.combined;
+  if (known === undefined) return { type: "none" };
+  const found = yield* inventory.fact("sha256", inventory.paths.join(home, COMBINED_NAME));
+  if (found.state === "unknown") return { type: "blocked" };
+  const sha256 = found.state === "present" ? found.value : undefined;
+  const isOwn = sha256 !== undefined && known.sha256.includes(sha256);
+  if (sha256 !== undefined && !isOwn && known.sha256.length > 0) return { type: "blocked" };
+  const problems = recordings.flatMap(({ problem }) => problem?.type ?? []);
+  if (hasUnknowns || problems.length > 0) {
+    if (!isOwn) return { type: "none" };
+    // Invariants 2 and 3: it may be the last place that has the poses of a held recording.
+    const isSafe = !hasUnknowns && problems.every((type) => type === "conflict");
+    return { type: isSafe ? "remove" : "leave" };
+  }
+  const parts = recordings.flatMap(({ name }): CombinedPart[] => {
+    const sha256 = record.tables[tableName(name, "csv")]?.sha256;
+    const { facts, clock } = record.recordings[name] ?? {};
+    return sha256 ? [{ name, sha256, fps: facts?.fps ?? null, clock: clock ?? undefined }] : [];
+  });
+  const basis = digestOf(JSON.stringify(parts.map(basisOf)));
+  if (isOwn && known.sha256.length === 1 && known.basis === basis) return { type: "current" };
+  return { type: "write", parts, basis, unrecorded: isOwn ? undefined : sha256 };
+}
+
+/** Invariant 4: a part changes with its times. With an even rate, this is what version 0.5.0 has recorded. */
+function basisOf({ name, sha256, fps, clock }: CombinedPart): unknown[] {
+  return [name, clock?.times ?? clock?.rate ?? fps, sha256];
+}

@@ -1,0 +1,62 @@
+/** Decides what the user has given up with `--drop`: recordings without a file, and unreadable paths. */
+
+import { UsageError } from "../../../base/usage_error.ts";
+import type { TablesRecord } from "../../study/core/study_records.ts";
+import type { ListedRecording } from "./study_listing.ts";
+
+type DroppedVideo = NonNullable<TablesRecord["dropped_videos"]>[string];
+
+/** Returns whether a value of `--drop` names a recording or a path, or a folder above it. */
+function isNamedBy(typed: string, name: string): boolean {
+  const wanted = typed.replaceAll("\\", "/").replace(/^\.\/|\/$/g, "").normalize();
+  const found = name.normalize();
+  return found === wanted || found === wanted.replace(/\.\w+$/, "") ||
+    found.startsWith(`${wanted}/`);
+}
+
+/** Returns those of the unreadable paths that the study goes on without. */
+export function dropPaths(
+  unreadable: readonly string[],
+  record: TablesRecord,
+  typed: readonly string[],
+): string[] {
+  return unreadable.filter((path) =>
+    record.dropped_paths?.includes(path) || typed.some((text) => isNamedBy(text, path))
+  );
+}
+
+/**
+ * Returns the dropped recordings by their names. One that gets a file, or whose name a new submission
+ * takes, belongs to the study again.
+ *
+ * @throws {UsageError} If a value of `typed` names nothing that can be dropped.
+ */
+export function dropRecordings(
+  recordings: readonly ListedRecording[],
+  record: TablesRecord,
+  typed: readonly string[],
+): Map<string, DroppedVideo> {
+  const dropped = new Map(
+    record.dropped.map((name) => [name, record.dropped_videos?.[name] ?? {}]),
+  );
+  for (const { name, state, video, problem } of recordings) {
+    const job = problem && "job" in problem ? problem.job : undefined;
+    const old = record.dropped_videos?.[name];
+    // Version 0.5.0 has recorded only the names.
+    const isUndescribed = dropped.has(name) && old === undefined;
+    const isNew = job !== undefined && job !== old?.job &&
+      (problem?.type === "unfinished" || video.fingerprint !== old?.fingerprint);
+    if (state?.files.length || state?.unreadable.length) dropped.delete(name);
+    else if (isUndescribed || typed.some((text) => isNamedBy(text, name))) {
+      dropped.set(name, { job, fingerprint: video.fingerprint });
+    } else if (isNew) dropped.delete(name);
+  }
+  const all = [...dropped.keys(), ...record.dropped, ...record.dropped_paths ?? []];
+  const idle = typed.find((text) => !all.some((name) => isNamedBy(text, name)));
+  if (idle === undefined) return dropped;
+  throw new UsageError(
+    recordings.some(({ name }) => isNamedBy(idle, name))
+      ? `${idle} has predictions, so it cannot be dropped. Move its .slp files out of the study first.`
+      : `The study has no recording ${idle}. Give --drop a name from the index.`,
+  );
+}

@@ -1,0 +1,124 @@
+/** Accounts for every video and pose file in a study (invariant 1). */
+
+import { videoPattern } from "../../../base/video_type.ts";
+import { nameOf } from "../../../sleap/runner/foreign_path.ts";
+import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
+import type { Decision, Inventory } from "../../study/core/inventory.ts";
+import { inputOf } from "../../study/core/job_record.ts";
+import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
+import { visibleIn } from "../../study/core/study_folders.ts";
+import { isVideoName } from "../../study/core/video_search.ts";
+import type { ExportPlan } from "./export_plan.ts";
+
+/** What an export has made of one video or pose file, or of a folder that it has not entered. */
+export interface StudyFile {
+  /** Its absolute path. */
+  readonly file: string;
+  /** Whether it is behind a table, is left out by a rule, or is named in a warning or an error. */
+  readonly state: "exported" | "left_out" | "reported";
+  /** Why. The manual explains each reason. */
+  readonly reason:
+    | "poses"
+    | "video"
+    | "other_version"
+    | "tracker_input"
+    | "selected_frames"
+    | "labels"
+    | "converted"
+    | "rendered"
+    | "dropped"
+    | "model"
+    | "hidden"
+    | "storage_folder"
+    | "archive"
+    | "other_study"
+    | "no_table"
+    | "untracked"
+    | "unlinked"
+    | "several_videos"
+    | "unreadable";
+  /** The name of the recording that it belongs to. */
+  readonly recording: string | null;
+}
+
+type Reason = StudyFile["reason"];
+
+const EXPORTED: readonly Reason[] = ["poses", "video"];
+const REPORTED: readonly Reason[] = [
+  "no_table",
+  "untracked",
+  "unlinked",
+  "several_videos",
+  "unreadable",
+];
+const READABLE_VIDEO = videoPattern("readable");
+
+/** Returns the accounts in the order of their paths. */
+export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decision<StudyFile[]> {
+  const { paths } = inventory;
+  const { study } = plan;
+  const accounts = new Map<string, StudyFile>();
+  /** The first account of a file stands. */
+  const add = (file: string | undefined, reason: Reason, recording: string | null = null) => {
+    if (file === undefined || accounts.has(file)) return;
+    accounts.set(file, { file, state: stateFor(reason), reason, recording });
+  };
+  for (const { path } of plan.unreadable) add(path, "unreadable");
+  for (const { name, video, state, file, problem } of plan.recordings) {
+    for (const { path } of state?.unreadable ?? []) add(path, "unreadable", name);
+    add(video.place ?? video.unreadAt, problem ? "no_table" : "video", name);
+    add(file?.path, problem ? "no_table" : "poses", name);
+    for (const { path } of state?.files ?? []) add(path, file ? "other_version" : "no_table", name);
+  }
+  for (const { name, namesake, problem } of plan.recordings) {
+    add(namesake, problem ? "no_table" : "video", name);
+  }
+  for (const { name, video } of plan.dropped) add(video.place, "dropped", name);
+  for (const path of plan.record.dropped_paths ?? []) {
+    add(paths.resolve(study.home, path), "dropped");
+  }
+  for (const { path } of study.unreadable) add(path, "archive");
+  for (const [path, rule] of study.leftOut) if (paths.isWithin(study.home, path)) add(path, rule);
+  let reasonFor: ReturnType<typeof reasonsByName> | undefined;
+  for (const folder of study.folders) {
+    for (const name of (yield* visibleIn(inventory, folder)).files) {
+      if (!isPoseFile(name) && !isVideoName(name) && !isRenderedVideo(name)) continue;
+      const path = paths.join(folder, name);
+      if (accounts.has(path)) continue;
+      reasonFor ??= reasonsByName(plan);
+      add(path, reasonFor(path, name));
+    }
+  }
+  return [...accounts.values()].sort((one, other) => one.file < other.file ? -1 : 1);
+}
+
+function stateFor(reason: Reason): StudyFile["state"] {
+  if (EXPORTED.includes(reason)) return "exported";
+  return REPORTED.includes(reason) ? "reported" : "left_out";
+}
+
+/** Returns a function that accounts for a file which belongs to no recording. It reads none of them. */
+function reasonsByName({ study, recordings }: ExportPlan): (path: string, name: string) => Reason {
+  const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
+  const trackedStems = new Set(study.videos.values().map(withoutExtension));
+  const videoNames = new Set(
+    recordings.map(({ video }) => recordingName(video.place ?? video.recorded)),
+  );
+  const inputNames = new Set(
+    study.recordings.flatMap(({ state }) => state.trackings)
+      .map(({ provenance }) => nameOf(inputOf(provenance)?.path ?? "")),
+  );
+  return (path, name) => {
+    if (name.startsWith(".")) return "hidden";
+    if (isRenderedVideo(name)) return "rendered";
+    if (!isPoseFile(name)) {
+      const isConverted = !READABLE_VIDEO.test(name) && trackedStems.has(withoutExtension(path));
+      return isConverted ? "converted" : "untracked";
+    }
+    if (inputNames.has(name)) return "tracker_input";
+    const beginsWithVideo = [...name.matchAll(/[ ._-]/g)]
+      .some(({ index }) => videoNames.has(name.slice(0, index).normalize()));
+    const mayBeResult = /predictions/i.test(name) || beginsWithVideo && !/\.pkg\.slp$/i.test(name);
+    return mayBeResult ? "unlinked" : "labels";
+  };
+}

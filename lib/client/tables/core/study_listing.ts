@@ -1,0 +1,167 @@
+/** Lists every recording that a study has or should have, with its name and what keeps it from a table. */
+
+import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
+import { bodyPartsIn } from "../../study/core/pose_files.ts";
+import type { TrackedVideo } from "../../study/core/recording_groups.ts";
+import type { PoseFile, RecordingVersions } from "../../study/core/recording_state.ts";
+import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
+import type { Study, StudyRecording } from "../../study/core/study_survey.ts";
+import { type EarlierRecording, matchEarlier } from "./known_recordings.ts";
+import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
+import type { TableProblem } from "./table_problem.ts";
+import type { UntrackedVideo } from "./untracked_videos.ts";
+import { foreignVideoOf, type Namesake, namingOf } from "./video_identity.ts";
+
+/** One recording of a study. */
+export interface ListedRecording extends Pick<KnownRecording, "parts" | "label" | "accepted"> {
+  readonly name: string;
+  readonly video: TrackedVideo;
+  /** Absent if it has no records here. */
+  readonly state?: RecordingVersions | undefined;
+  /** The file that counts. Without one, it has a problem. */
+  readonly file?: PoseFile | undefined;
+  readonly problem?: TableProblem | undefined;
+  /** The video that has its name, if that differs from the one that was tracked. */
+  readonly namesake?: string | undefined;
+  readonly earlier?: EarlierRecording | undefined;
+}
+
+/** A recording with a file that counts. */
+export interface ReadyRecording extends ListedRecording {
+  readonly state: RecordingVersions;
+  readonly file: PoseFile;
+}
+
+interface ListingInput {
+  readonly record: TablesRecord;
+  readonly untracked: readonly UntrackedVideo[];
+  /** The unknown files and folders that could decide a table. */
+  readonly unreadable: readonly Unreadable[];
+  /** The files and folders that the user has just chosen. */
+  readonly chosen: readonly string[];
+}
+
+type UnnamedRecording = Omit<ListedRecording, "name"> & { readonly naming: NamedVideo };
+
+export function isReady<One extends ListedRecording>(one: One): one is One & ReadyRecording {
+  return one.file !== undefined && one.state !== undefined;
+}
+
+/** Includes the recordings that have vanished since the last export. */
+export function* listRecordings(
+  inventory: Inventory,
+  study: Study,
+  { record, untracked, unreadable, chosen }: ListingInput,
+): Decision<ListedRecording[]> {
+  const { matched, vanished } = yield* matchEarlier(inventory, study, record);
+  const found: UnnamedRecording[] = [];
+  for (const recording of study.recordings) {
+    const earlier = matched.get(recording);
+    found.push(yield* examine(inventory, study, { recording, earlier, chosen }));
+  }
+  for (const { video, kind, job } of untracked) {
+    const unnamed = { video, earlier: undefined, label: undefined };
+    const { naming } = yield* namingOf(inventory, study, unnamed);
+    found.push({ video, naming, problem: { type: kind, job } });
+  }
+  const gone = new Map<string, ListedRecording>();
+  for (const earlier of vanished) {
+    const problem = yield* whyVanished(inventory, study, { earlier, unreadable });
+    const { name, known: { video: recorded, fingerprint } } = earlier;
+    const video = { recorded, place: undefined, fingerprint };
+    if (problem !== undefined) gone.set(name, { name, video, problem, earlier });
+  }
+  const names = nameRecordings(found.map(({ naming }) => naming));
+  const listed = found.map((recording, at): ListedRecording => {
+    const name = names[at] ?? "";
+    const old = recording.earlier ? undefined : gone.get(name);
+    if (old === undefined) return { ...recording, name };
+    // A video that was converted and tracked again takes the place of the old one, if that is gone for sure.
+    gone.delete(name);
+    const problem = old.problem?.type === "unreadable" ? old.problem : recording.problem;
+    return { ...recording, name, problem, earlier: old.earlier };
+  });
+  return [...listed, ...gone.values()];
+}
+
+function* examine(
+  inventory: Inventory,
+  study: Study,
+  { recording: { video, state, sharesVideo }, earlier, chosen }: {
+    readonly recording: StudyRecording;
+    readonly earlier: EarlierRecording | undefined;
+    readonly chosen: readonly string[];
+  },
+): Decision<UnnamedRecording> {
+  const { paths } = inventory;
+  const known = earlier?.known;
+  const parts = sharesVideo
+    ? [...yield* bodyPartsIn(inventory, state.files.map(({ path }) => path))]
+    : known?.parts;
+  // An existing table keeps its name.
+  const label = known ? known.label : labelFor(parts ?? []);
+  const { naming, namesake } = yield* namingOf(inventory, study, { video, earlier, label });
+  const listed = { video, state, earlier, parts, label, naming, namesake: namesake?.path };
+  // The file that counted last time may lie where no search can see it now.
+  const source = known && paths.resolve(study.home, known.source ?? known.predictions);
+  const fault = state.unreadable[0] ?? (source && (yield* inventory.ifUnknown("sha256", source)));
+  if (fault) return { ...listed, problem: { type: "unreadable", fault } };
+  const file = state.files.find(({ path }) => path === state.file);
+  if (file === undefined) return { ...listed, problem: whyNoneCounts(state) };
+  const doubts = doubtsAbout(
+    file,
+    namesake,
+    yield* foreignVideoOf(inventory, study, { video, file }),
+  );
+  const isChosen = state.files.some(({ path }) => chosen.some((one) => paths.isWithin(one, path)));
+  const accepted = isChosen && doubts.size > 0 ? [...doubts.keys()] : known?.accepted;
+  const [problem] = [...doubts].flatMap(([key, doubt]) => accepted?.includes(key) ? [] : doubt);
+  return { ...listed, file, accepted, problem };
+}
+
+/** Returns the signs that a file and a video do not belong together, by what the user has to accept. */
+function doubtsAbout(
+  { path: file }: PoseFile,
+  namesake: Namesake | undefined,
+  foreignVideo: string | undefined,
+): Map<string, TableProblem> {
+  const doubts = new Map<string, TableProblem>();
+  if (namesake) {
+    doubts.set(namesake.fingerprint, { type: "video_replaced", video: namesake.path, file });
+  }
+  if (foreignVideo) doubts.set(foreignVideo, { type: "other_video", video: foreignVideo, file });
+  return doubts;
+}
+
+function whyNoneCounts(
+  { state, versions, superseded, predictions }: RecordingVersions,
+): TableProblem {
+  if (state === "conflict") return { type: "conflict" };
+  const [file] = versions;
+  const [left] = superseded;
+  if (file !== undefined && left !== undefined) return { type: "lost_version", file, left };
+  return { type: "lost_predictions", predictions: predictions ?? "" };
+}
+
+/** Returns no problem if the recording now belongs to a study within this one. */
+function* whyVanished(
+  inventory: Inventory,
+  { home, leftOut }: Study,
+  { earlier, unreadable }: Pick<ListingInput, "unreadable"> & {
+    readonly earlier: EarlierRecording;
+  },
+): Decision<TableProblem | undefined> {
+  const { paths } = inventory;
+  const predictions = paths.resolve(home, earlier.known.predictions);
+  const fault = unreadable.find(({ path }) => paths.isWithin(path, predictions)) ??
+    (yield* inventory.ifUnknown("videoFiles", predictions));
+  if (fault !== undefined) return { type: "unreadable", fault };
+  const isInOtherStudy = paths.ancestorsOf(predictions)
+    .some((folder) => leftOut.get(folder) === "other_study");
+  if (isInOtherStudy && (yield* inventory.ifPresent("file", predictions))) return undefined;
+  // It may have been moved to a place that cannot be read.
+  const [elsewhere] = unreadable;
+  return elsewhere
+    ? { type: "unreadable", fault: elsewhere }
+    : { type: "lost_predictions", predictions };
+}

@@ -1,0 +1,45 @@
+/** Decides which of a study's unknown folders could change its tables (invariant 2). */
+
+import type { Unreadable } from "../../study/core/inventory.ts";
+import type { PathRules } from "../../study/core/path_rules.ts";
+import type { TablesRecord } from "../../study/core/study_records.ts";
+import type { Study } from "../../study/core/study_survey.ts";
+import type { SubmittedVideo } from "./untracked_videos.ts";
+
+/**
+ * Any folder may hold results, except those of models, and an archive of videos whose results are
+ * known to lie elsewhere.
+ */
+export function mayDecideTable(
+  paths: PathRules,
+  { path, kind }: Unreadable,
+  { study: { home, recordings }, record, submitted }: {
+    readonly study: Study;
+    readonly record: TablesRecord;
+    readonly submitted: readonly SubmittedVideo[];
+  },
+): boolean {
+  if (kind !== "listing") return true;
+  const isInside = (file: string | undefined) =>
+    file !== undefined && paths.isWithin(path, paths.resolve(home, file));
+  const known = Object.entries(record.recordings);
+  if (known.some(([, { predictions, source }]) => isInside(predictions) || isInside(source))) {
+    return true;
+  }
+  if (record.pose_folders?.some(isInside)) return true;
+  if (submitted.some(({ outputFolder }) => isInside(outputFolder))) return true;
+  if (paths.isWithin(paths.join(home, "models"), path)) return false;
+  const hasVideos = known.some(([name]) => isInside(name)) ||
+    recordings.some(({ video }) => isInside(video.unreadAt));
+  return !hasVideos;
+}
+
+/** Returns the folders that have files of a recording, or had some before they became unknown. */
+export function poseFolders(paths: PathRules, study: Study, record: TablesRecord): string[] {
+  const { home, recordings, unreadable } = study;
+  const seen = recordings.flatMap(({ state }) => state.judge.members.map(paths.dirname));
+  const hidden = (record.pose_folders ?? []).map((folder) => paths.resolve(home, folder))
+    .filter((folder) => unreadable.some(({ path }) => paths.isWithin(path, folder)));
+  return [...new Set([...seen, ...hidden])].map((folder) => paths.recordedPath(home, folder))
+    .sort();
+}

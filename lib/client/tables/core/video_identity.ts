@@ -1,0 +1,147 @@
+/** Checks that a recording's name, its video and its poses still belong together (invariant 4). */
+
+import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
+import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
+import { type Decision, type Inventory, remembered } from "../../study/core/inventory.ts";
+import type { TrackedVideo } from "../../study/core/recording_groups.ts";
+import type { PoseFile } from "../../study/core/recording_state.ts";
+import { visibleIn } from "../../study/core/study_folders.ts";
+import type { Study } from "../../study/core/study_survey.ts";
+import { isVideoName } from "../../study/core/video_search.ts";
+import { type EarlierRecording, isOtherContent } from "./known_recordings.ts";
+import { fitsFileName, fitsPath, type NamedVideo, namesFor } from "./recording_names.ts";
+
+/** Follows the name of a recording whose video has made way for another one that was tracked. */
+const REPLACED_ENDING = " (replaced)";
+
+/** A recording that is to be named. */
+interface Unnamed {
+  readonly video: TrackedVideo;
+  readonly earlier: EarlierRecording | undefined;
+  readonly label: string | undefined;
+}
+
+/** A video that has a recording's name, but not its content. */
+export interface Namesake {
+  readonly path: string;
+  readonly fingerprint: string;
+}
+
+/**
+ * Returns what a recording is named after. It keeps its name while its video is away or archived, and
+ * follows a video that was renamed, or whose name now belongs to another.
+ */
+export function* namingOf(
+  inventory: Inventory,
+  study: Study,
+  recording: Unnamed,
+): Decision<{ naming: NamedVideo; namesake?: Namesake }> {
+  const { video, earlier, label } = recording;
+  const at = (path: string) => namedAt(inventory, study, { path, label });
+  if (video.place === undefined) {
+    const last = video.unreadAt
+      ? at(video.unreadAt)
+      : { path: video.recorded, isInStudy: false, label };
+    const naming = { ...last, earlier: earlier?.name };
+    const namesake = yield* namesakeOf(inventory, study, recording);
+    if (namesake === undefined) return { naming };
+    if (!study.videos.has(namesake.path)) return { naming, namesake };
+    return { naming: { ...naming, earlier: naming.earlier + REPLACED_ENDING } };
+  }
+  const naming = at(video.place);
+  if (earlier && video.fingerprint && isOtherContent(video, earlier.known)) {
+    const namesake = { path: video.place, fingerprint: video.fingerprint };
+    return { naming: { ...naming, earlier: earlier.name }, namesake };
+  }
+  const wasArchived = video.isMoved && earlier === undefined;
+  const old = wasArchived
+    ? namesFor({ path: video.recorded, isInStudy: false, label })[0]
+    : earlier?.name;
+  if (old === undefined || fitsPath(old, naming)) return { naming: { ...naming, earlier: old } };
+  const isArchived = (video.isMoved || !naming.isInStudy) && fitsFileName(old, naming) &&
+    (yield* videosNamed(inventory, study, { name: old, label })).length === 0;
+  return { naming: isArchived ? { ...naming, earlier: old } : naming };
+}
+
+function namedAt(
+  { paths }: Inventory,
+  { home }: Study,
+  { path, label }: Pick<NamedVideo, "path" | "label">,
+): NamedVideo {
+  const isInStudy = paths.isWithin(home, path);
+  return { path: isInStudy ? paths.recordedPath(home, path) : path, isInStudy, label };
+}
+
+/** A camera's card reuses its names, so only a video within the study counts. */
+function* namesakeOf(
+  inventory: Inventory,
+  study: Study,
+  { video, earlier, label }: Unnamed,
+): Decision<Namesake | undefined> {
+  const own = video.fingerprint ?? earlier?.known.fingerprint;
+  if (earlier === undefined || own === undefined) return undefined;
+  const extensionOf = (path: string) => path.slice(path.lastIndexOf("."));
+  for (const path of yield* videosNamed(inventory, study, { name: earlier.name, label })) {
+    if (!inventory.paths.isWithin(study.home, path)) continue;
+    if (extensionOf(path) !== extensionOf(video.recorded)) continue;
+    const fingerprint = yield* inventory.ifPresent("fingerprint", path);
+    if (fingerprint !== undefined && fingerprint !== own) return { path, fingerprint };
+  }
+  return undefined;
+}
+
+/** Returns the videos that a reader would take for those of a table with this name. */
+function* videosNamed(
+  inventory: Inventory,
+  study: Study,
+  { name, label }: { readonly name: string; readonly label: string | undefined },
+): Decision<readonly string[]> {
+  const plain = label === undefined ? name : name.replace(` (${label})`, "");
+  return (yield* videosByName(inventory, study)).get(plain) ?? [];
+}
+
+const videosByName = remembered(
+  function* (inventory, study: Study): Decision<Map<string, string[]>> {
+    const videos = new Set(study.videos);
+    for (const folder of study.folders) {
+      for (const name of (yield* visibleIn(inventory, folder)).files) {
+        if (isVideoName(name)) videos.add(inventory.paths.join(folder, name));
+      }
+    }
+    const byName = new Map<string, string[]>();
+    for (const path of videos) {
+      for (const name of namesFor(namedAt(inventory, study, { path }))) {
+        byName.set(name, [...byName.get(name) ?? [], path]);
+      }
+    }
+    return byName;
+  },
+);
+
+/**
+ * Returns the video that an edited file refers to, if that is another recording's. Two pose files that
+ * have exchanged their names would otherwise pass for each other's corrections.
+ */
+export function* foreignVideoOf(
+  inventory: Inventory,
+  study: Study,
+  { video, file }: { readonly video: TrackedVideo; readonly file: PoseFile },
+): Decision<string | undefined> {
+  if (!file.isCorrected) return undefined;
+  for (const { record: { base } } of file.tracking.copies) {
+    const signature = yield* inventory.ifPresent("signature", file.path);
+    if (base && signature && sharePoses(signature.sample, base.sample)) return undefined;
+  }
+  const [stored, ...others] = (yield* inventory.ifPresent("videoFiles", file.path)) ?? [];
+  if (stored === undefined || others.length > 0) return undefined;
+  const { parts } = foreignPathOf(stored);
+  const likeness = ({ recorded, place = recorded }: TrackedVideo) =>
+    Math.max(...[recorded, place].map((path) => sharedTail(parts, foreignPathOf(path).parts)));
+  const own = likeness(video);
+  if (own === parts.length) return undefined;
+  const name = nameOf(stored);
+  const isForeign = study.recordings.some(({ video: other }) =>
+    (other.recorded.endsWith(name) || other.place?.endsWith(name)) && likeness(other) > own
+  );
+  return isForeign ? stored : undefined;
+}

@@ -1,0 +1,136 @@
+/** Says what the user may not expect of a study's tables, in one line for each kind of surprise. */
+
+import { shownPath } from "../../os/shown_path.ts";
+import { count } from "../../text/amount.ts";
+import { someNames } from "../../text/name_list.ts";
+import { mixedModelWarning } from "../study/study_warnings.ts";
+import { asksForPart } from "./core/fact_plan.ts";
+import type { ExportPlan } from "./core/export_plan.ts";
+import type { StudyFile } from "./core/file_accounts.ts";
+import { predictionOf, type RecordingModel } from "./core/recording_model.ts";
+import type { ListedRecording } from "./core/study_listing.ts";
+import { recordingNames } from "./problem_text.ts";
+import type { IndexRow } from "./table_index.ts";
+
+const EXPORT_SINGLY = "Export those with `sleap-rtc track FILES --export csv`.";
+
+/** Returns a line about `items`, unless there is none. */
+function lineAbout<Item>(
+  items: readonly Item[],
+  text: (items: readonly Item[]) => string,
+): string[] {
+  return items.length === 0 ? [] : [text(items)];
+}
+
+function pathsWith(files: readonly StudyFile[], wanted: StudyFile["reason"]): string[] {
+  return files.flatMap(({ file, reason }) => reason === wanted ? shownPath(file) : []);
+}
+
+/** Returns what the tables do not cover. Every export repeats these lines. */
+export function coverageWarnings(
+  { recordings, record, study }: ExportPlan,
+  rows: readonly IndexRow[],
+  files: readonly StudyFile[],
+): string[] {
+  const partial = recordings.flatMap((recording) => {
+    const { name, problem } = recording;
+    const { tracked = null, total = null } = record.recordings[name]?.facts?.frames ?? {};
+    if (problem !== undefined) return [];
+    if (tracked === null || total === null) {
+      return asksForPart(predictionOf(recording)?.provenance) ? name : [];
+    }
+    return tracked < total ? `${name} (${tracked} of ${total})` : [];
+  });
+  const replaced = recordings.filter(({ video, namesake, problem }) =>
+    video.isReplaced && !video.place && !namesake && !problem && !study.videos.has(video.recorded)
+  );
+  const timed = record.combined ? rows.filter(({ tables }) => tables.csv) : [];
+  return [
+    ...lineAbout(
+      pathsWith(files, "untracked"),
+      (paths) =>
+        `${count(paths.length, "video")} in the study ${paths.length === 1 ? "has" : "have"} no ` +
+        `predictions, and therefore no table: ${someNames(paths)}.`,
+    ),
+    ...lineAbout(
+      pathsWith(files, "several_videos"),
+      (paths) =>
+        `Left out ${count(paths.length, "file")} with several videos, such as ${
+          paths[0]
+        }. ${EXPORT_SINGLY}`,
+    ),
+    ...lineAbout(
+      pathsWith(files, "unlinked"),
+      (paths) =>
+        `Left out ${
+          count(paths.length, "pose file")
+        } that no record links to a recording, such as ` +
+        `${paths[0]}. Save corrections beside the file that you have opened.`,
+    ),
+    ...lineAbout(
+      partial,
+      (names) => `Only a part of the frames was tracked in ${someNames(names)}.`,
+    ),
+    ...lineAbout(
+      replaced,
+      (some) =>
+        `Another video now has the path of ${
+          recordingNames(some)
+        }. The tables show the one that was tracked.`,
+    ),
+    ...lineAbout(
+      timed.filter(({ times }) => times === "assumed"),
+      (some) =>
+        `time_s assumes an even frame rate for ${
+          recordingNames(some)
+        }, because the video is not here ` +
+        "or has no readable timestamps.",
+    ),
+    ...lineAbout(
+      timed.filter(({ times }) => times === null),
+      (some) => `time_s is empty for ${recordingNames(some)}, because the frame rate is not known.`,
+    ),
+  ];
+}
+
+/**
+ * Returns the lines that are said only if a table has changed.
+ *
+ * @param renewed The recordings that have new tables.
+ */
+export function changeWarnings(
+  models: ReadonlyMap<ListedRecording, RecordingModel>,
+  renewed: readonly IndexRow[],
+  files: readonly StudyFile[],
+): string[] {
+  const warnings: string[] = [];
+  // An animal and its arena have different models, and the same video.
+  for (const alike of Map.groupBy(models, ([{ label }]) => label).values()) {
+    const mixed = mixedModelWarning(alike.map(([{ name }, { files }]) => ({ name, model: files })));
+    if (mixed !== undefined) warnings.push(mixed);
+    const byPath = Map.groupBy(
+      alike.map(([recording]) => recording),
+      ({ video }) => video.recorded,
+    );
+    const namesakes = byPath.values().find(({ length }) => length > 1);
+    if (namesakes === undefined) continue;
+    warnings.push(
+      `${recordingNames(namesakes)} were tracked from different videos at the same path.`,
+    );
+  }
+  return [
+    ...warnings,
+    ...lineAbout(
+      pathsWith(files, "other_study"),
+      (paths) =>
+        `Left out ${
+          someNames(paths)
+        }, because a folder that has been exported is a study of its own.`,
+    ),
+    ...lineAbout(renewed.filter((row) => row.warnings.length > 0), ([first, ...others]) => {
+      const line = `${first?.name}: ${first?.warnings[0]}`;
+      if (others.length === 0) return line;
+      return `${line} The index has the warnings of ${count(others.length, "more recording")}.`;
+    }),
+  ];
+}

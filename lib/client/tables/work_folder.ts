@@ -1,0 +1,67 @@
+/** Manages a study's hidden folder, which has unfinished tables, measurements and videos' timestamps. */
+
+import { randomUUID } from "node:crypto";
+import { join, resolve } from "node:path";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { removeIfEmpty, removeIfPresent } from "../../os/file_removal.ts";
+import { namesInSync, removeTree } from "../../os/folder_content.ts";
+import { exportStems } from "../../planning/result_stems.ts";
+import { isExportedFile } from "../../sleap/runner/result_files.ts";
+import { ExportPlace } from "../local/export_place.ts";
+import { TABLES_WORK, type TablesRecord } from "../study/core/study_records.ts";
+import { isReady, type ListedRecording, type ReadyRecording } from "./core/study_listing.ts";
+
+const DRAFT_ENDING = ".draft";
+
+export function digestOf(text: string): string {
+  return sha256OfBytes(new TextEncoder().encode(text));
+}
+
+/** Returns the subfolder for one version of a recording. */
+export function workFolderOf({ name, file }: ReadyRecording): string {
+  return digestOf(`${name} ${file.sha256}`).slice(0, 16);
+}
+
+/** Returns the place to which a job downloads a recording's exports. */
+export function workPlaceOf(recording: ReadyRecording, home: string): ExportPlace {
+  const { path } = recording.file;
+  const [stem] = exportStems([path], join(home, TABLES_WORK), [workFolderOf(recording)]);
+  return new ExportPlace(path, stem);
+}
+
+/** Returns a free path for a file that is to become a table. */
+export async function newDraftPath(home: string): Promise<string> {
+  await Deno.mkdir(join(home, TABLES_WORK), { recursive: true });
+  return join(home, TABLES_WORK, `${randomUUID()}${DRAFT_ENDING}`);
+}
+
+/**
+ * Removes what the study no longer needs. While a recording has a problem, any download may still
+ * become its table, so only drafts are removed.
+ */
+export async function removeOldWork(
+  home: string,
+  recordings: readonly ListedRecording[],
+  record: TablesRecord,
+): Promise<void> {
+  const work = join(home, TABLES_WORK);
+  const names = namesInSync(work);
+  const isComplete = recordings.every(({ problem }) => problem === undefined);
+  const downloads = new Set(names.length > 0 ? recordings.filter(isReady).map(workFolderOf) : []);
+  const recorded = new Set(
+    Object.values(record.recordings).flatMap(({ facts, clock }) => [
+      facts?.measured && resolve(home, facts.measured, ".."),
+      clock?.times && join(work, clock.times),
+    ]),
+  );
+  for (const name of names.filter((one) => isComplete || one.endsWith(DRAFT_ENDING))) {
+    const path = join(work, name);
+    if (downloads.has(name)) {
+      // A job that only had to measure a file has exported it too.
+      for (const one of namesInSync(path).filter(isExportedFile)) {
+        await removeIfPresent(join(path, one));
+      }
+    } else if (!recorded.has(path)) await removeTree(path);
+  }
+  await removeIfEmpty(work);
+}
