@@ -68,6 +68,10 @@ export function coverageWarnings(
         `${paths[0]}. Save corrections beside the file that you have opened.`,
     ),
     ...lineAbout(
+      pathsWith(files, "archive"),
+      (paths) => `Cannot read ${someNames(paths)}, which is only known to hold videos or models.`,
+    ),
+    ...lineAbout(
       partial,
       (names) => `Only a part of the frames was tracked in ${someNames(names)}.`,
     ),

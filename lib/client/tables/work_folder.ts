@@ -12,6 +12,8 @@ import { TABLES_WORK, type TablesRecord } from "../study/core/study_records.ts";
 import { isReady, type ListedRecording, type ReadyRecording } from "./core/study_listing.ts";
 
 const DRAFT_ENDING = ".draft";
+/** Every release names what it puts there by a digest or a UUID. */
+const OWN_NAME = /^[\da-f-]{16,}(\.draft|\.times)?$/;
 
 export function digestOf(text: string): string {
   return sha256OfBytes(new TextEncoder().encode(text));
@@ -45,7 +47,7 @@ export async function removeOldWork(
   record: TablesRecord,
 ): Promise<void> {
   const work = join(home, TABLES_WORK);
-  const names = namesInSync(work);
+  const names = namesInSync(work).filter((name) => OWN_NAME.test(name));
   const isComplete = recordings.every(({ problem }) => problem === undefined);
   const downloads = new Set(names.length > 0 ? recordings.filter(isReady).map(workFolderOf) : []);
   const recorded = new Set(

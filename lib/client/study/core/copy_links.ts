@@ -8,7 +8,7 @@
 import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { videoFingerprint } from "./job_record.ts";
-import { areRelated } from "./pose_files.ts";
+import { areRelated, haveOtherParts } from "./pose_files.ts";
 import { copyRecordsIn, linkedFolders, provenanceOf } from "./record_lookup.ts";
 import {
   foldersAround,
@@ -96,6 +96,7 @@ export function* firstSourceIn(inventory: Inventory, folder: string): Decision<s
 
 function* isSource(inventory: Inventory, file: string, copy: RecordedCopy): Decision<boolean> {
   const { run } = copy.record;
+  if (file === copy.path) return false;
   if (run !== undefined) return (yield* provenanceOf(inventory, file))?.job_id === run;
   if ((yield* copiesLyingIn(inventory, inventory.paths.dirname(file))).has(file)) return false;
   return (yield* areRelated(inventory, file, copy.path)) === true;
@@ -116,7 +117,9 @@ export function* copiesOf(inventory: Inventory, file: string): Decision<Recorded
     }
     // The recording may have been tracked again after the first predictions were removed.
     const video = videoFingerprint(provenance);
-    for (const copy of video ? orphansByVideo.get(video) ?? [] : []) copies.add(copy);
+    for (const copy of video ? orphansByVideo.get(video) ?? [] : []) {
+      if (!(yield* haveOtherParts(inventory, copy.path, file))) copies.add(copy);
+    }
     for (const copy of isLinked ? orphansByVideo.get(undefined) ?? [] : []) {
       if (copy.record.run !== undefined) continue;
       if (yield* areRelated(inventory, file, copy.path)) copies.add(copy);

@@ -1,7 +1,7 @@
 /** Lists the files of one recording with their poses, and everything about them that is unknown. */
 
 import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
-import type { RecordedCopy } from "./copy_links.ts";
+import { type RecordedCopy, sourceOf } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
@@ -157,13 +157,14 @@ function* trackingFault(
   { predictions, provenance, copies }: Tracking,
 ): Decision<Unreadable | undefined> {
   const { paths } = inventory;
-  if (predictions === undefined) {
-    const [copy] = copies;
-    if (copy === undefined) return undefined;
+  for (const copy of copies) {
+    if ((yield* sourceOf(inventory, copy)) !== undefined) continue;
     const source = paths.resolve(copy.folder, copy.record.source);
-    return (yield* inventory.ifUnknown("listing", paths.dirname(source))) ??
+    const fault = (yield* inventory.ifUnknown("listing", paths.dirname(source))) ??
       (yield* provenanceFault(inventory, source));
+    if (fault !== undefined) return fault;
   }
+  if (predictions === undefined) return undefined;
   const fault = yield* copyFolderFault(inventory, paths.dirname(predictions));
   if (fault || provenance || !isPredictionsFile(paths.basename(predictions))) return fault;
   return yield* provenanceFault(inventory, predictions);

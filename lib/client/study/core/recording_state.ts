@@ -19,6 +19,7 @@ import { judgeTables } from "./study_tables.ts";
 import { recordedFilesOf, type Tracking, trackingsOf } from "./trackings.ts";
 import { chooseVersion, type Version } from "./version_choice.ts";
 import { type InputJudge, judgeExports, type PlacedExport } from "./video_exports.ts";
+import { provenanceOf } from "./record_lookup.ts";
 
 /** An `.slp` file of a recording that can be read. */
 export interface PoseFile extends ReadVersion {
@@ -213,7 +214,9 @@ function* correctionSeen(
   if (task === undefined || only.sha256 !== only.tracking.downloaded) return undefined;
   const seen = (yield* inventory.ifPresent("seenResults", parentJobId(task)))?.[task];
   if (!seen?.corrected || seen.predictions === only.path) return undefined;
-  return seen.corrected;
+  // A file that is now the result of another task was not a correction of this one.
+  const maker = taskOf(yield* provenanceOf(inventory, seen.corrected.file));
+  return maker === undefined || maker === task ? seen.corrected : undefined;
 }
 
 /** Returns the digests of a tracking's files that are known to have had no corrections. */

@@ -185,11 +185,7 @@ function* withMovedVideos(
 ): Decision<StudyRecording[]> {
   const videos = new Set(recordings.map(({ video }) => video));
   const moved = yield* findMovedVideos(inventory, [...videos], folders);
-  return recordings.map((recording) => {
-    const place = moved.get(recording.video);
-    if (place === undefined) return recording;
-    return { ...recording, video: { ...recording.video, place, isMoved: true } };
-  });
+  return recordings.map((one) => ({ ...one, video: moved.get(one.video) ?? one.video }));
 }
 
 function* unreadableIn(inventory: Inventory, { folders }: FolderTree): Decision<Unreadable[]> {

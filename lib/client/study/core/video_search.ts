@@ -80,15 +80,15 @@ function* compareContent(
 
 /**
  * Finds videos that are no longer under their names, in `folders` and where any of them was tracked.
- * Returns the new place of each that has exactly one.
+ * Maps each that has exactly one new place to its new description.
  */
 export function* findMovedVideos(
   inventory: Inventory,
   videos: readonly TrackedVideo[],
   folders: readonly string[],
-): Decision<Map<TrackedVideo, string>> {
+): Decision<Map<TrackedVideo, TrackedVideo>> {
   const { paths } = inventory;
-  const moved = new Map<TrackedVideo, string>();
+  const moved = new Map<TrackedVideo, TrackedVideo>();
   // While a video's own place cannot be read, a file with its content may be a mere backup.
   const sought = videos.filter((video) => video.fingerprint && !video.place && !video.unreadAt);
   if (sought.length === 0) return moved;
@@ -110,7 +110,9 @@ export function* findMovedVideos(
   const places = Map.groupBy(fingerprints.keys(), (path) => fingerprints.get(path));
   for (const [content, [video, twin]] of Map.groupBy(sought, ({ fingerprint }) => fingerprint)) {
     const [place, secondPlace] = places.get(content) ?? [];
-    if (video && place && !twin && !secondPlace) moved.set(video, place);
+    if (video && place && !twin && !secondPlace) {
+      moved.set(video, { ...video, place, isMoved: true });
+    }
   }
   return moved;
 }

@@ -66,6 +66,8 @@ export interface ExportRequest extends Pick<TableContext, "drafts" | "workPlaceO
 export interface PlannedRecording extends ListedRecording {
   /** Its tables after the plan, by their paths in their folder. Absent if it is held. */
   readonly tables?: ReadonlyMap<string, TableSource> | undefined;
+  /** Set if it is held because another recording has to keep its name. */
+  readonly isDisplaced?: boolean;
   /** The exports that jobs have saved of it. */
   readonly exports?: readonly PlacedExport[];
 }
@@ -109,8 +111,10 @@ export function* planExport(
   const record = yield* recordWithOptions(inventory, home, request);
   const untracked = yield* findUntrackedVideos(inventory, study, submitted);
   const nameOf = ({ path }: Unreadable) => inventory.paths.recordedPath(home, path);
-  const unknown = [...study.unreadable, ...untracked.unreadable]
-    .filter((fault) => mayDecideTable(inventory.paths, fault, { study, record, submitted }));
+  const unknown: Unreadable[] = [];
+  for (const fault of [...study.unreadable, ...untracked.unreadable]) {
+    if (yield* mayDecideTable(inventory, fault, { study, record, submitted })) unknown.push(fault);
+  }
   record.dropped_paths = dropPaths(unknown.map(nameOf), record, drop);
   const unreadable = unknown.filter((fault) => !record.dropped_paths?.includes(nameOf(fault)));
 
@@ -237,6 +241,7 @@ function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecordin
       ...recording,
       name: earlier?.name ?? `${name} (new)`,
       tables: undefined,
+      isDisplaced: true,
       problem: problem ?? { type: "name_taken", name },
     };
   });
@@ -264,6 +269,12 @@ function* planChanges(
     for (const [table, { record, from }] of own ?? []) {
       tables.set(table, record);
       if (from !== undefined && from !== pathOf(table)) placements.push({ from, table, record });
+    }
+  }
+  // An interrupted export has not recorded whose its new tables are. They may be a held recording's.
+  if (recordings.some((one) => one.tables === undefined)) {
+    for (const table of Object.keys(old.arriving ?? {})) {
+      if (!tables.has(table)) untouched.add(table);
     }
   }
   const replaced: TablesRecord["tables"] = {};
@@ -301,13 +312,15 @@ function knownRecordings(
   recordings: readonly PlannedRecording[],
 ): TablesRecord["recordings"] {
   const all = new Map<string, KnownRecording>();
-  for (const { name, video, state, file, earlier, tables, parts, label, accepted } of recordings) {
+  for (const recording of recordings) {
+    const { name, video, state, file, earlier, tables, parts, label, accepted } = recording;
     if (tables === undefined && earlier !== undefined) {
       all.set(name, earlier.known);
       continue;
     }
-    // What a recording is cannot be said while one of its files is unknown.
-    if (state === undefined || state.unreadable.length > 0) continue;
+    // A name is recorded for good, so it must not depend on something unknown or doubtful.
+    if (state === undefined || state.unreadable.length > 0 || recording.isDisplaced) continue;
+    if (recording.problem?.type === "other_video") continue;
     const [predictions = ""] = recordedFilesOf(file?.tracking ?? state);
     const old = earlier && !isOtherContent(video, earlier.known) ? earlier.known : undefined;
     all.set(name, {

@@ -49,6 +49,7 @@ const REPORTED: readonly Reason[] = [
   "untracked",
   "unlinked",
   "several_videos",
+  "archive",
   "unreadable",
 ];
 const READABLE_VIDEO = videoPattern("readable");

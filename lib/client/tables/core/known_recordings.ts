@@ -54,8 +54,9 @@ function* mayBe(
   known: KnownRecording,
 ): Decision<boolean> {
   // If no job has recorded the video's content, only the poses show that it is the same recording.
-  const hasSamePoses = video.isUnverified && known.facts && isMadeFrom(state.judge, known.facts);
-  if (isOtherContent(video, known) && !hasSamePoses) return false;
+  const mayHavePoses = state.unreadable.length > 0 ||
+    known.facts && isMadeFrom(state.judge, known.facts);
+  if (isOtherContent(video, known) && !(video.isUnverified && mayHavePoses)) return false;
   if (known.parts === undefined || state.unreadable.length > 0) return true;
   const parts = yield* bodyPartsIn(inventory, state.files.map(({ path }) => path));
   return parts.length === 0 || known.parts.some((part) => parts.includes(part));

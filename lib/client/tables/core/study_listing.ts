@@ -10,7 +10,7 @@ import { type EarlierRecording, matchEarlier } from "./known_recordings.ts";
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
-import { foreignVideoOf, type Namesake, namingOf } from "./video_identity.ts";
+import { foreignVideoOf, namingOf } from "./video_identity.ts";
 
 /** One recording of a study. */
 export interface ListedRecording extends Pick<KnownRecording, "parts" | "label" | "accepted"> {
@@ -72,7 +72,7 @@ export function* listRecordings(
     if (problem !== undefined) gone.set(name, { name, video, problem, earlier });
   }
   const names = nameRecordings(found.map(({ naming }) => naming));
-  const listed = found.map((recording, at): ListedRecording => {
+  const listed = withSharedDoubts(found).map((recording, at): ListedRecording => {
     const name = names[at] ?? "";
     const old = recording.earlier ? undefined : gone.get(name);
     if (old === undefined) return { ...recording, name };
@@ -107,30 +107,34 @@ function* examine(
   const fault = state.unreadable[0] ?? (source && (yield* inventory.ifUnknown("sha256", source)));
   if (fault) return { ...listed, problem: { type: "unreadable", fault } };
   const file = state.files.find(({ path }) => path === state.file);
-  if (file === undefined) return { ...listed, problem: whyNoneCounts(state) };
-  const doubts = doubtsAbout(
-    file,
-    namesake,
-    yield* foreignVideoOf(inventory, study, { video, file }),
-  );
-  const isChosen = state.files.some(({ path }) => chosen.some((one) => paths.isWithin(one, path)));
+  // The signs that a file and a video do not belong together, by what the user would have to accept.
+  const doubts = new Map<string, TableProblem>();
+  if (file && namesake) {
+    doubts.set(namesake.fingerprint, {
+      type: "video_replaced",
+      video: namesake.path,
+      file: file.path,
+    });
+  }
+  for (const one of state.files.filter(({ isRejected }) => !isRejected)) {
+    const foreign = yield* foreignVideoOf(inventory, study, { video, file: one });
+    if (foreign) doubts.set(foreign, { type: "other_video", video: foreign, file: one.path });
+  }
+  const isChosen = file &&
+    state.files.some(({ path }) => chosen.some((one) => paths.isWithin(one, path)));
   const accepted = isChosen && doubts.size > 0 ? [...doubts.keys()] : known?.accepted;
   const [problem] = [...doubts].flatMap(([key, doubt]) => accepted?.includes(key) ? [] : doubt);
+  if (file === undefined) return { ...listed, accepted, problem: problem ?? whyNoneCounts(state) };
   return { ...listed, file, accepted, problem };
 }
 
-/** Returns the signs that a file and a video do not belong together, by what the user has to accept. */
-function doubtsAbout(
-  { path: file }: PoseFile,
-  namesake: Namesake | undefined,
-  foreignVideo: string | undefined,
-): Map<string, TableProblem> {
-  const doubts = new Map<string, TableProblem>();
-  if (namesake) {
-    doubts.set(namesake.fingerprint, { type: "video_replaced", video: namesake.path, file });
-  }
-  if (foreignVideo) doubts.set(foreignVideo, { type: "other_video", video: foreignVideo, file });
-  return doubts;
+/** Another video's file can make two trackings look as if they had different body parts. */
+function withSharedDoubts(recordings: readonly UnnamedRecording[]): UnnamedRecording[] {
+  const doubted = recordings.filter(({ problem }) => problem?.type === "other_video");
+  const doubts = new Map(doubted.map(({ video, problem }) => [video, problem]));
+  return recordings.map((one) =>
+    doubts.has(one.video) ? { ...one, problem: doubts.get(one.video) } : one
+  );
 }
 
 function whyNoneCounts(

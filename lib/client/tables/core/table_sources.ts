@@ -139,18 +139,25 @@ export function* chooseTables(
   return { type: "tables", tables, forWorker, exports };
 }
 
-/** Returns a table that is still current (invariant 4), under the recording's earlier name or its new one. */
+/** Returns a table that is still current (invariant 4), under whichever name an earlier export has left it. */
 function* existingTable(
   inventory: Inventory,
-  { name, video, earlier, state: { judge } }: ReadyRecording,
+  { name, video, file, earlier, state: { judge } }: ReadyRecording,
   context: TableContext & { readonly format: ExportFormat },
 ): Decision<TableSource | undefined> {
-  for (const owner of new Set([earlier?.name ?? name, name])) {
-    const table = tableName(owner, context.format);
+  const { format, record: { arriving = {} } } = context;
+  const usual = tableName(earlier?.name ?? name, format);
+  const candidates = new Set([usual, tableName(name, format)]);
+  for (const table in arriving) {
+    if (arriving[table]?.input === file.sha256 && exportFormatOf(table) === format) {
+      candidates.add(table);
+    }
+  }
+  for (const table of candidates) {
     const found = yield* occupantOf(inventory, context, table);
     if (found.type !== "ours" || tableState(found.record, judge) !== "current") continue;
     // Equal poses may be those of another video, such as another empty arena.
-    const isOwn = owner === earlier?.name && !isOtherContent(video, earlier.known);
+    const isOwn = earlier && table === usual && !isOtherContent(video, earlier.known);
     if (!isOwn && !judge.counts(found.record.input)) continue;
     const path = inventory.paths.join(context.home, TABLES_FOLDER, table);
     return { record: found.record, from: found.record.sha256 === null ? undefined : path };
@@ -216,6 +223,12 @@ function* obstacleTo(
   const { paths } = inventory;
   const { tables } = context.record;
   const folder = paths.join(context.home, TABLES_FOLDER);
+  // All its tables change their name together.
+  for (const format of EXPORT_FORMATS) {
+    if (earlier === undefined || earlier.name === name) break;
+    const old = yield* occupantOf(inventory, context, tableName(earlier.name, format));
+    if (old.type === "unknown") return { type: "unreadable", fault: old.fault };
+  }
   for (const [format, source] of context.sources) {
     const table = tableName(name, format);
     const found = yield* occupantOf(inventory, context, table);

@@ -1,24 +1,26 @@
 /** Decides which of a study's unknown folders could change its tables (invariant 2). */
 
-import type { Unreadable } from "../../study/core/inventory.ts";
+import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
 import type { Study } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
+import { isListed } from "../../study/core/study_folders.ts";
 
 /**
- * Any folder may hold results, except those of models, and an archive of videos whose results are
- * known to lie elsewhere.
+ * Any folder may hold results, except those of models, and a link to an archive of videos whose
+ * results are known to lie elsewhere.
  */
-export function mayDecideTable(
-  paths: PathRules,
+export function* mayDecideTable(
+  inventory: Inventory,
   { path, kind }: Unreadable,
   { study: { home, recordings }, record, submitted }: {
     readonly study: Study;
     readonly record: TablesRecord;
     readonly submitted: readonly SubmittedVideo[];
   },
-): boolean {
+): Decision<boolean> {
+  const { paths } = inventory;
   if (kind !== "listing") return true;
   const isInside = (file: string | undefined) =>
     file !== undefined && paths.isWithin(path, paths.resolve(home, file));
@@ -31,7 +33,8 @@ export function mayDecideTable(
   if (paths.isWithin(paths.join(home, "models"), path)) return false;
   const hasVideos = known.some(([name]) => isInside(name)) ||
     recordings.some(({ video }) => isInside(video.unreadAt));
-  return !hasVideos;
+  const isLink = yield* isListed(inventory, path);
+  return !(hasVideos && isLink);
 }
 
 /** Returns the folders that have files of a recording, or had some before they became unknown. */

@@ -10,9 +10,10 @@ import type { Study } from "../../study/core/study_survey.ts";
 import { isVideoName } from "../../study/core/video_search.ts";
 import { type EarlierRecording, isOtherContent } from "./known_recordings.ts";
 import { fitsFileName, fitsPath, type NamedVideo, namesFor } from "./recording_names.ts";
+import { inputOf } from "../../study/core/job_record.ts";
 
-/** Follows the name of a recording whose video has made way for another one that was tracked. */
-const REPLACED_ENDING = " (replaced)";
+/** The label of a recording whose video has made way for another one that was tracked. */
+const REPLACED = "replaced";
 
 /** A recording that is to be named. */
 interface Unnamed {
@@ -43,10 +44,11 @@ export function* namingOf(
       ? at(video.unreadAt)
       : { path: video.recorded, isInStudy: false, label };
     const naming = { ...last, earlier: earlier?.name };
-    const namesake = yield* namesakeOf(inventory, study, recording);
+    const name = earlier?.name ?? namesFor(last)[0] ?? "";
+    const namesake = yield* namesakeOf(inventory, study, { ...recording, name });
     if (namesake === undefined) return { naming };
     if (!study.videos.has(namesake.path)) return { naming, namesake };
-    return { naming: { ...naming, earlier: naming.earlier + REPLACED_ENDING } };
+    return { naming: { ...at(namesake.path), label: label ? `${label}, ${REPLACED}` : REPLACED } };
   }
   const naming = at(video.place);
   if (earlier && video.fingerprint && isOtherContent(video, earlier.known)) {
@@ -76,12 +78,12 @@ function namedAt(
 function* namesakeOf(
   inventory: Inventory,
   study: Study,
-  { video, earlier, label }: Unnamed,
+  { video, earlier, label, name }: Unnamed & { readonly name: string },
 ): Decision<Namesake | undefined> {
   const own = video.fingerprint ?? earlier?.known.fingerprint;
-  if (earlier === undefined || own === undefined) return undefined;
+  if (own === undefined) return undefined;
   const extensionOf = (path: string) => path.slice(path.lastIndexOf("."));
-  for (const path of yield* videosNamed(inventory, study, { name: earlier.name, label })) {
+  for (const path of yield* videosNamed(inventory, study, { name, label })) {
     if (!inventory.paths.isWithin(study.home, path)) continue;
     if (extensionOf(path) !== extensionOf(video.recorded)) continue;
     const fingerprint = yield* inventory.ifPresent("fingerprint", path);
@@ -137,7 +139,8 @@ export function* foreignVideoOf(
   const { parts } = foreignPathOf(stored);
   const likeness = ({ recorded, place = recorded }: TrackedVideo) =>
     Math.max(...[recorded, place].map((path) => sharedTail(parts, foreignPathOf(path).parts)));
-  const own = likeness(video);
+  const recorded = inputOf(file.tracking.provenance)?.path ?? video.recorded;
+  const own = Math.max(likeness(video), likeness({ ...video, recorded }));
   if (own === parts.length) return undefined;
   const name = nameOf(stored);
   const isForeign = study.recordings.some(({ video: other }) =>
