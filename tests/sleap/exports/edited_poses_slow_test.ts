@@ -3,7 +3,6 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { loadSlp, saveSlpToBytes } from "@talmolab/sleap-io.js";
 import { z } from "zod";
 import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
@@ -14,6 +13,7 @@ import { sized } from "../../support/test_size.ts";
 import EDITED_POSES from "./edited_poses.py" with { type: "text" };
 import EXPORT_FOLDERS from "./export_folders.py" with { type: "text" };
 import { frameTimesOf } from "../../../lib/client/tables/video_clock.ts";
+import { saveAsSleapApp } from "./sleap_app.ts";
 
 const SEEDS = sized(30, 200);
 const FIRST_SEED = Number(Deno.env.get("TEST_SEED") ?? 1);
@@ -24,11 +24,6 @@ const seenSchema = z.object({
   fps: z.number(),
   poses: z.array(z.object({ frame: z.int(), track: z.string().nullable(), points: z.unknown() })),
 });
-
-async function saveAsSleapApp(path: string): Promise<void> {
-  const labels = await loadSlp(await Deno.readFile(path), { openVideos: false });
-  await Deno.writeFile(path, await saveSlpToBytes(labels));
-}
 
 async function readSeen(study: string): Promise<z.infer<typeof seenSchema>> {
   return seenSchema.parse(JSON.parse(await Deno.readTextFile(join(study, "seen.json"))));

@@ -1,7 +1,8 @@
 """Writes sleap-io's CSV and analysis files in blocks, so that memory does not grow with the video.
 
 sleap-io builds an object for every animal first. This reads the tables of the `.slp` file instead,
-and covers what sleap-nn writes for one video. `streamed_export_slow_test.ts` compares the two.
+and covers the poses of one video, also after proofreading. `table_writer.ts` does the same on the
+laptop, and `streamed_export_slow_test.ts` compares all three.
 """
 
 import csv
@@ -15,11 +16,14 @@ import h5py
 import numpy as np
 import sleap_io as sio
 
+from .flat_tables import read_rows
 from .shortcuts import COMPARED_IO_VERSIONS, is_turned_off
-from .shown_poses import PREDICTED
+from .shown_poses import LABELLED, shown_rows
 from .track_conflicts import TrackConflicts
 
 SURVEYED_FRAMES, BLOCK_POINTS = 20_000, 100_000
+# Unwanted rows that are read along with their neighbours. Higher: more memory; lower: more reads.
+GAP_ROWS_MAX = 1_000
 # sleap-io adds a frame for each of these that lies outside the table of frames.
 ANNOTATIONS = ("masks", "bboxes", "centroids", "rois", "label_images")
 
@@ -46,8 +50,14 @@ def require(holds: Any, reason: str) -> None:
         raise NotStreamable(reason)
 
 
-def is_consecutive(starts: Any, ends: Any, first: int) -> bool:
-    return bool(starts[0] == first and np.array_equal(starts[1:], ends[:-1]))
+def take_rows(table: Any, wanted: Any) -> Any:
+    """Returns the rows at some indexes, of which there is at least one. h5py is slow at that."""
+    if (np.diff(wanted) == 1).all():
+        return read_rows(table, wanted[0], wanted[-1] + 1)
+    order = np.argsort(wanted, kind="stable")
+    runs = np.split(wanted[order], np.flatnonzero(np.diff(wanted[order]) > GAP_ROWS_MAX) + 1)
+    rows = np.concatenate([read_rows(table, run[0], run[-1] + 1)[run - run[0]] for run in runs])
+    return rows[np.argsort(order, kind="stable")]
 
 
 def csv_line(cells: list[str]) -> str:
@@ -109,7 +119,7 @@ class StreamedPredictions:
 
         self._file = file = h5py.File(path, "r")
         is_current = 1.2 <= file["metadata"].attrs["format_id"] < slp.SLP_FORMAT_ID_LIMIT
-        has_tables = all(file[name].dtype.names for name in ("frames", "instances", "pred_points"))
+        has_tables = all(isinstance(file[name], h5py.Dataset) for name in ("frames", "instances", "pred_points"))
         require(is_current and has_tables, "the predictions have another layout")
         has_others = any(len(file.get(name, ())) for name in ANNOTATIONS)
         require(not has_others, "there are other annotations than poses")
@@ -122,61 +132,71 @@ class StreamedPredictions:
         )
         require(len(file["instances"]) > 0, "no animal was found")
         require(len(labels.videos) == 1, "there are several videos")
-        require(len(labels.skeletons) == 1, "there are several skeletons")
-        self._parts: list[str] = labels.skeleton.node_names
+        self._parts: list[str] = labels.skeletons[0].node_names
         require(len({"instance", *self._parts}) > len(self._parts), "two columns have one name")
         self._survey()
 
     def _survey(self) -> None:
-        """Checks that the tables are in order, and finds the size of the analysis file."""
-        self._last_frame, self._animals_max, animals = -1, 0, 0
+        """Orders the frames, since SLEAP appends a newly labelled one, and sizes the analysis file."""
+        table = self._file["frames"]
+        numbers = np.empty(len(table), np.int64)
+        for start in range(0, len(table), SURVEYED_FRAMES):
+            stop = start + SURVEYED_FRAMES
+            numbers[start:stop] = read_rows(table, start, stop)["frame_idx"]
+        self._frame_order = np.argsort(numbers, kind="stable")
+        numbers.sort()
+        require((numbers[1:] > numbers[:-1]).all(), "a frame is listed twice")
+        self._animals_max = 0
         is_used = np.zeros(len(self.labels.tracks) + 1, bool)
-        for frames in self._frame_blocks(SURVEYED_FRAMES):
-            starts, ends = frames["instance_id_start"], frames["instance_id_end"]
-            numbers = np.concatenate([[self._last_frame], frames["frame_idx"].astype(np.int64)])
-            is_ordered = (np.diff(numbers) > 0).all() and is_consecutive(starts, ends, animals)
-            require(is_ordered, "the frames are not in order")
-            rows = self._file["instances"][animals : int(ends[-1])]
-            require((rows["instance_type"] == PREDICTED).all(), "some poses are labels")
-            ids, size = np.arange(animals, int(ends[-1])), len(self._parts)
-            found = [rows["instance_id"], rows["point_id_start"], rows["point_id_end"]]
-            is_ordered = np.array_equal(found, [ids, ids * size, (ids + 1) * size])
-            require(is_ordered, "the poses are not in order")
+        for frame, rows in self._shown_poses(SURVEYED_FRAMES):
+            require((rows["skeleton"] == 0).all(), "there are several skeletons")
+            sizes = rows["point_id_end"] - rows["point_id_start"]
+            require((sizes == len(self._parts)).all(), "a pose does not fit its skeleton")
             # An animal without a track has -1, and so the last entry.
             is_used[rows["track"]] = True
-            self._last_frame, animals = int(numbers[-1]), int(ends[-1])
-            self._animals_max = max(self._animals_max, int((ends - starts).max()))
+            self._animals_max = max(self._animals_max, int(np.unique(frame, return_counts=True)[1].max()))
+        require(self._animals_max > 0, "no animal was found")
+        self._last_frame = int(numbers[-1])
         self._used_tracks = np.flatnonzero(is_used[:-1])
-        require(len(self._used_tracks) > 0 or not self.labels.tracks, "no track is used")
         self._block_frames = max(1, BLOCK_POINTS // (self._animals_max * len(self._parts)))
 
-    def _frame_blocks(self, size: int) -> Iterator[Any]:
-        table = self._file["frames"]
-        return (table[start : start + size] for start in range(0, len(table), size))
+    def _shown_poses(self, size: int) -> Iterator[tuple[Any, Any]]:
+        """Yields the frame numbers and the instances of the shown poses, for `size` frames at a time."""
+        for start in range(0, len(self._frame_order), size):
+            frames = take_rows(self._file["frames"], self._frame_order[start : start + size])
+            ends = frames["instance_id_end"].astype(np.int64)
+            counts = ends - frames["instance_id_start"].astype(np.int64)
+            if not counts.any():
+                continue
+            indexes = np.repeat(ends - counts.cumsum(), counts) + np.arange(counts.sum())
+            rows = take_rows(self._file["instances"], indexes)
+            shown = shown_rows(rows) if (rows["instance_type"] == LABELLED).any() else slice(None)
+            yield np.repeat(frames["frame_idx"].astype(np.int64), counts)[shown], rows[shown]
+
+    def _read_points(self, instances: Any, are_labels: bool) -> Any:
+        indexes = instances["point_id_start"].astype(np.int64)[:, None] + np.arange(len(self._parts))
+        rows = take_rows(self._file["points" if are_labels else "pred_points"], indexes.ravel())
+        is_shown = np.logical_and(rows["visible"], ~np.isnan(rows["x"])) if are_labels else rows["visible"]
+        x, y = (np.where(is_shown, rows[axis], np.nan) for axis in "xy")
+        scores = np.full(len(rows), np.nan) if are_labels else rows["score"]
+        return np.stack([x, y, scores], axis=1).reshape(*indexes.shape, 3)
 
     def _blocks(self) -> Iterator[Block]:
-        size = len(self._parts)
-        for frames in self._frame_blocks(self._block_frames):
-            starts = frames["instance_id_start"].astype(np.int64)
-            counts = frames["instance_id_end"].astype(np.int64) - starts
-            first, stop = starts[0], starts[-1] + counts[-1]
-            if first == stop:
-                continue
-            rows = self._file["pred_points"][first * size : stop * size]
-            x, y = (np.where(rows["visible"], rows[axis], np.nan) for axis in "xy")
-            yield Block(
-                frame=np.repeat(frames["frame_idx"].astype(np.int64), counts),
-                place=np.arange(first, stop) - np.repeat(starts, counts),
-                instance=self._file["instances"][first:stop],
-                points=np.stack([x, y, rows["score"]], axis=1, dtype=float).reshape(-1, size, 3),
-            )
+        for frame, instance in self._shown_poses(self._block_frames):
+            is_label = instance["instance_type"] == LABELLED
+            instance["score"][is_label] = np.nan
+            points = np.empty((len(frame), len(self._parts), 3))
+            for are_labels in np.unique(is_label):
+                is_chosen = is_label == are_labels
+                points[is_chosen] = self._read_points(instance[is_chosen], are_labels)
+            yield Block(frame, np.arange(len(frame)) - np.searchsorted(frame, frame), instance, points)
 
     def find_conflicts(self, conflicts: TrackConflicts) -> None:
-        names = [str(track.name) for track in self.labels.tracks]
-        for frames in self._frame_blocks(SURVEYED_FRAMES):
-            starts, ends = (frames[name].astype(np.int64) for name in ("instance_id_start", "instance_id_end"))
-            numbers = np.repeat(frames["frame_idx"].astype(np.int64), ends - starts)
-            conflicts.add(numbers, self._file["instances"][starts[0] : ends[-1]]["track"], names)
+        # Poses without a track are only left out beside those with one.
+        if len(self._used_tracks) > 0:
+            names = [str(track.name) for track in self.labels.tracks]
+            for frame, instance in self._shown_poses(SURVEYED_FRAMES):
+                conflicts.add(frame, instance["track"], names)
 
     def save_csv(self, path: str) -> None:
         columns = part_columns(self._parts)
