@@ -1,4 +1,7 @@
-"""Writes tracked predictions of two animals that walk at random. Arguments: FILE FRAMES"""
+"""Writes tracked predictions of two animals that walk at random. Arguments: FILE FRAMES [corrected]
+
+With `corrected`, a person has moved one pose in the middle frame.
+"""
 
 import sys
 
@@ -36,4 +39,16 @@ with h5py.File(path, "r+") as file:
         points[axis] = np.abs(512 + steps.cumsum(axis=0)).astype(np.float32).ravel()
     points["score"] = random.random(len(points), np.float32)
     points["visible"] = random.random(len(points)) > 0.03
+    if sys.argv[3:] == ["corrected"]:
+        middle = count // 2
+        at = (middle + 1) * ANIMALS
+        instances = np.insert(instances, at, instances[at - 1])
+        instances["instance_id"] = np.arange(len(instances))
+        instances[["instance_type", "from_predicted", "point_id_start", "point_id_end"]][at] = (0, at - 1, 0, POINTS)
+        frames["instance_id_end"][middle:] += 1
+        frames["instance_id_start"][middle + 1 :] += 1
+        kind = file.pop("points").dtype
+        moved = points[(at - 1) * POINTS : at * POINTS][list(kind.names)].astype(kind)
+        moved["x"] += 5
+        file["points"] = moved
     file.update(frames=frames, instances=instances, pred_points=points)
