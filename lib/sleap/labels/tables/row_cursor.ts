@@ -4,8 +4,10 @@ import type { File } from "h5wasm/node";
 import { damaged } from "../training_package/hdf5_number.ts";
 import { LabelTable } from "../training_package/label_table.ts";
 
-/** Rows per read. Higher: frames that are stored out of order take longer; lower: more reads. */
+/** Rows per read, while they are wanted in order. Higher: more memory; lower: more reads. */
 const PAGE_ROWS = 4_096;
+/** Rows per read after a jump. Higher: frames that are stored out of order take longer. */
+const JUMP_ROWS = 128;
 /** Higher: more memory; lower: a file that was merged from more parts is read repeatedly. */
 const PAGES_MAX = 4;
 
@@ -52,8 +54,10 @@ export class RowCursor {
     if (table === undefined || !(row >= 0 && row < table.rows)) {
       throw damaged(`its ${this.#name} table has no row ${row}`);
     }
-    const rows = table.alignedRows(PAGE_ROWS);
-    const start = row - row % rows;
+    const jumpRows = table.alignedRows(JUMP_ROWS);
+    const start = row - row % jumpRows;
+    const isNext = this.#pages.some(({ end }) => end === start);
+    const rows = isNext ? table.alignedRows(PAGE_ROWS) : jumpRows;
     const end = Math.min(start + rows, table.rows);
     const [columns = []] = table.slicesBetween([start, end], ...this.#columns);
     return { start, end, columns };
