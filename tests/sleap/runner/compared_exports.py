@@ -32,6 +32,9 @@ def described(path):
     # sleap-io takes each pair from a set, so its order changes from run to run.
     pairs = json.loads(values["/@skeleton_symmetries"])
     values["/@skeleton_symmetries"] = json.dumps([*map(sorted, pairs)])
+    # A job relinks its video first, which reorders these keys and writes 30.0 as 30.
+    backend = json.loads(values["/@video_backend_metadata"], parse_int=float)
+    values["/@video_backend_metadata"] = json.dumps(backend, sort_keys=True)
     arrays = {name: np.asarray(value) for name, value in values.items()}
     return {
         name: (types[name], types[name].metadata, one.shape, one.tolist() if one.dtype == object else one.tobytes())

@@ -72,7 +72,7 @@ def downgrade(path, version):
         rows = file.pop("instances")[:]
         file["instances"] = rows[[name for name in rows.dtype.names if name != "tracking_score"]]
         del file["videos_json"]
-        file["videos_json"] = [np.bytes_(json.dumps({"backend": {"filename": "C:/w/.//day\\a.mp4"}}))]
+        file["videos_json"] = [np.bytes_(json.dumps({"backend": {"filename": "C:/w/a.mp4"}}))]
 
 
 TWO = ["track_0", "track_1"]

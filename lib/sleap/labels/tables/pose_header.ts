@@ -6,8 +6,8 @@ import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
 import { trackNames } from "../training_package/skeleton_list.ts";
-import { videoTexts } from "../training_package/video_list.ts";
-import { jsonMembers, jsonObject, pythonJson, pythonPath } from "./core/python_text.ts";
+import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
+import { jsonMembers, jsonObject, pythonJson } from "./core/python_text.ts";
 import { decodeSkeletons, type Skeleton } from "./core/stored_skeleton.ts";
 import { UnusualPoses } from "./table_result.ts";
 
@@ -16,7 +16,6 @@ const FORMAT_LIMIT = 3;
 /** Higher: untrusted labels use more memory; lower: a badly fragmented tracking fails. */
 const TRACKS_MAX = 1_000_000;
 
-const filesSchema = z.union([z.string(), z.array(z.string())]);
 const shapeSchema = z.tuple([z.int().min(0)], z.unknown());
 
 export interface PoseHeader {
@@ -39,10 +38,15 @@ export interface PoseHeader {
 
 /**
  * @param path The name by which the tables refer to the file.
+ * @param videoPath Replaces the path of a video that is one file.
  * @throws {LabelsRefused} If it is no pose file.
  * @throws {UnusualPoses} If only sleap-io can export it.
  */
-export function readPoseHeader(file: File, path: string): PoseHeader {
+export function readPoseHeader(
+  file: File,
+  path: string,
+  videoPath: string | undefined,
+): PoseHeader {
   const group = file.get("metadata");
   if (!(group instanceof Group)) throw invalid(path, "metadata");
   const format = Number(group.attrs["format_id"]?.value);
@@ -63,23 +67,22 @@ export function readPoseHeader(file: File, path: string): PoseHeader {
     skeleton,
     isLikeFirst: skeletons.map(({ parts }) => pythonJson(parts) === pythonJson(skeleton.parts)),
     tracks,
-    video: readVideo(file, path),
+    video: readVideo(file, path, videoPath),
     provenanceJson: jsonObject(jsonMembers(provenance ?? "").set("filename", pythonJson(path))),
   };
 }
 
-function readVideo(file: File, path: string): PoseHeader["video"] {
-  const [text, ...others] = videoTexts(file, path);
-  if (text === undefined) throw new UnusualPoses("it lists no video");
+function readVideo(file: File, path: string, videoPath: string | undefined): PoseHeader["video"] {
+  const [video, ...others] = videosIn(file, path);
+  if (video === undefined) throw new UnusualPoses("it lists no video");
   if (others.length > 0) throw new UnusualPoses("it has several videos");
-  const entry = jsonMembers(text);
-  const backend = jsonMembers(entry.get("backend") ?? "");
-  const named = backend.get("filenames") ?? backend.get("filename") ?? entry.get("filename");
-  const stored = decodeJson(named ?? "", filesSchema);
-  if (!stored.ok) throw invalid(path, "video entry");
-  // A package holds its own frames.
-  const pathOf = (name: string): string => name === "." ? path : pythonPath(name);
-  const files = typeof stored.value === "string" ? pathOf(stored.value) : stored.value.map(pathOf);
+  const [stored] = video.files;
+  const isEmbedded = stored === undefined;
+  // A job relinks an external video, which changes the order of its entry's keys.
+  const [entry = ""] = isEmbedded ? videoTexts(file, path) : relinkedEntries(file, path, new Map());
+  const backend = jsonMembers(jsonMembers(entry).get("backend") ?? "");
+  const singleFile = isEmbedded ? path : videoPath ?? stored;
+  const files = backend.has("filenames") || video.files.length > 1 ? [...video.files] : singleFile;
   const shape = decodeJson(backend.get("shape") ?? "", shapeSchema);
   return {
     files,

@@ -6,7 +6,10 @@ export const TABLE_FORMATS = ["csv", "h5"] as const;
 export type TableFormat = typeof TABLE_FORMATS[number];
 
 /** The path of each table to write. An existing file is overwritten. */
-export type TableTargets = { readonly [Format in TableFormat]?: string };
+export interface TableTargets extends Readonly<Partial<Record<TableFormat, string>>> {
+  /** Where the video's file is now, for the analysis file. Default: the path in the pose file. */
+  readonly video?: string | undefined;
+}
 
 export const tableResultSchema = z.discriminatedUnion("type", [
   z.object({

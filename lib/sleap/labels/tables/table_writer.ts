@@ -40,7 +40,7 @@ export async function writeTables(
 ): Promise<TableResult> {
   try {
     return await withLabelsFile(path, "r", (file) => {
-      const header = readPoseHeader(file, withSlashes(resolve(path)));
+      const header = readPoseHeader(file, portable(path), targets.video && portable(targets.video));
       requireUsual(file, header, targets);
       return writePoses(new PoseReader(file, header), header, { targets, onProgress });
     });
@@ -51,6 +51,10 @@ export async function writeTables(
     if (error instanceof UnusualPoses) return { type: "unusual", reason: error.message };
     throw error;
   }
+}
+
+function portable(path: string): string {
+  return withSlashes(resolve(path));
 }
 
 function requireUsual(file: File, { skeleton: { parts } }: PoseHeader, { h5 }: TableTargets): void {

@@ -1,4 +1,4 @@
-/** Tests that numbers, JSON and paths are written as Python writes them. */
+/** Tests that numbers and JSON are written as Python writes them. */
 
 import { deepEqual, equal } from "node:assert/strict";
 import {
@@ -6,7 +6,6 @@ import {
   jsonMembers,
   jsonObject,
   pythonFloat,
-  pythonPath,
 } from "../../../../lib/sleap/labels/tables/core/python_text.ts";
 
 Deno.test("floats have Python's repr", () => {
@@ -20,13 +19,6 @@ Deno.test("JSON keeps its floats, large integers and order of keys", () => {
   equal(
     jsonObject(jsonMembers('{"b":[30.0,1E-7,NaN,9007199254740993],\n"1":{"é":"\\",}\\/"},"c":{}}')),
     '{"b": [30.0, 1e-07, NaN, 9007199254740993], "1": {"\\u00e9": "\\",}/"}, "c": {}}',
-  );
-});
-
-Deno.test("a video's path is normalized, and its URL is not", () => {
-  deepEqual(
-    ["./a//../b.mp4", "C:\\a\\b.mp4", "\\\\nas\\b.mp4", "///b.mp4", "s3://a/b.mp4"].map(pythonPath),
-    ["a/../b.mp4", "C:/a/b.mp4", "//nas/b.mp4", "/b.mp4", "s3://a/b.mp4"],
   );
 });
 

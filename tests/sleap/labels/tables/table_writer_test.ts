@@ -5,6 +5,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Dataset } from "h5wasm/node";
+import { withSlashes } from "../../../../lib/os/platform/paths.ts";
 import { ForeignLabels } from "../../../../lib/sleap/labels/foreign_labels.ts";
 import { TableUnwritable } from "../../../../lib/sleap/labels/tables/table_result.ts";
 import { writeTables } from "../../../../lib/sleap/labels/tables/table_writer.ts";
@@ -68,6 +69,20 @@ Deno.test("an analysis file has the same bytes on another day", () =>
     Date.now = () => Date.UTC(2020, 0);
     await writeTables(PREDICTIONS, { h5 }, () => {});
     deepEqual(Deno.readFileSync(h5), first);
+  }));
+
+Deno.test("an analysis file names the video where it is now, if that is known", () =>
+  withFolder(async (folder) => {
+    const { h5 } = targetsIn(folder);
+    for (const video of [undefined, join(folder, "käfig.mp4")]) {
+      await writeTables(PREDICTIONS, { h5, video }, () => {});
+      const named = await withLabelsFile(
+        h5,
+        "r",
+        (file) => new Dataset(file.file_id, "/video_path").value,
+      );
+      equal(named, withSlashes(video ?? "videos/arena.mp4"));
+    }
   }));
 
 Deno.test("an unusual file leaves no table", () =>

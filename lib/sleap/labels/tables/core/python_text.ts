@@ -1,4 +1,4 @@
-/** Formats numbers, JSON and paths as Python does, so that tables equal those of sleap-io. */
+/** Formats numbers and JSON as Python does, so that tables equal those of sleap-io. */
 
 import { asciiJson } from "../../core/ascii_json.ts";
 
@@ -52,15 +52,6 @@ function pythonToken(token: string): string {
   if (token === "," || token === ":") return `${token} `;
   if (token.startsWith('"')) return pythonJson(JSON.parse(token));
   return JSON_FLOAT.test(token) ? pythonFloat(Number(token)) : token;
-}
-
-/** Returns a video's path as sleap-io normalizes it on Linux. */
-export function pythonPath(path: string): string {
-  if (/^[a-z][a-z\d]+:\/\//i.test(path)) return path;
-  const slashed = path.replaceAll("\\", "/");
-  const [root = ""] = /^\/\/(?!\/)|^\//.exec(slashed) ?? [];
-  const names = slashed.split("/").filter((name) => name !== "" && name !== ".");
-  return root + names.join("/") || ".";
 }
 
 /** Orders strings by code point, as Python does. JavaScript compares UTF-16 units. */
