@@ -16,7 +16,7 @@ import {
 import { reviewMarkSchema } from "./review/review_source.ts";
 import { LabelTable, rowsOf } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
-import { LabelsRefused } from "./training_package/refusal.ts";
+import { RowCursor } from "./training_package/row_cursor.ts";
 import { skeletonsOf, storedMetadata, trackNames } from "./training_package/skeleton_list.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
@@ -129,34 +129,4 @@ function keepSmallest(sample: number[], hash: number): void {
   if (hash >= (sample[SAMPLED_POSES - 1] ?? Infinity) || sample.includes(hash)) return;
   sample.push(hash);
   sample.sort((one, other) => one - other).splice(SAMPLED_POSES);
-}
-
-/** Reads rows by their number. It is fast if the numbers rise, as they do in SLEAP's files. */
-class RowCursor {
-  readonly #table: LabelTable | undefined;
-  readonly #names: readonly string[];
-  #slice: readonly Float64Array[] = [];
-  #from = 0;
-  #at = 0;
-
-  constructor(file: File, table: string, names: readonly string[]) {
-    this.#table = LabelTable.open(file, table, Infinity);
-    this.#names = names;
-  }
-
-  seek(row: number): void {
-    this.#at = row - this.#from;
-    if (this.#at >= 0 && this.#at < (this.#slice[0]?.length ?? 0)) return;
-    const [slice] = this.#table?.slicesBetween([row, Infinity], ...this.#names) ?? [];
-    if (slice === undefined || row < 0) {
-      throw new LabelsRefused(
-        "The labels refer to a pose that they lack. Save them again in SLEAP.",
-      );
-    }
-    [this.#slice, this.#from, this.#at] = [slice, row, 0];
-  }
-
-  value(column: number): number {
-    return this.#slice[column]?.[this.#at] ?? NaN;
-  }
 }

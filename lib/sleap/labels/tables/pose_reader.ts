@@ -4,9 +4,9 @@ import type { File } from "h5wasm/node";
 import { shownInPlace, type StoredPose } from "../shown_poses.ts";
 import { damaged } from "../training_package/hdf5_number.ts";
 import { LabelTable } from "../training_package/label_table.ts";
+import { RowCursor } from "../training_package/row_cursor.ts";
 import { POINT_VALUES, type TablePose } from "./core/table_pose.ts";
 import type { PoseHeader } from "./pose_header.ts";
-import { RowCursor } from "./row_cursor.ts";
 import { UnusualPoses } from "./table_result.ts";
 
 /** The `instance_type` of a person's label. */
@@ -61,7 +61,7 @@ export class PoseReader {
   *frames(): Generator<{ readonly frame: number; readonly poses: readonly PoseRow[] }> {
     let previous: number | undefined;
     for (const row of this.#frameOrder) {
-      this.#frames.moveTo(row);
+      this.#frames.seek(row);
       const frame = this.#frames.value(FRAME.frame_idx);
       if (!Number.isSafeInteger(frame) || frame < 0) throw damaged(`it has a frame ${frame}`);
       if (frame === previous) throw new UnusualPoses(`it lists frame ${frame} twice`);
@@ -90,7 +90,7 @@ export class PoseReader {
   #readPose(row: number): PoseRow {
     const { skeleton, isLikeFirst, tracks } = this.#header;
     const cursor = this.#poses;
-    cursor.moveTo(row);
+    cursor.seek(row);
     if (isLikeFirst[cursor.value(POSE.skeleton)] === false) {
       throw new UnusualPoses("it has several skeletons");
     }
@@ -117,7 +117,7 @@ export class PoseReader {
     const shift = this.#header.format < FORMAT_WITH_CENTRES ? 0.5 : 0;
     let row = firstPoint;
     for (let at = 0; at < into.length; at += POINT_VALUES.length) {
-      cursor.moveTo(row++);
+      cursor.seek(row++);
       const x = cursor.value(POINT.x);
       const isHidden = cursor.value(POINT.visible) === 0 || isLabel && Number.isNaN(x);
       into[at] = isHidden ? NaN : x - shift;
@@ -134,7 +134,7 @@ function frameOrder(file: File): Uint32Array {
   const numbers = new Float64Array(table.rows);
   const cursor = new RowCursor(file, "frames", ["frame_idx"]);
   for (let row = 0; row < table.rows; row++) {
-    cursor.moveTo(row);
+    cursor.seek(row);
     numbers[row] = cursor.value(FRAME.frame_idx);
   }
   return new Uint32Array(table.rows).map((_, row) => row)

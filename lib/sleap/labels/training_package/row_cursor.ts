@@ -1,8 +1,8 @@
 /** Reads the rows of a table in any order, with constant memory. Nearby rows are the fastest. */
 
 import type { File } from "h5wasm/node";
-import { damaged } from "../training_package/hdf5_number.ts";
-import { LabelTable } from "../training_package/label_table.ts";
+import { LabelTable } from "./label_table.ts";
+import { LabelsRefused } from "./refusal.ts";
 
 /** Rows per read, while they are wanted in order. Higher: more memory; lower: more reads. */
 const PAGE_ROWS = 4_096;
@@ -18,7 +18,6 @@ interface Page {
 }
 
 export class RowCursor {
-  readonly #name: string;
   readonly #table: LabelTable | undefined;
   readonly #columns: readonly string[];
   #page: Page = { start: 0, end: 0, columns: [] };
@@ -27,13 +26,12 @@ export class RowCursor {
   #offset = 0;
 
   constructor(file: File, name: string, columns: readonly string[]) {
-    this.#name = name;
     this.#table = LabelTable.open(file, name, Infinity);
     this.#columns = columns;
   }
 
   /** @throws {LabelsRefused} If the table lacks the row or a column. */
-  moveTo(row: number): void {
+  seek(row: number): void {
     if (!holds(this.#page, row)) this.#turnTo(row);
     this.#offset = row - this.#page.start;
   }
@@ -52,7 +50,9 @@ export class RowCursor {
   #read(row: number): Page {
     const table = this.#table;
     if (table === undefined || !(row >= 0 && row < table.rows)) {
-      throw damaged(`its ${this.#name} table has no row ${row}`);
+      throw new LabelsRefused(
+        "The labels refer to a pose that they lack. Save them again in SLEAP.",
+      );
     }
     const jumpRows = table.alignedRows(JUMP_ROWS);
     const start = row - row % jumpRows;
