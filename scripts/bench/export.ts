@@ -1,25 +1,37 @@
-/** Compares the worker's `csv` and `h5` exports of a long recording with sleap-io's. */
+/** Compares the `csv` and `h5` files of a long recording from `export`, a worker and sleap-io. */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { z } from "zod";
+import { HOUR_MS } from "../../lib/base/time.ts";
+import { VideoPlace } from "../../lib/client/local/video_place.ts";
+import { Program } from "../../lib/demo/lab/program.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { resultStages } from "../../lib/sleap/runner/result_stages.ts";
+import { Laptop, write } from "../../tests/client/study/study_scene.ts";
 import { rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
+import { endsWith } from "../../tests/suites/system/harness/stage.ts";
 import type { Bench } from "./bench.ts";
+import { installBundle } from "./lab/bundles.ts";
+import { ProcessMeter } from "./lab/process_meter.ts";
 import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_POSES from "./write_poses.py" with { type: "text" };
 
 const FRAMES_PER_HOUR = 108_000;
+/** sleap-io would also write the prediction that a correction hides. */
 const BASELINE = `
 import sys, sleap_io as sio
 labels = sio.load_slp(sys.argv[1])
+frame = labels[len(labels) // 2]
+for label in frame.user_instances:
+    frame.instances.remove(label.from_predicted)
 sio.save_csv(labels, sys.argv[2] + ".csv")
 sio.save_analysis_h5(labels, sys.argv[2] + ".h5")`;
 const CHECK_ANALYSIS = `
 import sys, h5py, numpy
 ours, theirs = map(h5py.File, sys.argv[1:])
-for name in theirs:
+# Only a study knows where its video is.
+for name in set(theirs) - {"video_path"}:
     numpy.testing.assert_array_equal(ours[name][()], theirs[name][()], strict=True)`;
 
 /** Each frame has two animals of 13 points. Fails unless the files are equal. Linux only. */
@@ -29,17 +41,36 @@ export const bench: Bench = {
   options: {
     hours: { value: "N", summary: "Hours at 30 frames per second (default: 1)" },
     baseline: { value: "on|off", summary: "Whether sleap-io runs too (default: on)" },
+    corrected: { value: "on|off", summary: "Whether one pose is corrected (default: on)" },
+    bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
   },
   async *run({ options }) {
     const hours = z.coerce.number().positive().parse(options.get("hours") ?? "1");
-    const hasBaseline = z.enum(["on", "off"]).parse(options.get("baseline") ?? "on") === "on";
+    const isOn = (name: string): boolean =>
+      z.enum(["on", "off"]).parse(options.get(name) ?? "on") === "on";
+    const hasBaseline = isOn("baseline");
     const python = z.string({ error: "Set SLEAP_PYTHON" }).parse(Deno.env.get("SLEAP_PYTHON"));
     await using stack = new AsyncDisposableStack();
+    const bin = resolve(options.get("bin") ?? await installBundle(stack));
     const output = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
     stack.defer(() => Deno.remove(output, { recursive: true }));
     const at = (name: string) => join(output, name);
     const frames = Math.ceil(hours * FRAMES_PER_HOUR);
-    await pythonOutput(python, "-c", WRITE_POSES, at("predictions.slp"), `${frames}`);
+    const source = await writeStudy(output, { python, frames, isCorrected: isOn("corrected") });
+    const local = await exportWithoutRoom(bin, at("study"), at("home"));
+    yield { work: "sleap-rtc export", frames, ...local };
+    const requireEqual = async (csv: string, h5: string): Promise<void> => {
+      const ours = await digestFile(at("study/tables/video.csv"));
+      const theirs = await digestFile(at(csv));
+      if (ours.sha256 !== theirs.sha256) throw new Error(`The table differs from ${csv}`);
+      await pythonOutput(
+        python,
+        "-c",
+        CHECK_ANALYSIS,
+        at("study/tables/video.analysis.h5"),
+        at(h5),
+      );
+    };
     await Deno.writeTextFile(at("names.json"), "[]");
     const measure = async (work: string, program: string, ...args: readonly string[]) => {
       const since = performance.now();
@@ -47,21 +78,54 @@ export const bench: Bench = {
       return { work, frames, ms: rounded(performance.now() - since), peak_mb: rounded(peakMb) };
     };
     const paths = { inputOf: at, output, texts: "", names: at("names.json") };
-    let oursMs = 0;
-    for (const { title, command } of resultStages({ export: ["csv", "h5"] }, paths, python)) {
+    let workerMs = 0;
+    for (
+      const { title, command } of resultStages({ export: ["csv", "h5"] }, paths, python, source)
+    ) {
       const [, program = "", ...args] = command.args;
       const figures = await measure(title, program, ...args);
-      oursMs += figures.ms;
+      workerMs += figures.ms;
       yield figures;
     }
+    await requireEqual("predictions.csv", "predictions.analysis.h5");
     if (!hasBaseline) return;
-    const baseline = await measure("sleap-io", BASELINE, at("predictions.slp"), at("baseline"));
-    const [ours, theirs] = await Promise.all(
-      ["predictions.csv", "baseline.csv"].map((name) => digestFile(at(name))),
-    );
-    if (ours?.sha256 !== theirs?.sha256) throw new Error("The tables differ");
-    const analyses = [at("predictions.analysis.h5"), at("baseline.h5")];
-    await pythonOutput(python, "-c", CHECK_ANALYSIS, ...analyses);
-    yield { ...baseline, ratio: rounded(baseline.ms / oursMs) };
+    const baseline = await measure("sleap-io", BASELINE, source, at("baseline"));
+    await requireEqual("baseline.csv", "baseline.h5");
+    yield {
+      ...baseline,
+      ratio: rounded(baseline.ms / local.ms),
+      worker_ratio: rounded(baseline.ms / workerMs),
+    };
   },
 };
+
+/** Saves predictions in `folder/study` as a job does, and a corrected copy. Returns the current file. */
+async function writeStudy(
+  folder: string,
+  { python, frames, isCorrected }: { python: string; frames: number; isCorrected: boolean },
+): Promise<string> {
+  const generated = join(folder, "generated.slp");
+  await pythonOutput(python, "-c", WRITE_POSES, generated, `${frames}`);
+  const video = write(join(folder, "study", "video.mp4"), "No table needs its pictures.");
+  const place = new VideoPlace(join(folder, "study", "video"));
+  const results = { "predictions.slp": await Deno.readFile(generated) };
+  await new Laptop(join(folder, "submitter")).download(place, video, results);
+  if (!isCorrected) return place.predictions;
+  const copy = join(folder, "study", "video.predictions copy.slp");
+  await pythonOutput(python, "-c", WRITE_POSES, copy, `${frames}`, "corrected");
+  return copy;
+}
+
+/** Measures the whole command, on a computer that has never joined a room. */
+async function exportWithoutRoom(
+  bin: string,
+  study: string,
+  home: string,
+): Promise<{ ms: number; peak_mb: number }> {
+  const since = performance.now();
+  const args = ["export", "--format", "csv", "--format", "h5", "--json"];
+  const program = new Program({ bin, args, cwd: study, env: { SLEAP_RTC_HOME: home } });
+  using meter = new ProcessMeter(program);
+  await endsWith(program, 0, HOUR_MS);
+  return { ms: rounded(performance.now() - since), peak_mb: rounded(meter.peakMb) };
+}

@@ -41,14 +41,15 @@ with h5py.File(path, "r+") as file:
     points["visible"] = random.random(len(points)) > 0.03
     if sys.argv[3:] == ["corrected"]:
         middle = count // 2
-        at = (middle + 1) * ANIMALS
-        instances = np.insert(instances, at, instances[at - 1])
+        source = middle * ANIMALS
+        at = source + ANIMALS
+        instances = np.insert(instances, at, instances[source])
         instances["instance_id"] = np.arange(len(instances))
-        instances[["instance_type", "from_predicted", "point_id_start", "point_id_end"]][at] = (0, at - 1, 0, POINTS)
+        instances[["instance_type", "from_predicted", "point_id_start", "point_id_end"]][at] = (0, source, 0, POINTS)
         frames["instance_id_end"][middle:] += 1
         frames["instance_id_start"][middle + 1 :] += 1
         kind = file.pop("points").dtype
-        moved = points[(at - 1) * POINTS : at * POINTS][list(kind.names)].astype(kind)
+        moved = points[source * POINTS : (source + 1) * POINTS][list(kind.names)].astype(kind)
         moved["x"] += 5
         file["points"] = moved
     file.update(frames=frames, instances=instances, pred_points=points)
