@@ -7,7 +7,7 @@ import { MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { pathKey } from "../os/platform/paths.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { LabelsRefused, PackageRefused } from "../sleap/labels/training_package/refusal.ts";
-import { readTiffLayout } from "../sleap/labels/videos/frame_index.ts";
+import { readTiffLayout } from "../sleap/labels/videos/tiff_layout.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
 import { FOLDER_VIDEO, type FolderContents, readFolderContents } from "./folder_contents.ts";
 

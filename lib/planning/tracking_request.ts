@@ -15,7 +15,7 @@ import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_adv
 import { type InputBundle, InputRefused } from "../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
-import { indexedFrames } from "../sleap/labels/videos/frame_index.ts";
+import { indexedFrames } from "../sleap/labels/videos/containers/mp4_boxes.ts";
 import { predictsOnLabels } from "../sleap/runner/accuracy_stage.ts";
 import { demo } from "../sleap/runner/demo.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";

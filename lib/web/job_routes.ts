@@ -17,7 +17,7 @@ import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { unmatchedPartsWarnings, validationText } from "../sleap/labels/core/metrics_overview.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
-import { readFrameTimes } from "../sleap/labels/videos/frame_index.ts";
+import { readFrameTimes } from "../sleap/labels/videos/frame_timeline.ts";
 import { archiveDownload, fileDownload } from "./browser_download.ts";
 import { performAction } from "./job_actions.ts";
 import { deliveringTasks, pageDetailOf } from "./job_detail.ts";

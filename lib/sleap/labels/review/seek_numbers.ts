@@ -6,7 +6,7 @@
  * there. If frames were dropped, the numbers are therefore shifted, by another amount after each key frame.
  */
 
-import type { FrameTimeline } from "../videos/frame_index.ts";
+import type { FrameTimeline } from "../videos/frame_timeline.ts";
 
 /** How far before the wanted frame OpenCV seeks. */
 const LEAD_FRAMES = 16;
@@ -23,14 +23,14 @@ const KEYS_TRIED = 2 * LEAD_FRAMES;
  * no seek reaches reliably.
  */
 export function seekNumbers(
-  { times, keys: seekTimes, rate, length, lagFrames = 0 }: FrameTimeline,
+  { times, seekTimes, rate, length, lagFrames = 0 }: FrameTimeline,
 ): ((counted: number) => number | undefined) | undefined {
   const [start = 0] = times;
   const shifts = times.map((time, counted) => Math.round((time - start) * rate) - counted);
   const keys: { counted: number; position: number; shift: number }[] = [];
-  times.forEach((time, counted) => {
-    const seekTime = counted === 0 ? start : seekTimes.get(time);
-    if (seekTime === undefined) return;
+  seekTimes.forEach((time, counted) => {
+    const seekTime = counted === 0 ? start : time;
+    if (Number.isNaN(seekTime)) return;
     const shift = shifts[counted] ?? 0;
     // NaN equals no shift, so the frames after this key frame are not reached reliably.
     const isKnown = counted === 0 || shift === (shifts[counted + lagFrames] ?? shift);

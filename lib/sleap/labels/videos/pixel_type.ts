@@ -4,7 +4,7 @@ import { Dataset } from "h5wasm/node";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
 import { isLabels } from "../training_package/signature.ts";
-import { readTiffLayout } from "./frame_index.ts";
+import { readTiffLayout } from "./tiff_layout.ts";
 
 /** HDF5's class of floating-point numbers. */
 const FLOAT = 1;

@@ -7,7 +7,8 @@ import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_s
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { isLabels } from "../training_package/signature.ts";
 import mediaInfoFactory, { type MediaInfo, type VideoTrack } from "mediainfo.js";
-import { indexedFrames, readTiffLayout } from "./frame_index.ts";
+import { indexedFrames } from "./containers/mp4_boxes.ts";
+import { readTiffLayout } from "./tiff_layout.ts";
 
 /** Enough for a week of video. A damaged header may state any duration. */
 const ESTIMATES_MAX = 1_000;

@@ -3,7 +3,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_index.ts";
+import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { evenTimes, frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
 import { withFolder } from "../../../support/condition.ts";
@@ -18,9 +18,9 @@ Deno.test("frame times have gaps where a camera dropped frames", async () => {
   deepEqual(await slotsOf("dropped.mp4", 25), slots);
 });
 
-Deno.test("frame times leave out what an edit list hides, and need an MP4 index", async () => {
+Deno.test("frame times leave out what an edit list hides, and need an MP4 file", async () => {
   deepEqual(await slotsOf("videos/trimmed.mp4", 10), Array.from({ length: 13 }, (_, at) => at));
-  for (const name of ["fragments.mp4", "sound.mkv", "stack.tif"]) {
+  for (const name of ["sound.mkv", "stack.tif"]) {
     equal(await slotsOf(`videos/${name}`, 10), undefined, name);
   }
 });
@@ -42,6 +42,9 @@ Deno.test("a rounded time finds its frame, and a seek lands inside the frame", (
 Deno.test("an index cannot claim more frames than its file has bytes", () =>
   withFolder(async (folder) => {
     const [path, bytes] = [join(folder, "a.mp4"), await readFile(fixture("dropped.mp4"))];
+    // Gives every frame one byte, and puts them all into one chunk.
+    bytes.writeUInt32BE(1, bytes.indexOf("stsz") + 8);
+    bytes.writeUInt32BE(2 * bytes.length, bytes.indexOf("stsc") + 16);
     for (const frames of [bytes.length, bytes.length + 1]) {
       for (const box of ["stsz", "stts"]) bytes.writeUInt32BE(frames, bytes.indexOf(box) + 12);
       await Deno.writeFile(path, bytes);
