@@ -4,7 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts";
-import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_index.ts";
+import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
 import { frameTimesOf, readClock } from "../../../lib/client/tables/video_clock.ts";
