@@ -51,9 +51,11 @@ export async function reviewableFrames(
       if (video === undefined) continue;
       const local = resolve(dirname(source.file), video.path);
       const timeline = isCounted && existsSync(local) ? await readTimeline(local) : undefined;
-      const numberOf = timeline && seekNumbers(timeline);
+      const translation = timeline && seekNumbers(timeline);
+      const numberOf = timeline?.hasErraticSeeks ? undefined : translation;
       const { figures } = source.rows.find(({ videoIndex }) => videoIndex === index) ?? {};
       if (numberOf !== undefined) uneven.renumbered.push(video.path);
+      else if (translation !== undefined) uneven.unchecked.push(video.path);
       if (isCounted && !timeline && figures && figures.framesRead < figures.framesExpected) {
         uneven.unchecked.push(video.path);
       }
