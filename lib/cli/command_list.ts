@@ -382,7 +382,7 @@ export function chooseCommand(args: readonly string[]): CommandChoice {
 
 /** The commands of daily work and of a lab's setup, which fit on one screen. */
 const MAIN_COMMANDS: readonly string[] = [
-  ...["demo", "join", "status", "gui", "train", "track", "models", "review"],
+  ...["demo", "join", "status", "gui", "train", "track", "models", "review", "export"],
   ...["jobs", "follow", "why", "stop", "cancel", "top"],
   ...["up", "signal", "create-room", "worker", "extend-room", "cleanup-cognito"],
 ];

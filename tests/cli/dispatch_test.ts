@@ -25,7 +25,7 @@ Deno.test("options may come before the command", () => {
 });
 
 Deno.test("the default overview and a command's -h fit on a screen", async () => {
-  const overview = [/^ {2}track /m, /^ {2}cleanup-cognito /m, /help --all/];
+  const overview = [/^ {2}track /m, /^ {2}export /m, /^ {2}cleanup-cognito /m, /help --all/];
   const cases = [
     ...["--help", "-h", "help"].map((word) => [[word], overview] as const),
     ...Object.entries(COMMON_OPTIONS).map(([name, flags]) =>
