@@ -11,6 +11,7 @@ import type { LiveScreen } from "../view/job_display.ts";
 import type { JobProgress } from "../view/job_progress.ts";
 import { framesText, NOTHING_FETCHED, NOTHING_SENT, transferText } from "../view/progress_text.ts";
 import { waitingText } from "../view/queue_text.ts";
+import { fitName } from "../view/table.ts";
 import { type BatchProgress, shareDone, type VideoProgress } from "./batch_progress.ts";
 
 const BAR_COLUMNS = 16;
@@ -81,14 +82,15 @@ function workerOf({ worker, job }: VideoProgress): string {
 }
 
 function stateText({ name, worker, job }: VideoProgress, now: Instant): string {
-  return `${fitText(cleanText(name), NAME_COLUMNS_MAX)}  ${progressText(job, worker, now)}`;
+  return `${fitName(name, NAME_COLUMNS_MAX)}  ${progressText(job, worker, now)}`;
 }
 
 function progressText(job: JobProgress, worker: PeerId | undefined, now: Instant): string {
   if (job.lostForMs !== undefined) return "connection lost, reconnecting";
   if (job.download !== undefined) return transferText(job.download, BAR_COLUMNS, NOTHING_FETCHED);
   if (job.tracking !== undefined) return framesText(job, job.tracking, BAR_COLUMNS, now);
-  if (job.training !== undefined) return job.resultStage?.name ?? "predicting";
+  // A job of one step does not announce it, and that step may be an export.
+  if (job.training !== undefined) return job.resultStage?.name ?? "running";
   if (job.waiting !== undefined) return waitingText(job.waiting);
   if (job.upload !== undefined) return transferText(job.upload, BAR_COLUMNS, NOTHING_SENT);
   return worker === undefined ? "looking for a worker" : "connecting";

@@ -1,6 +1,8 @@
 /** Tests how a batch is printed: redrawn in place, line by line, and as JSON. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { instant } from "../../../lib/base/time.ts";
+import { liveBatchLines } from "../../../lib/cli/batch/batch_display.ts";
 import { showBatch } from "./batch_story.ts";
 
 Deno.test("a terminal shows one line for the whole batch and one for each worker", () => {
@@ -13,6 +15,16 @@ Deno.test("a terminal shows one line for the whole batch and one for each worker
     "gpu-a   fly1.mp4  ████████░░░░░░░░ 50 %  50 of 100 frames  500 frames/s  100ms left",
     "gpu-b   fly2.mp4  ████████░░░░░░░░ 50 %  50 of 100 frames  500 frames/s  100ms left",
   ]);
+});
+
+Deno.test("a job that counts no frames is shown as running, beside the end of its path", () => {
+  const { io, videos } = showBatch({ columns: 80 }, 3);
+  const named = videos.map((video) => ({
+    ...video,
+    name: "/data/experiments/study/day1/cage.slp",
+  }));
+  const batch = { videos: named, startedAt: instant(0), startedShare: 0 };
+  equal(liveBatchLines(batch, io, instant(0))[1], "gpu-a   …nts/study/day1/cage.slp  running");
 });
 
 Deno.test("a log gets one line per milestone, and tracker output only with --verbose", () => {
