@@ -39,17 +39,23 @@ const STYLES: Readonly<Record<LogLevel, Style>> = {
 };
 
 /**
- * Starts logging to standard error. Lines are JSON if it is not a terminal or `SLEAP_RTC_LOG` is
- * `json`, and readable text otherwise. The caller must call `stop`.
+ * Starts logging to standard error. Unless `SLEAP_RTC_LOG` chooses, a redirected log is JSON, but
+ * a command's occasional warnings have the form of its other output. The caller must call `stop`.
  */
 export async function openLog(
-  flags: { readonly verbose: boolean; readonly logLevel: LogLevel | undefined },
+  flags: {
+    readonly verbose: boolean;
+    readonly logLevel: LogLevel | undefined;
+    readonly json?: boolean;
+  },
   io: Io,
   defaultLevel: LogLevel,
 ): Promise<{ readonly log: Log; stop(): void }> {
   const { jsonLine, startLogging } = await import("../../os/logging.ts");
   const wanted = io.env("SLEAP_RTC_LOG");
-  const isJson = wanted === "json" || (wanted !== "pretty" && !io.isErrTerminal);
+  const isLevelChosen = flags.verbose || flags.logLevel !== undefined;
+  const isAmongText = defaultLevel === "warning" && !isLevelChosen && !flags.json;
+  const isJson = wanted === "json" || (wanted !== "pretty" && !io.isErrTerminal && !isAmongText);
   const { log, stop } = startLogging({
     level: flags.verbose ? "debug" : flags.logLevel ?? defaultLevel,
     render: (notice) =>
@@ -57,7 +63,7 @@ export async function openLog(
       (isJson ? escapeHarmful(jsonLine(notice)) : prettyLogLine(notice, io.isColored)),
     write: io.err,
   });
-  if (isJson || flags.verbose || flags.logLevel !== undefined) return { log, stop };
+  if (isJson || isLevelChosen) return { log, stop };
   const write: Log["write"] = (level, text, { event, ...fields } = {}) => {
     if (!ROUTINE_EVENTS.has(event)) log.write(level, text, fields);
   };

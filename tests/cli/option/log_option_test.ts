@@ -54,6 +54,25 @@ Deno.test("SLEAP_RTC_LOG chooses the form, flags choose the level", async () => 
   equal((await logged({}, { logLevel: "error" })).length, 0);
 });
 
+Deno.test("a command's redirected warning is text, unless JSON or a log was requested", async () => {
+  const cases = [
+    [{}, /^\S+ warning No response$/],
+    [{ json: true }, /"event":"server_slow"/],
+    [{ verbose: true }, /"event":"server_slow"/],
+  ] as const;
+  for (const [flags, expected] of cases) {
+    const io = fakeIo({});
+    const { log, stop } = await openLog(
+      { verbose: false, logLevel: undefined, ...flags },
+      io,
+      "warning",
+    );
+    log.write("warning", "No response", { event: "server_slow" });
+    stop();
+    match(io.errLines.join(), expected);
+  }
+});
+
 Deno.test("elections are logged on a terminal only on request, and always as JSON", async () => {
   const cases = [[true, false, 0], [true, true, 1], [false, false, 1]] as const;
   for (const [isTerminal, verbose, expected] of cases) {
