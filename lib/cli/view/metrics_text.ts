@@ -16,6 +16,8 @@ import type {
 import { overlapWarning } from "../../sleap/labels/core/validation_overlap.ts";
 import type { PathStyle } from "../terminal/output_style.ts";
 
+/** An error of a few percent of the animal's size already gives a low mAP. */
+const MAP_HINT = "1 is best; strict, so use it only to compare models";
 const MISSING = {
   not_evaluated: `${UNMEASURED_REASON} Train for longer, or label more frames.`,
   old_sleap_nn: "The worker needs sleap-nn 0.3.2 or newer to save them.",
@@ -80,7 +82,7 @@ function figureLines(metrics: ModelFigures): string[] {
   const rates = `precision ${formatRate(precision)}, recall ${formatRate(recall)}`;
   return [
     errorLine(metrics),
-    ...map === null ? [] : [`mAP: ${formatRate(map)}`],
+    ...map === null ? [] : [`mAP: ${formatRate(map)} (${MAP_HINT})`],
     ...precision === null && recall === null
       ? []
       : [`${counted === "animals" ? "Animals" : "Body parts"} found: ${rates}`],

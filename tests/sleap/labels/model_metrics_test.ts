@@ -41,18 +41,21 @@ async function read(contents: Readonly<Record<string, string>>, record: SplitRec
 const cases = {
   close: [
     "Error: median 0.19 px, 95th percentile 0.25 px, measured on 2 frames",
-    "mAP: 0.527",
+    "mAP: 0.527 (1 is best; strict, so use it only to compare models)",
     "Body parts found: precision 1.000, recall 1.000",
     "Weakest body parts: tail (0.25 px), head (0.13 px)",
   ],
   tailless: [
     "Error: median 0.25 px, 95th percentile 0.25 px, measured on 2 frames",
-    "mAP: 0.000",
+    "mAP: 0.000 (1 is best; strict, so use it only to compare models)",
     "Body parts found: precision 1.000, recall 0.500",
     "Weakest body parts: head (0.25 px)",
     "Never found, or not labelled: tail",
   ],
-  unmatched: ["Error: unknown, because no predicted point matches a label", "mAP: 0.000"],
+  unmatched: [
+    "Error: unknown, because no predicted point matches a label",
+    "mAP: 0.000 (1 is best; strict, so use it only to compare models)",
+  ],
   centroid: [
     "Error: median 7.8 px, 95th percentile 7.8 px, measured on 2 frames",
     "Animals found: precision 1.000, recall 0.750",
