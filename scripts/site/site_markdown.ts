@@ -35,6 +35,7 @@ export function siteMarkdown(markdown: string, { relink, mermaid }: SiteLinks): 
     }
     const text = relinkBlock(block, relink).trimEnd();
     if (block.type === "heading") return `${text} {#${slugger.slug(plainText(block))}}`;
+    if (block.type === "code" && block.lang === "console") return withCopyText(text, block.text);
     if (block.type !== "code" || block.lang !== "mermaid") return text;
     hasDiagram = true;
     if (!WIDE_DIAGRAM.test(block.text)) return text;
@@ -43,6 +44,14 @@ export function siteMarkdown(markdown: string, { relink, mermaid }: SiteLinks): 
 
   const page = convertBlocks(marked.lexer(markdown));
   return hasDiagram ? `${page}\n\n<script src="${mermaid}"></script>\n` : `${page}\n`;
+}
+
+/** Makes the copy button take only a transcript's commands, without prompts and output. */
+function withCopyText(fenced: string, transcript: string): string {
+  const commands = transcript.match(/(?<=^\$ )(?:.*\\\n)*.*/gm);
+  if (commands === null) return fenced;
+  const escaped = commands.join("\n").replace(/[^\w ./-]/gu, (sign) => `&#${sign.codePointAt(0)};`);
+  return fenced.replace("console", `{ .console data-copy="${escaped}" }`);
 }
 
 function plainText(token: Token): string {

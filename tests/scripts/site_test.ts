@@ -14,6 +14,10 @@ const CONVERSIONS: Readonly<Record<string, readonly [github: string, site: strin
     "2. a\n\n   ```\n   b\n   ```\n\n3. c",
     "2. a\n\n    ```\n    b\n    ```\n\n3. c",
   ],
+  "only the commands of a transcript are copied": [
+    '```console\n$ a \\\n b\noutput\n$ "c"\n```',
+    '```{ .console data-copy="a &#92;&#10; b&#10;&#34;c&#34;" }\n$ a \\\n b\noutput\n$ "c"\n```',
+  ],
   "code is no link": ["[a](b) `c[0](d)`", "[a](new/b) `c[0](d)`"],
   "an HTML image is a link": ['<img src="a.png">', '<img src="new/a.png">'],
   "a diagram loads the site's own Mermaid": [
