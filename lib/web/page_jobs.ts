@@ -86,6 +86,7 @@ export function pageJobsOf(
     const view = worker && views.get(worker);
     const summary = counts === undefined ? summaryOf(job, room) : undefined;
     const models = modelProgressOf(shown, room, labelsOf);
+    const labels = labelsOf(job);
     return {
       id: worker === undefined || counts !== undefined ? jobId : `${jobId} on ${worker}`,
       jobId: jobOfRunId(jobId),
@@ -97,7 +98,9 @@ export function pageJobsOf(
       kind: cleanText(job.kind ?? ""),
       ...shown.step && { step: shown.step },
       owner: cleanText(job.person ?? "you"),
-      ...labelsOf(job),
+      ...labels,
+      running: counts?.running ?? Number(labels.state === "running"),
+      waiting: counts?.queued ?? Number(labels.state === "queued" || labels.state === "starting"),
       ...job.missing && state === "succeeded" && { state: "incomplete" },
       isFlagged: job.flags !== undefined && job.flags.length > 0,
       isActive: isActive(job),

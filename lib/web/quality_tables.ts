@@ -81,7 +81,7 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
       ["Tracks", String(figures.tracks || "")],
       ["Track breaks", String(figures.trackBreaks ?? "")],
       ["Jumps", String(figures.jumps ?? "")],
-      ["Possible swaps", withSwapShare(String(possibleSwaps ?? ""), swapFrames)],
+      ["Places to check", withSwapShare(String(possibleSwaps ?? ""), swapFrames)],
     ],
     unmeasured: cleanText(unmeasured),
     flags: flags.map(({ reason, ranges }) => ({ reason: cleanText(reason), ranges })),

@@ -47,6 +47,7 @@ Deno.test("a batch is one job with its task counts, and a kept job shows its pla
     ["running", "2/8 done, 2 running, 3 queued, 1 failed", 0.25],
     ["queued", "Number 2 in the queue", null],
   ]);
+  deepEqual(jobs.map(({ running, waiting }) => [running, waiting]), [[2, 3], [0, 1]]);
 });
 
 Deno.test("a running video is named by its path everywhere, and its job by its study and model", () => {

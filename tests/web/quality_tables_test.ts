@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import type { QualityFigures, VideoQuality } from "../../lib/sleap/quality/video_quality.ts";
 import { pageQualityOf } from "../../lib/web/quality_tables.ts";
 
-const NAMES = ["Frames with all animals", "Dropped detections", "Possible swaps"];
+const NAMES = ["Frames with all animals", "Dropped detections", "Places to check"];
 
 function rowWith(figures: Partial<QualityFigures>): VideoQuality {
   return {

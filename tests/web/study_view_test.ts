@@ -100,8 +100,8 @@ Deno.test("a study's table is searched by words, and sorted by any column", () =
     [
       sorted("Input"),
       sorted("Details", true),
-      sorted("Possible swaps"),
-      sorted("Possible swaps", true),
+      sorted("Places to check"),
+      sorted("Places to check", true),
     ],
     ["cage9,cage10,Nest", "Nest,cage10,cage9", "cage9,Nest,cage10", "Nest,cage9,cage10"],
   );

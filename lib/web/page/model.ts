@@ -87,6 +87,9 @@ export interface PageJob {
   readonly state: string;
   /** Whether any of its videos is known to have a quality flag. */
   readonly isFlagged: boolean;
+  /** How many of its videos or models run, and how many wait. Any other job counts as one. */
+  readonly running: number;
+  readonly waiting: number;
   /** Whether it is queued or running. */
   readonly isActive: boolean;
   readonly endedAtMs: number | null;

@@ -84,7 +84,7 @@ function PlaceText(
     <>
       <p>
         <b>
-          {type === "swap" ? "Possible swap" : "Flagged stretch"} {alike.indexOf(place) + 1} of{" "}
+          {type === "swap" ? "Place" : "Flagged stretch"} {alike.indexOf(place) + 1} of{" "}
           {alike.length}:
         </b>{" "}
         {reason}

@@ -52,7 +52,7 @@ export function QualityLimits({ rows }: Pick<LoadedQuality, "rows">): VNode | nu
     <p class="muted">
       Accuracy itself is not checked, so a video with no flags can still have wrong points.
       {rows.some(({ possibleSwaps }) => possibleSwaps) &&
-        " Possible swaps are places to check in the player, not flags."}
+        " Places to check are stretches with one or more possible swaps, not flags."}
       {rows.some(({ proofreading }) => proofreading?.state === "corrected") &&
         " Figures and flags do not change with later corrections."}
     </p>

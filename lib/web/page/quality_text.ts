@@ -9,19 +9,19 @@ export function stateText({ state, isFlagged }: Pick<PageJob, "state" | "isFlagg
   return isFlagged ? `${state}, flagged` : state;
 }
 
-/** Follows a number of possible swaps with their share of the frames, if that was measured. */
+/** Follows a number of places with their share of the frames, if that was measured. */
 export function withSwapShare(places: string, swapFrames: number | null): string {
   return swapFrames ? `${places} (${formatShare(swapFrames)} of the frames)` : places;
 }
 
-/** Says what the player steps through. The number of possible swaps is the terminal's. */
+/** Says what the player steps through. The number of places is the terminal's. */
 export function placesSummary(
   { swaps, possibleSwaps, swapFrames }: Pick<PageQuality, "swaps" | "possibleSwaps" | "swapFrames">,
   flagged: number,
 ): string {
   const all = possibleSwaps ?? swaps.length;
   return [
-    all > 0 && withSwapShare(count(all, "possible swap"), swapFrames),
+    all > 0 && withSwapShare(`${count(all, "place")} to check`, swapFrames),
     all > swaps.length && `${swaps.length} of them listed`,
     flagged > 0 && `${flagged} flagged ${flagged === 1 ? "stretch" : "stretches"}`,
   ].filter(Boolean).join(", ");

@@ -8,8 +8,8 @@ export function Summary({ model }: { readonly model: PageModel }): VNode {
   const { workers, jobs, gpus: { free, total } } = model;
   const figures = [
     total === 0 ? ["GPUs", "none"] : ["GPUs free", free, `of ${total}`],
-    ["Running", jobs.filter(({ state }) => state === "running").length],
-    ["Waiting", jobs.filter(({ state }) => state === "queued" || state === "starting").length],
+    ["Running", jobs.reduce((sum, { running }) => sum + running, 0)],
+    ["Waiting", jobs.reduce((sum, { waiting }) => sum + waiting, 0)],
     ["Workers", workers.filter(({ isAlive }) => isAlive).length],
   ];
   return (

@@ -35,8 +35,8 @@ export const FIGURES:
     ["Score", "score", formatRate],
     ["Frames with all animals", "completeFrames", formatShare],
     ["Dropped detections", "droppedDetections", String],
-    ["Possible swaps", "possibleSwaps", String],
-    ["Frames in possible swaps", "swapFrames", formatShare],
+    ["Places to check", "possibleSwaps", String],
+    ["Frames to check", "swapFrames", formatShare],
   ];
 
 const NATURALLY = new Intl.Collator("en", { numeric: true });

@@ -30,7 +30,7 @@ const WORST_FIRST: TaskOrder = { head: "Details", isDescending: true };
 const ORDERS = new Map<string, TaskOrder>([
   ["Worst first", WORST_FIRST],
   ["Lowest score first", { head: "Score", isDescending: false }],
-  ["Most possible swaps first", { head: "Possible swaps", isDescending: true }],
+  ["Most places to check first", { head: "Places to check", isDescending: true }],
   ["As submitted", { head: "", isDescending: false }],
 ]);
 

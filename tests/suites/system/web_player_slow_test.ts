@@ -541,10 +541,13 @@ Deno.test({
         await page.goto(own.at(batch));
         await browser.sees(
           "Videos",
-          /Possible swaps.*clean.mp4done0.800.*417%.*no flags.*not flags/,
+          /Places to check.*clean.mp4done0.800.*417%.*no flags.*not flags/,
         );
         await open("clean.mp4");
-        await browser.sees("Predictions", "4 possible swaps (17% of the frames), 3 of them listed");
+        await browser.sees(
+          "Predictions",
+          "4 places to check (17% of the frames), 3 of them listed",
+        );
         await browser.sees("Quality", /no flags.*Accuracy itself is not checked/);
       });
 
@@ -554,9 +557,9 @@ Deno.test({
         await stopsAt(30);
         equal(await named.innerText(), HOSTILE);
         await page.keyboard.press("n");
-        await browser.sees("Predictions", "Possible swap 2 of 3: contact");
+        await browser.sees("Predictions", "Place 2 of 3: contact");
         for (const key of ["l", "n"]) await page.keyboard.press(key);
-        await browser.sees("Predictions", /Possible swap 1 of 3: crossing.*Frames 50–51, rank 1/);
+        await browser.sees("Predictions", /Place 1 of 3: crossing.*Frames 50–51, rank 1/);
         await stopsAt(59);
         ok(await page.evaluate("document.querySelector('video').playbackRate <= 0.5"));
         equal(await named.innerText(), "track_1");
@@ -575,7 +578,7 @@ Deno.test({
         await page.keyboard.press("ArrowRight");
         await page.waitForURL(/\?frame=49&place=swap1$/);
         await page.reload();
-        await browser.sees("Predictions", "Possible swap 1 of 3: crossing");
+        await browser.sees("Predictions", "Place 1 of 3: crossing");
         await seesFrame(49);
         await page.keyboard.press("n");
         await stopsAt(34);
@@ -588,7 +591,7 @@ Deno.test({
           await page.goto("about:blank");
           await page.setViewportSize(size);
           await page.goto(own.at(`${batch}t1?frame=51&place=swap1`));
-          await browser.sees("Predictions", "Possible swap 1 of 3");
+          await browser.sees("Predictions", "Place 1 of 3");
           await seesFrame(51);
           for (const isFull of [false, true]) {
             deepEqual(await page.evaluate(OUT_OF_VIEW), [], `at ${size.width}`);

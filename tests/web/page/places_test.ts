@@ -111,9 +111,9 @@ Deno.test("possible swaps are counted apart from flags, with their share of the 
   const { swaps } = QUALITY;
   equal(
     placesSummary({ swaps, possibleSwaps: 52, swapFrames: 0.1799 }, 20),
-    "52 possible swaps (17.9% of the frames), 3 of them listed, 20 flagged stretches",
+    "52 places to check (17.9% of the frames), 3 of them listed, 20 flagged stretches",
   );
-  equal(placesSummary({ swaps, possibleSwaps: 3, swapFrames: null }, 0), "3 possible swaps");
+  equal(placesSummary({ swaps, possibleSwaps: 3, swapFrames: null }, 0), "3 places to check");
   equal(placesSummary({ swaps: [], possibleSwaps: 0, swapFrames: 0 }, 1), "1 flagged stretch");
 });
 
