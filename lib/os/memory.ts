@@ -82,7 +82,8 @@ export function allocatedMemoryMb(env: MemorySources["env"]): number {
   return Number(env("SLURM_MEM_PER_NODE")) || perCpu || 0;
 }
 
-function withAncestors(group: string | undefined): string[] {
+/** Returns a cgroup and those that enclose it, whose limits apply too. */
+export function withAncestors(group: string | undefined): string[] {
   if (group === undefined || !group.startsWith("/")) return [];
   return group === "/" ? [group] : [group, ...withAncestors(posix.dirname(group))];
 }
