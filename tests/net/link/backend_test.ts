@@ -22,6 +22,7 @@ function backend(name: WebRtcName): LinkBackend {
 const both: BackendLoaders = {
   native: () => Promise.resolve(backend("native")),
   werift: () => Promise.resolve(backend("werift")),
+  threadFault: () => Promise.resolve(undefined),
 };
 const broken: BackendLoaders = {
   ...both,
@@ -47,6 +48,12 @@ Deno.test("auto selects native if it loads and werift otherwise, and logs why", 
     name: "werift",
     why: "the native library cannot be loaded: GLIBC_2.30 not found",
   });
+});
+
+Deno.test("auto selects werift if the native threads do not fit, and logs why", async () => {
+  const limited = { ...both, threadFault: () => Promise.resolve("too many threads") };
+  deepEqual(await choose("auto", limited), { name: "werift", why: "too many threads" });
+  equal((await choose("native", limited)).name, "native");
 });
 
 Deno.test("an explicitly chosen backend is used", async () => {

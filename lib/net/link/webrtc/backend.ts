@@ -5,14 +5,23 @@ import type { Log } from "../../../base/log.ts";
 import type { LinkBackend, WebRtcName } from "../lifecycle/link.ts";
 import { loadNative } from "./native.ts";
 import { loadLibrary } from "./native_library.ts";
+import { ownThreadFault } from "./thread_limit.ts";
 import { loadWerift } from "./werift.ts";
 
-/** The `--rtc` setting. `auto` uses werift for the mesh, and otherwise the fastest that loads. */
+/** The `--rtc` setting. `auto` uses werift for the mesh, and otherwise the fastest that works. */
 export type BackendChoice = "auto" | WebRtcName;
 
-export type BackendLoaders = Readonly<Record<WebRtcName, (log: Log) => Promise<LinkBackend>>>;
+export interface BackendLoaders
+  extends Readonly<Record<WebRtcName, (log: Log) => Promise<LinkBackend>>> {
+  /** Returns why the native library cannot start its threads, if it cannot. */
+  readonly threadFault: () => Promise<string | undefined>;
+}
 
-const LOADERS: BackendLoaders = { native: loadNative, werift: loadWerift };
+const LOADERS: BackendLoaders = {
+  native: loadNative,
+  werift: loadWerift,
+  threadFault: ownThreadFault,
+};
 
 /**
  * Loads the chosen backend, and logs which one it is and why.
@@ -37,13 +46,16 @@ export async function selectBackend(
       }
     case "werift":
       return chosen(await loaders.werift(log), "it was requested", log);
-    case "auto":
+    case "auto": {
+      const fault = await loaders.threadFault();
+      if (fault !== undefined) return chosen(await loaders.werift(log), fault, log);
       try {
         return chosen(await loaders.native(log), "it is the fastest available", log);
       } catch (error) {
         const why = `the native library cannot be loaded: ${errorMessage(error)}`;
         return chosen(await loaders.werift(log), why, log);
       }
+    }
     default:
       return choice satisfies never;
   }
@@ -76,13 +88,18 @@ export async function selectMeshBackend(
  * selectBackend} reports any failure later.
  */
 export async function loadNativeCode(choice: BackendChoice): Promise<void> {
+  if (choice === "auto" && await ownThreadFault() !== undefined) return;
   if (choice !== "werift") await loadLibrary().catch(() => undefined);
 }
 
 function chosen(backend: LinkBackend, why: string, log: Log): LinkBackend {
-  log.write("info", `Connections use the ${backend.name} WebRTC backend`, {
-    rtc: backend.name,
-    why,
-  });
+  log.write(
+    "info",
+    `Connections between clients and workers use the ${backend.name} WebRTC backend`,
+    {
+      rtc: backend.name,
+      why,
+    },
+  );
   return backend;
 }
