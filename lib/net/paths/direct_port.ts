@@ -20,7 +20,8 @@ import { randomName } from "../../os/random_ids.ts";
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { ADDRESSES_MAX, type PortAddress } from "../../protocol/worker/port.ts";
 import type { LinkBackend } from "../link/lifecycle/link.ts";
-import { hostAddresses, recentInterfaces } from "../link/webrtc/host_address.ts";
+import { bestAddresses, rankedAddresses } from "../link/webrtc/address_rank.ts";
+import { LOOPBACK } from "../link/webrtc/host_address.ts";
 import { certificateDigest, NO_CERTIFICATE } from "./port_certificate.ts";
 import { calledLink, GREETING_LENGTH } from "./port_greeting.ts";
 import { backendOf, closeConnection, routeTo } from "./stream_link.ts";
@@ -137,8 +138,9 @@ export class DirectPort implements Disposable {
 
   /** The port's current addresses and certificate. */
   get address(): PortAddress {
+    const addresses = bestAddresses(rankedAddresses(), ADDRESSES_MAX);
     return {
-      addresses: hostAddresses(recentInterfaces()).slice(0, ADDRESSES_MAX),
+      addresses: addresses.length > 0 ? addresses : [LOOPBACK],
       port: this.#listener.addr.port,
       certificate: this.#certificate,
     };

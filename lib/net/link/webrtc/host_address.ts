@@ -4,7 +4,7 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { FAR_PAST, msBetween, SECOND_MS } from "../../../base/time.ts";
 import { systemClock } from "../../../os/clock.ts";
 
-const LOOPBACK = "127.0.0.1";
+export const LOOPBACK = "127.0.0.1";
 /** Listing the interfaces is slow, and a busy worker describes itself many times a second. */
 const INTERFACES_KEPT_MS = SECOND_MS;
 

@@ -14,6 +14,7 @@ import {
   pathBetween,
 } from "../lifecycle/link.ts";
 import { LinkLifecycle } from "../lifecycle/link_lifecycle.ts";
+import { pairFilter, rankedAddresses } from "./address_rank.ts";
 import { takeDataOnly } from "./datagram_filter.ts";
 import { hostAddresses } from "./host_address.ts";
 import { type BackendLinkOptions, type IceEndpoint, IceServerFilter } from "./ice_endpoint.ts";
@@ -62,6 +63,7 @@ class WeriftLink implements Link {
       bufferedBytes: () => this.bufferedBytes,
       free: () => this.#ended(this.#shutDown()),
     });
+    const isChecked = pairFilter(rankedAddresses());
     this.#peer = new library.RTCPeerConnection({
       iceServers: options.iceServers.map(serverOf),
       // Given no STUN server, werift would substitute Google's.
@@ -72,6 +74,8 @@ class WeriftLink implements Link {
       iceGatheringCompletion: "standard",
       // Otherwise STUN gets a socket of its own, whose backup checks double an idle link's cost.
       iceInterfaceAddresses: { udp4: "0.0.0.0", udp6: "::" },
+      iceFilterCandidatePair: ({ localCandidate, remoteCandidate }) =>
+        isChecked(localCandidate.host, remoteCandidate.host),
       // Saves a key pair for each link. Frames are sealed, so nothing relies on the certificate.
       certificateScope: "process",
     });
