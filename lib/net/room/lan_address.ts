@@ -1,13 +1,7 @@
-/** Ranks this machine's addresses by how likely other computers are to reach them. */
+/** Tells under which addresses other computers can reach this machine. */
 
-import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { outwardAddresses } from "../link/webrtc/host_address.ts";
-
-const ROUTE_TABLE = "/proc/net/route";
-const VIRTUAL =
-  /^(docker|br-|virbr|veth|lx[cd]br|cni|podman|flannel|bridge\d|vmnet|vmware|vbox|virtualbox)/i;
-const TUNNEL = /^(u?tun|tap|wg|tailscale|zt|ppp)/i;
+import { rankedAddresses } from "../link/webrtc/address_rank.ts";
 
 /**
  * Lists addresses, best first: the default route, other networks, VPNs, then container bridges.
@@ -16,15 +10,9 @@ const TUNNEL = /^(u?tun|tap|wg|tailscale|zt|ppp)/i;
  */
 export function lanAddresses(
   interfaces: ReturnType<typeof networkInterfaces> = networkInterfaces(),
-  routes: string = existsSync(ROUTE_TABLE) ? Deno.readTextFileSync(ROUTE_TABLE) : "",
+  routes?: string,
 ): string[] {
-  // The kernel lists default routes in order of preference.
-  const preferred = /^(\S+)\s+0{8}(?:\s+\S+){5}\s+0{8}\s/m.exec(routes)?.[1];
-  const rank = (name: string): number =>
-    TUNNEL.test(name) ? 2 : name === preferred ? 0 : VIRTUAL.test(name) ? 3 : 1;
-  return Object.keys(interfaces).sort((a, b) => rank(a) - rank(b))
-    .flatMap((name) => outwardAddresses({ [name]: interfaces[name] }))
-    .map(({ address }) => address);
+  return rankedAddresses(interfaces, routes).map(({ address }) => address);
 }
 
 /** Whether only this machine can reach `url`. */
