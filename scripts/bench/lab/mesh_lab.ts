@@ -5,6 +5,7 @@ import { z } from "zod";
 import { WORKERS_MAX } from "../../../lib/base/limits.ts";
 import { V8_FLAGS } from "../../../lib/base/v8_flags.ts";
 import { type Line, Program } from "../../../lib/demo/lab/program.ts";
+import { LOOPBACK, type Site } from "../../../lib/demo/lab/site.ts";
 import { type RoomAccess, rtcChoiceSchema } from "../../../lib/settings/config.ts";
 import { Stage } from "../../../tests/suites/system/harness/stage.ts";
 import type { BenchOption } from "../bench.ts";
@@ -37,6 +38,8 @@ export interface MeshLabOptions {
   readonly rtc: z.infer<typeof rtcChoiceSchema>;
   /** Whether the workers have ports. Defaults to true. */
   readonly isDirect?: boolean;
+  /** A network with the hosts `w1`, `w2` and so on. Defaults to loopback. */
+  readonly site?: Site | undefined;
 }
 
 /** One worker without jobs. The first has the largest GPU, and so becomes admin. */
@@ -85,8 +88,10 @@ export class MeshLab implements AsyncDisposable {
   }
 
   /** Starts the server and the workers. The workers do not join until {@linkcode form}. */
-  static async open({ count, rtc, isDirect = true }: MeshLabOptions): Promise<MeshLab> {
-    const stage = await Stage.open({ rtc });
+  static async open(
+    { count, rtc, isDirect = true, site = LOOPBACK }: MeshLabOptions,
+  ): Promise<MeshLab> {
+    const stage = await Stage.open({ rtc, site });
     const { folder, lab } = stage;
     const workers = await Promise.all(Array.from({ length: count }, async (_, index) => {
       const program = new Program({
@@ -95,6 +100,7 @@ export class MeshLab implements AsyncDisposable {
         // The same flags as `deno task start` and the compiled program.
         env: { ...lab.environment, DENO_V8_FLAGS: V8_FLAGS },
         cwd: folder,
+        within: site.within(`w${index + 1}`),
       });
       const line = await program.line(({ event }) => event === "loaded", "loaded", TIMEOUT_MS);
       return { program, peerId: String(line["peer_id"]) };

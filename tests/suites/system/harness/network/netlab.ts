@@ -109,6 +109,31 @@ export class Netlab implements Site, AsyncDisposable {
     }
   }
 
+  /**
+   * Gives each worker `count` interfaces that lead nowhere, listed before the one that works. Half
+   * are like InfiniBand ports, with a subnet that all hosts have. The others are like container
+   * bridges, with the same address on each host or with a subnet of its own.
+   */
+  addDeadInterfaces(count: number): void {
+    for (let host = 1; host <= this.workers; host++) {
+      const dead = Array.from({ length: count }, (_, index) => {
+        if (index < count / 2) return bridge(`ib${index}`, `10.78.${index}.${host}`);
+        return bridge(`br-${index}`, `10.${index % 2 ? 100 : 100 + host}.${index}.1`);
+      });
+      const device = `${this.#prefix}t${host}`;
+      const commands = [
+        ...dead.flat(),
+        `addr flush dev ${device}`,
+        ...bridge("eth0", addressOf(host)),
+        `link set ${device} master eth0`,
+        `route add default via ${this.serverHost}`,
+      ];
+      execFileSync("ip", ["-n", `${this.#prefix}${host}`, "-batch", "-"], {
+        input: commands.join("\n"),
+      });
+    }
+  }
+
   /** Removes all blocks. Loss and delay remain. */
   async heal(): Promise<void> {
     await this.everywhere({ block: false });
@@ -187,6 +212,10 @@ export class Netlab implements Site, AsyncDisposable {
     }
     return host;
   }
+}
+
+function bridge(name: string, address: string): string[] {
+  return [`link add ${name} up type bridge`, `addr add ${address}/24 dev ${name}`];
 }
 
 function addressOf(host: number): string {
