@@ -134,9 +134,11 @@ export class ExportPasses implements AsyncDisposable {
     const { signal } = this.#context;
     const endMs = performance.now() + WRITING_MS;
     let left = toWrite.size;
-    for (const [{ file }, formats] of toWrite) {
-      const drafts = await writeDrafts(file.path, formats, { home, labels, signal });
-      for (const [format, draft] of drafts) this.#drafts.set(draftKey(file, format), draft);
+    for (const [recording, formats] of toWrite) {
+      const drafts = await writeDrafts(recording, formats, { home, labels, signal });
+      for (const [format, draft] of drafts) {
+        this.#drafts.set(draftKey(recording.file, format), draft);
+      }
       left--;
       if (performance.now() > endMs) break;
     }

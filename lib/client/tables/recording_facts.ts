@@ -66,7 +66,7 @@ async function readFacts(
     asResult(measurementsOf(state.inventory.paths, prediction)),
   );
   const measures = "videos" in record ? record.videos[0] : undefined;
-  const length = clock?.frames ?? outline?.videoFrames ?? null;
+  const length = { counted: clock?.frames, stated: outline?.videoFrames ?? null };
   const frames = frameCoverage(prediction.provenance, measures, length);
   const hasWarnings = sources.warnings && await state.ifPresent("file", sources.warnings);
   return {

@@ -8,6 +8,7 @@ import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import type { Draft, LocalFormat } from "./core/table_sources.ts";
 import { newDraftPath } from "./work_folder.ts";
+import type { ReadyRecording } from "./core/study_listing.ts";
 
 /**
  * Returns what became of each format.
@@ -15,7 +16,7 @@ import { newDraftPath } from "./work_folder.ts";
  * @throws {Error} If the folder cannot be written to, or the signal is aborted.
  */
 export async function writeDrafts(
-  file: string,
+  { file, video }: ReadyRecording,
   formats: readonly LocalFormat[],
   { home, labels, signal }: {
     readonly home: string;
@@ -29,7 +30,10 @@ export async function writeDrafts(
   try {
     const aborted = Promise.withResolvers<never>();
     using _listener = onAbort(signal, () => aborted.reject(signal.reason));
-    const writing = labels.writeTables(file, Object.fromEntries(targets));
+    const writing = labels.writeTables(file.path, {
+      ...Object.fromEntries(targets),
+      video: video.place,
+    });
     const outcome = await Promise.race([writing, aborted.promise]);
     if (outcome.type === "unusual") return forAll({ type: "unusual" });
     const { skipped, warnings } = outcome;

@@ -411,6 +411,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       deepEqual([(await run()).problems, owners()], [[], expected]);
     }
   },
+  async "an analysis file names its video after a rename"({ at, run }) {
+    await run({ formats: ["h5"] });
+    renameSync(at("day1/cage1.mp4"), at("day1/drug.mp4"));
+    await run();
+    const text = Deno.readTextFileSync(at("tables/day1/drug.analysis.h5"));
+    ok(text.includes("day1/drug.mp4") && !text.includes("cage1.mp4"));
+  },
   async "no worker draws poses on the video that has taken their video's name"({ at, run }) {
     exchange(at("day1/cage1.mp4"), at("day1/cage2.mp4"));
     const { sent, problems } = await run({ formats: ["mp4"] });

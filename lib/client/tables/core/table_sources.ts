@@ -101,11 +101,17 @@ export function* chooseTables(
   context: TableContext,
 ): Decision<TableChoice> {
   const { formats } = context.record;
+  const { name, earlier, video } = recording;
+  const isRenamed = earlier !== undefined && earlier.name !== name;
+  const draftOf = (format: ExportFormat) => context.drafts.get(draftKey(recording.file, format));
+  // An analysis file holds its video's path, so it is written anew for a video that has moved.
+  const namesVideo = (format: ExportFormat) =>
+    format === "h5" && video.place !== undefined && draftOf(format)?.type !== "unusual";
   const sources = new Map<ExportFormat, TableSource | undefined>();
   for (const format of formats) {
     const old = yield* existingTable(inventory, recording, { ...context, format });
-    const hasGainedVideo = old?.record.lacks_video && recording.video.place !== undefined;
-    sources.set(format, hasGainedVideo ? undefined : old);
+    const hasGainedVideo = old?.record.lacks_video && video.place !== undefined;
+    sources.set(format, hasGainedVideo || isRenamed && namesVideo(format) ? undefined : old);
   }
   const lacking = formats.filter((format) => sources.get(format) === undefined);
   const downloads = lacking.length > 0 ? [context.workPlaceOf(recording)] : [];
@@ -113,12 +119,13 @@ export function* chooseTables(
   const toWrite: LocalFormat[] = [];
   const forWorker: ExportFormat[] = [];
   for (const format of lacking) {
-    const draft = context.drafts.get(draftKey(recording.file, format));
+    const draft = draftOf(format);
+    const usable = video.isMoved && namesVideo(format) ? [] : exports;
     if (draft?.type === "failed") {
       return { type: "problem", problem: { type: "export_failed", reason: draft.reason } };
     }
     const source = draftedTable(recording, draft) ??
-      (yield* downloadedTable(inventory, recording, { format, exports, downloads }));
+      (yield* downloadedTable(inventory, recording, { format, exports: usable, downloads }));
     if (source !== undefined) sources.set(format, source);
     else if (draft === undefined && (format === "csv" || format === "h5")) toWrite.push(format);
     else forWorker.push(format);
