@@ -103,6 +103,13 @@ function assertRight(root: string, original: Record<string, string>): void {
   deepEqual(found.sort(), TRUE_POSES.map((poses) => JSON.stringify(poses)).sort());
   const combined = join(root, "tables-combined.csv");
   if (!existsSync(combined)) return;
+  // The manual allows assumed times if the index says so. They are needed only if no source is left.
+  if (index.some((row) => row["video"] === "videos/c" && row["times"] === "assumed")) {
+    equal(videoAt(join(root, "videos/c.mp4")), undefined, "the video has the times");
+    const saved = pathsBelow(join(root, ".sleap-rtc-tables"));
+    ok(!saved.some((path) => path.endsWith(".times")), "the study has saved the times");
+    return;
+  }
   deepEqual(
     timesIn(readFileSync(combined, "utf8")),
     timesIn(original["tables-combined.csv"] ?? ""),
