@@ -107,6 +107,8 @@ async function writeStudy(
   const generated = join(folder, "generated.slp");
   await pythonOutput(python, "-c", WRITE_POSES, generated, `${frames}`);
   const video = write(join(folder, "study", "video.mp4"), "No table needs its pictures.");
+  // This marks the folder as the study, in place of the one above it.
+  await Deno.mkdir(join(folder, "study", "tables"));
   const place = new VideoPlace(join(folder, "study", "video"));
   const results = { "predictions.slp": await Deno.readFile(generated) };
   await new Laptop(join(folder, "submitter")).download(place, video, results);
