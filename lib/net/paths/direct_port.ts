@@ -21,7 +21,7 @@ import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import { ADDRESSES_MAX, type PortAddress } from "../../protocol/worker/port.ts";
 import type { LinkBackend } from "../link/lifecycle/link.ts";
 import { bestAddresses, rankedAddresses } from "../link/webrtc/address_rank.ts";
-import { LOOPBACK } from "../link/webrtc/host_address.ts";
+import { LOOPBACK_ADDRESS } from "../link/webrtc/host_address.ts";
 import { certificateDigest, NO_CERTIFICATE } from "./port_certificate.ts";
 import { calledLink, GREETING_LENGTH } from "./port_greeting.ts";
 import { backendOf, closeConnection, routeTo } from "./stream_link.ts";
@@ -140,7 +140,7 @@ export class DirectPort implements Disposable {
   get address(): PortAddress {
     const addresses = bestAddresses(rankedAddresses(), ADDRESSES_MAX);
     return {
-      addresses: addresses.length > 0 ? addresses : [LOOPBACK],
+      addresses: addresses.length > 0 ? addresses : [LOOPBACK_ADDRESS],
       port: this.#listener.addr.port,
       certificate: this.#certificate,
     };

@@ -4,7 +4,7 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { FAR_PAST, msBetween, SECOND_MS } from "../../../base/time.ts";
 import { systemClock } from "../../../os/clock.ts";
 
-export const LOOPBACK = "127.0.0.1";
+export const LOOPBACK_ADDRESS = "127.0.0.1";
 /** Listing the interfaces is slow, and a busy worker describes itself many times a second. */
 const INTERFACES_KEPT_MS = SECOND_MS;
 
@@ -34,12 +34,12 @@ export function outwardAddresses(interfaces = networkInterfaces()): NetworkInter
  */
 export function hostAddresses(interfaces = networkInterfaces()): readonly string[] {
   const addresses = outwardAddresses(interfaces).map((entry) => entry.address);
-  return addresses.length > 0 ? [...new Set(addresses)] : [LOOPBACK];
+  return addresses.length > 0 ? [...new Set(addresses)] : [LOOPBACK_ADDRESS];
 }
 
 /** Whether `addresses` are those of a machine without a network. */
 export function isOffline(addresses: readonly string[]): boolean {
-  return addresses.length === 1 && addresses[0] === LOOPBACK;
+  return addresses.length === 1 && addresses[0] === LOOPBACK_ADDRESS;
 }
 
 /**

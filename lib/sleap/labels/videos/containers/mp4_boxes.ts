@@ -12,7 +12,7 @@ const TABLE_BYTES_MAX = 16 * PACKETS_MAX;
 export const SAMPLE_TABLE: readonly string[] = ["mdia", "minf", "stbl"];
 
 /** The span is that of the content, and may pass the end of a file that was cut short. */
-export interface Box extends Span {
+export interface Mp4Box extends Span {
   readonly type: string;
 }
 
@@ -93,7 +93,10 @@ export async function findVideoTrack(file: FileWindow): Promise<VideoTrack | und
 }
 
 /** Returns the box with which `span` begins, or `undefined` if its size is invalid. */
-export async function firstBox(file: FileWindow, { start, end }: Span): Promise<Box | undefined> {
+export async function firstBox(
+  file: FileWindow,
+  { start, end }: Span,
+): Promise<Mp4Box | undefined> {
   const head = await file.read(start, 16);
   const isLarge = head.readUInt32BE() === 1;
   const headBytes = isLarge ? 16 : 8;
@@ -107,8 +110,8 @@ export async function childBoxes(
   file: FileWindow,
   { start, end }: Span,
   countMax: number,
-): Promise<Box[]> {
-  const boxes: Box[] = [];
+): Promise<Mp4Box[]> {
+  const boxes: Mp4Box[] = [];
   for (let at = start; at + 8 <= end && boxes.length < countMax;) {
     const box = await firstBox(file, { start: at, end });
     if (box === undefined || box.start > end) break;

@@ -36,7 +36,7 @@ const NO_KEY_FRAME = 0x1010000;
 const HEAD_BYTES_MAX = 16;
 
 /** Times are in the track's ticks. */
-export interface Sample extends Span {
+export interface Mp4Sample extends Span {
   /** `undefined` if it is decoded when the previous sample ends. */
   readonly decodedAt?: number | undefined;
   readonly duration: number;
@@ -55,7 +55,7 @@ interface SampleDefaults {
 export async function visitIndex(
   file: FileWindow,
   track: Span,
-  visit: (sample: Sample) => void,
+  visit: (sample: Mp4Sample) => void,
 ): Promise<void> {
   const optional = (type: string) => findFields(file, track, [...SAMPLE_TABLE, type]);
   const required = (type: string) => requireFields(file, track, [...SAMPLE_TABLE, type]);
@@ -117,7 +117,7 @@ function* samplesPerChunk(table: Fields): Generator<number, never> {
 export async function visitFragments(
   file: FileWindow,
   { movie, track }: VideoTrack,
-  visit: (sample: Sample) => void,
+  visit: (sample: Mp4Sample) => void,
 ): Promise<void> {
   const defaultsByTrack = await readTrackDefaults(file, movie);
   if (defaultsByTrack.size === 0) return;

@@ -9,7 +9,7 @@ import {
   SAMPLE_TABLE,
   type VideoTrack,
 } from "./mp4_boxes.ts";
-import { type Sample, visitFragments, visitIndex } from "./mp4_samples.ts";
+import { type Mp4Sample, visitFragments, visitIndex } from "./mp4_samples.ts";
 import { type Codec, type FrameTimeline, PacketList, UnknownTimes } from "./packet_list.ts";
 
 const CODECS: Readonly<Record<string, Codec>> = {
@@ -40,7 +40,7 @@ export async function mp4Timeline(file: FileWindow): Promise<FrameTimeline> {
   let totalTicks = 0;
   let firstOffset: number | undefined;
   const add = (
-    { start, end, decodedAt = clock, duration, offset, isKey }: Sample,
+    { start, end, decodedAt = clock, duration, offset, isKey }: Mp4Sample,
     shown?: Edit,
   ) => {
     const tick = decodedAt + offset;
