@@ -1,6 +1,5 @@
 /** The `trainer` command: lists, installs and removes the sleap-nn versions in the data folder. */
 
-import { existsSync } from "node:fs";
 import { object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
@@ -9,6 +8,7 @@ import { argument, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { sleapNn } from "../sleap/runner/sleap_nn.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { loadConfig } from "../settings/config.ts";
@@ -69,7 +69,7 @@ async function list({ json }: Flags, io: Io): Promise<void> {
   const path = named ?? (sleapNn.program && await findProgram(sleapNn.program, io.env));
   const other = path === undefined || trainers.some(({ program }) => program === path) ? null : {
     program: path,
-    version: existsSync(path) && (await installedPackage(path, "sleap-nn"))?.version || null,
+    version: isVisibleSync(path) && (await installedPackage(path, "sleap-nn"))?.version || null,
   };
   if (json) return io.out(jsonText({ trainers, other }));
   const lines = trainers.length === 0

@@ -1,9 +1,10 @@
 /** Converts a `sleap-nn predict` or `sleap-nn track` command line to a job. */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, dirname, join, parse, resolve } from "node:path";
 import { notice } from "../base/note.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
@@ -45,7 +46,7 @@ export async function predictionCall(
   spelling: FlagSpelling,
 ): Promise<TrainerCall> {
   const output = resolve(outputPath);
-  if (existsSync(output) && statSync(output).isDirectory()) {
+  if (isVisibleSync(output) && statSync(output).isDirectory()) {
     throw new UsageError(`The output ${output} is a folder. Give -o the name of a .slp file.`);
   }
   const name = basename(output);

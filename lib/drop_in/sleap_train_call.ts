@@ -1,9 +1,10 @@
 /** Converts a `sleap-train` command line to a job, with the meaning that it has in SLEAP 1.6.6. */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { quote } from "../base/text.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { type ClickLine, readClickLine } from "../planning/click_line.ts";
 import { readConfig } from "../planning/config_option.ts";
@@ -91,13 +92,13 @@ function runNameOf({ options }: ClickLine, configured: string | undefined): stri
  */
 async function foundVideos(labels: readonly string[], typed = ""): Promise<PathMap[]> {
   const folders = typed.split(",").filter((path) => path !== "")
-    .map((path) => existsSync(path) && statSync(path).isFile() ? dirname(path) : path);
+    .map((path) => isVisibleSync(path) && statSync(path).isFile() ? dirname(path) : path);
   const maps: PathMap[] = [];
   for (const file of folders.length === 0 ? [] : labels) {
     for (const { files: [from, ...more] } of await asUsageError(file, () => readVideos(file))) {
       if (from === undefined || more.length > 0) continue;
-      if (existsSync(from) || existsSync(join(dirname(file), nameOf(from)))) continue;
-      const to = folders.map((folder) => resolve(folder, nameOf(from))).find(existsSync);
+      if (isVisibleSync(from) || isVisibleSync(join(dirname(file), nameOf(from)))) continue;
+      const to = folders.map((folder) => resolve(folder, nameOf(from))).find(isVisibleSync);
       if (to !== undefined) maps.push({ from, to });
     }
   }

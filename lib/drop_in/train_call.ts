@@ -3,10 +3,10 @@
  * accept configurations and not command lines.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { UsageError } from "../base/usage_error.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
 import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import { runNameOf } from "../protocol/given_name.ts";
@@ -213,12 +213,12 @@ function modelPlace(
   const inputs = new FileSet([config, ...localFiles(job).inputs]);
   const hasInput = REPLACED_FILES.some((name) => inputs.find(join(wanted, name)));
   let folder = wanted;
-  if (hasInput || existsSync(join(wanted, "best.ckpt"))) {
-    for (let number = 1; existsSync(folder); number++) folder = `${wanted}-${number}`;
+  if (hasInput || pathExistsSync(join(wanted, "best.ckpt"))) {
+    for (let number = 1; pathExistsSync(folder); number++) folder = `${wanted}-${number}`;
   }
   // Results are moved by the first two segments of their paths, so `./` makes a new folder appear
   // atomically. With previews, the folder already exists by then.
-  const to = `${hasPreviews || existsSync(folder) ? "" : "./"}${basename(folder)}/`;
+  const to = `${hasPreviews || pathExistsSync(folder) ? "" : "./"}${basename(folder)}/`;
   const layout = [{ from: `${spec.run_name}/`, to }, { from: "", to }];
   return { outputFolder: dirname(folder), layout };
 }

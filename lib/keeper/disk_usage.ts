@@ -1,11 +1,11 @@
 /** Finds and measures the job data on this computer, for `clean`. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId } from "../base/id.ts";
 import { GAP_MS_MIN } from "../files/core/clock_gaps.ts";
 import { readClock } from "../files/jobs/clock_file.ts";
 import { isCacheEntry, isSharedWithJob } from "../files/transfer/file_cache.ts";
+import { isVisibleSync, pathExistsSync } from "../os/disk/existence.ts";
 import { bytesIn, infoIfPresent, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import {
@@ -26,8 +26,8 @@ export interface UsageEntry {
 
 /** The worker folders at or below `path`, as `worker`, `worker --gpu` and `pool` lay them out. */
 export async function findWorkerFolders(path: string, depth = 1): Promise<string[]> {
-  if (!existsSync(path) || !(await Deno.stat(path)).isDirectory) return [];
-  const isWorker = ["incarnation", "jobs"].every((name) => existsSync(join(path, name)));
+  if (!isVisibleSync(path) || !(await Deno.stat(path)).isDirectory) return [];
+  const isWorker = ["incarnation", "jobs"].every((name) => pathExistsSync(join(path, name)));
   const found = isWorker
     ? [await Deno.realPath(path), ...await findWorkerFolders(join(path, "workers"))]
     : [];

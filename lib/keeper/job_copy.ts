@@ -3,11 +3,11 @@
  * checkpoints.
  */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { Sha256 } from "../base/id.ts";
 import { msBetween } from "../base/time.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
 import type { SentInputs } from "../remote/run/worker_session.ts";
 import { PROCESS_START, systemClock } from "../os/clock.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
@@ -83,7 +83,7 @@ export class JobCopy {
     const path = join(folder, COPY_INFO_NAME);
     const expected = `the job backup ${path} (delete its folder if it is damaged)`;
     const info = await readJsonFile(path, copyInfoSchema, expected);
-    const isReleased = existsSync(join(folder, RELEASED_NAME));
+    const isReleased = pathExistsSync(join(folder, RELEASED_NAME));
     return info && new JobCopy(folder, isReleased ? released(info) : info, quota);
   }
 

@@ -3,7 +3,6 @@
  * `clean` remove job data only by this pass, so none of them deletes what another would keep.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
@@ -15,6 +14,7 @@ import { isOwnEntry } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { CACHE_FOLDER } from "../files/stamped_cache.ts";
 import { systemClock } from "../os/clock.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
 import { modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
@@ -137,7 +137,7 @@ async function orphansAmong(
   for (const { id, type, path, sinceMs } of files) {
     if (type !== "copy" || id === undefined || index.tasks.has(id)) continue;
     if (!await isOwnEntry("copies", dirname(path), basename(path))) continue;
-    const retention = existsSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
+    const retention = mayExistSync(join(path, COPY_INFO_NAME)) ? "unfetched" : "temporary";
     orphans.push({ path, sinceMs, retention } as const);
   }
   return orphans;

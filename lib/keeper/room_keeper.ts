@@ -16,6 +16,7 @@ import { sendToPeer } from "../net/room/link_sending.ts";
 import type { RoomMembership } from "../net/room/room_membership.ts";
 import { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
+import { outlastHiccup } from "../os/disk/hiccup.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { pause } from "../os/pause.ts";
 import { ResourceLocks } from "../os/resource_locks.ts";
@@ -492,7 +493,7 @@ export class RoomKeeper implements KeptTasks {
 
   async #readCopy(id: JobId): Promise<JobCopy | undefined> {
     try {
-      return await this.#store.copy(id);
+      return await outlastHiccup(() => this.#store.copy(id));
     } catch (error) {
       this.#background.warn("Cannot load the files of a task", error, id);
       return undefined;

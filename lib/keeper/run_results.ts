@@ -1,7 +1,7 @@
 /** Keeps the logs and results of finished runs among a worker's own jobs, from where it serves them. */
 
 import { randomUUID } from "node:crypto";
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId, RoomId } from "../base/id.ts";
 import type { VerdictEvent } from "../files/core/job_record.ts";
@@ -9,6 +9,7 @@ import { JobArchive, type JobFinder } from "../files/jobs/job_archive.ts";
 import { JobFolder } from "../files/jobs/job_folder.ts";
 import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import { WorkerStorage } from "../files/jobs/worker_storage.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
 import { removeTree } from "../os/folder_content.ts";
 import { renamePath } from "../os/platform/renaming.ts";
 import { runNumberOf } from "../protocol/job/run.ts";
@@ -86,7 +87,7 @@ export class RunResults {
     const damaged: string[] = [];
     for (const entry of found.verdict.results.files) {
       const path = join(found.folder.output, entry.path);
-      const isPresent = existsSync(path);
+      const isPresent = pathExistsSync(path);
       if (isPresent && await hasDigest(path, entry, signal)) continue;
       // The worker's operator may still be able to save a part of it.
       if (isPresent) await renamePath(path, `${path}.damaged`);
@@ -102,7 +103,7 @@ export class RunResults {
    */
   async canAdd(runId: JobId, { info, record }: Task): Promise<boolean> {
     const folder = new JobFolder(this.#jobs, runId);
-    if (!existsSync(folder.path)) return true;
+    if (!pathExistsSync(folder.path)) return true;
     const verdict = (await this.find(runId, info))?.verdict;
     const namesakes = record.runs.filter(({ number }) => number === runNumberOf(runId));
     return verdict?.type === "job_done" &&
@@ -125,7 +126,7 @@ export class RunResults {
     const staging = join(this.#staging, randomUUID());
     const folder = new JobFolder(staging, runId);
     const target = join(this.#jobs, runId);
-    const isReplacing = existsSync(target);
+    const isReplacing = pathExistsSync(target);
     const { client_id, pass } = spec.run.mandate;
     const owner = { client_id, ...(pass && { pass: shownPass(pass) }), room_id: this.#roomId };
     try {

@@ -3,7 +3,7 @@
  * {@linkcode JobCopy} each. Records merge in any order, so several processes can share a journal.
  */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
@@ -12,6 +12,7 @@ import type { Log } from "../base/log.ts";
 import { withSharedParts } from "../base/shared_parts.ts";
 import { type Instant, msBetween } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
 import { readAtSync } from "../os/file_bytes.ts";
 import { datedEntries, namesIn, removeTree } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
@@ -110,7 +111,7 @@ export class TaskStore {
 
   /** Returns whether a job has a journal. */
   hasJournal(jobId: JobId): boolean {
-    return existsSync(this.#journalOf(jobId));
+    return mayExistSync(this.#journalOf(jobId));
   }
 
   /** Returns the jobs that have a journal. */

@@ -3,12 +3,12 @@
  * read: configuration names, paths and a few known options are taken from it.
  */
 
-import { existsSync } from "node:fs";
 import { basename, extname, join, resolve } from "node:path";
 import { z } from "zod";
 import { quote } from "../base/text.ts";
 import { badInput, type UsageError } from "../base/usage_error.ts";
 import { videoPattern } from "../base/video_type.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
 import { readConfig } from "../planning/config_option.ts";
@@ -51,7 +51,7 @@ export async function jobsInPackage(
 ): Promise<PackageJob[]> {
   const scriptName = `${kind}-script.sh`;
   const root = [join(folder, basename(fileName, ".zip")), folder]
-    .find((root) => isWithin(folder, root) && existsSync(join(root, scriptName)));
+    .find((root) => isWithin(folder, root) && isVisibleSync(join(root, scriptName)));
   if (root === undefined) throw refused(`The package has no ${scriptName}`);
   const script = (await readText(join(root, scriptName), SCRIPT)).replace(/\\\r?\n/g, " ");
   const lines = [...script.matchAll(kind === "train" ? TRAIN_LINE : TRACK_LINE)]
@@ -109,7 +109,7 @@ function trackingJob(root: string, line: string): PackageJob {
 /** An unpacked archive has no links, so comparing paths is enough. */
 function inPackage(root: string, path: string): string {
   const local = resolve(root, path);
-  if (local !== root && isWithin(root, local) && existsSync(local)) return local;
+  if (local !== root && isWithin(root, local) && isVisibleSync(local)) return local;
   throw refused(`${quote(path)} is not in the package. Add it, and use a relative path`);
 }
 

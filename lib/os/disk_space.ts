@@ -1,12 +1,12 @@
 /** Checks free disk space, and explains disk errors to the user. */
 
 import { randomBytes, randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type DiskShortage, diskState } from "../base/disk_shortage.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { DiskFailure, type FailureKind } from "../base/failure.ts";
+import { isVisibleSync } from "./disk/existence.ts";
 import { writeFully } from "./file_bytes.ts";
 import { flushFile } from "./platform/flushing.ts";
 import { ancestorsOf } from "./platform/paths.ts";
@@ -36,7 +36,7 @@ export const UPLOAD_CONTEXT: DiskErrorContext = { kind: "job_refused", next: "tr
 
 /** Returns the bytes available to this user on the disk of `folder`, which need not exist yet. */
 export async function freeBytes(folder: string): Promise<number> {
-  const place = ancestorsOf(folder).find((path) => existsSync(path)) ?? folder;
+  const place = ancestorsOf(folder).find((path) => isVisibleSync(path)) ?? folder;
   const { bavail, bsize } = await statfs(place);
   return bavail * bsize;
 }

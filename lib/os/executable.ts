@@ -1,8 +1,8 @@
 /** Finds executables, and explains why one failed to start. */
 
-import { existsSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
+import { isVisibleSync } from "./disk/existence.ts";
 import { searchFolders } from "./platform/environment.ts";
 import { PLATFORM } from "./platform/platform.ts";
 
@@ -57,8 +57,8 @@ export async function isExecutable(path: string): Promise<boolean> {
  */
 export async function explainStartError(path: string, error: unknown): Promise<string> {
   const isMissing = error instanceof Deno.errors.NotFound;
-  const [interpreter] = isMissing && existsSync(path) ? await readShebang(path) : [];
-  if (interpreter !== undefined && !existsSync(interpreter)) {
+  const [interpreter] = isMissing && isVisibleSync(path) ? await readShebang(path) : [];
+  if (interpreter !== undefined && !isVisibleSync(interpreter)) {
     return `${path} needs the interpreter ${interpreter}, which does not exist; reinstall the program`;
   }
   return errorMessage(error);

@@ -1,5 +1,7 @@
 /** Notices that this program's files were replaced or removed while it runs. */
 
+import { outlastHiccup } from "./disk/hiccup.ts";
+
 /** Why a worker takes no jobs after an upgrade. */
 const UPGRADE_NOTICE =
   "sleap-rtc was upgraded or removed on this worker, which must be restarted to take jobs again";
@@ -23,10 +25,9 @@ export async function watchInstallation(
 /** A bundle's entry imports the other files by the hashes of their content. */
 async function versionStamp(files: InstalledFiles): Promise<string | undefined> {
   try {
-    const { size, mtime } = await Deno.stat(files.executable);
-    return files.form === "binary"
-      ? `${size} ${mtime?.getTime()}`
-      : await Deno.readTextFile(files.entry);
+    const { size, mtime } = await outlastHiccup(() => Deno.stat(files.executable));
+    if (files.form === "binary") return `${size} ${mtime?.getTime()}`;
+    return await outlastHiccup(() => Deno.readTextFile(files.entry));
   } catch {
     // Besides a missing file, NFS reports a stale handle and Windows a pending deletion.
     return undefined;

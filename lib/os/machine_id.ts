@@ -1,8 +1,8 @@
 /** Identifies this computer by what stays the same when its host name changes. */
 
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isVisibleSync } from "./disk/existence.ts";
 import { namesIn } from "./folder_content.ts";
 
 /**
@@ -25,7 +25,7 @@ async function linuxMarks(root: string): Promise<string[]> {
   const addresses: string[] = [];
   for (const name of id === "" ? [] : await namesIn(cards)) {
     // Bridges, tunnels and a container's interfaces have no device.
-    const isCard = existsSync(join(cards, name, "device"));
+    const isCard = isVisibleSync(join(cards, name, "device"));
     const address = isCard ? await read(join(cards, name, "address")) : "";
     if (address !== "") addresses.push(address);
   }

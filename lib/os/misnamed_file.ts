@@ -3,8 +3,9 @@
  * invalid bytes as U+FFFD, and cannot open them.
  */
 
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { isVisibleSync } from "./disk/existence.ts";
 
 /** What such a name has in place of each invalid byte. */
 export const INVALID_BYTE = "\uFFFD";
@@ -15,8 +16,8 @@ export const MISNAMED_ADVICE = `A name with ${INVALID_BYTE} is not valid UTF-8, 
 
 /** Whether `path` cannot be opened because of such a name in it. */
 export function isMisnamed(path: string): boolean {
-  if (!path.includes(INVALID_BYTE) || existsSync(path)) return false;
+  if (!path.includes(INVALID_BYTE) || isVisibleSync(path)) return false;
   const parent = dirname(path);
-  if (!existsSync(parent)) return parent !== path && isMisnamed(parent);
+  if (!isVisibleSync(parent)) return parent !== path && isMisnamed(parent);
   return readdirSync(parent).includes(basename(path));
 }

@@ -1,7 +1,8 @@
 /** Asks the operating system not to sleep when idle. The request ends with this process. */
 
-import { existsSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { join } from "node:path";
+import { isVisibleSync } from "./disk/existence.ts";
 import { findExecutable } from "./executable.ts";
 
 /** A switch that never throws or waits. */
@@ -22,7 +23,7 @@ const SESSION_VARIABLE = /^(DBUS_SESSION_BUS_ADDRESS|XDG_RUNTIME_DIR|DISPLAY)$/;
 export async function openSleepInhibitor(refused: Refused): Promise<SleepInhibitor | undefined> {
   if (Deno.build.os === "windows") return openExecutionState(refused);
   const env = (name: string) => Deno.env.get(name);
-  const hasSystemd = existsSync("/run/systemd/system");
+  const hasSystemd = isVisibleSync("/run/systemd/system");
   const commands = await inhibitorCommands({ os: Deno.build.os, env, hasSystemd });
   return commands.length === 0 ? undefined : startInhibitorShell(commands, refused);
 }
@@ -30,8 +31,8 @@ export async function openSleepInhibitor(refused: Refused): Promise<SleepInhibit
 /** Returns whether a Linux computer has a desktop, which may suspend it, unless sleep is disabled. */
 export function hasSleepingDesktop(units = "/etc/systemd/system"): boolean {
   const isMasked = (unit: string) =>
-    existsSync(join(units, unit)) && realpathSync(join(units, unit)) === "/dev/null";
-  return existsSync(join(units, "display-manager.service")) &&
+    isVisibleSync(join(units, unit)) && realpathSync(join(units, unit)) === "/dev/null";
+  return isVisibleSync(join(units, "display-manager.service")) &&
     !["sleep.target", "suspend.target"].some(isMasked);
 }
 

@@ -1,8 +1,8 @@
 /** Finds the Git commit that this program was made from. */
 
-import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { IS_BUNDLE } from "../base/bundled.ts";
+import { isVisibleSync } from "./disk/existence.ts";
 
 /** Defined by `scripts/compile/stage.ts`. */
 declare const BUNDLED_COMMIT: string | null;
@@ -17,7 +17,7 @@ export async function sourceCommit(): Promise<string | null> {
   if (COMMIT.test(ARCHIVED_COMMIT)) return ARCHIVED_COMMIT;
   // Named explicitly, or Git would report a repository that merely contains these sources.
   const repository = fileURLToPath(new URL("../../.git", import.meta.url));
-  if (!existsSync(repository)) return null;
+  if (!isVisibleSync(repository)) return null;
   try {
     const args = ["--git-dir", repository, "rev-parse", "HEAD"];
     const { stdout } = await new Deno.Command("git", { args, stdin: "null" }).output();

@@ -3,9 +3,9 @@
  * unreadable, and Deno then cannot start threads or programs.
  */
 
-import { existsSync } from "node:fs";
 import { isAbsolute, parse, resolve } from "node:path";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "./disk/existence.ts";
 
 /** The variables with a path that this program, or one that it starts, may read at any time. */
 const PATH_VARIABLES = [
@@ -39,7 +39,7 @@ export function fromStartFolder(path: string): string {
 /** Returns the start folder while a program can start in it, and otherwise the root folder. */
 export function folderForPrograms(): string {
   // The dot needs the permission to enter the folder.
-  return existsSync(`${startFolder()}/.`) ? startFolder() : ROOT;
+  return isVisibleSync(`${startFolder()}/.`) ? startFolder() : ROOT;
 }
 
 /** Makes the paths in the environment absolute, and changes to the root folder. */

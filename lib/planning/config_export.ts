@@ -1,9 +1,9 @@
 /** Saves the default configurations for a set of labels, so that the user can edit them. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";
 import { InputBundle } from "../sleap/labels/input_bundle.ts";
 import { inspectPackage } from "../sleap/labels/training_package.ts";
@@ -55,7 +55,7 @@ export async function writeDefaultConfigs(
     path: join(folder, `${modelType}.yaml`),
     text,
   }));
-  const taken = files.find(({ path }) => existsSync(path));
+  const taken = files.find(({ path }) => isVisibleSync(path));
   if (taken !== undefined) {
     throw new UsageError(`${taken.path} exists. Move it away, or choose another folder.`);
   }

@@ -1,8 +1,9 @@
 /** Finds the files on this computer that a training configuration names. */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import { SENT_KEYS, type SentKey } from "../sleap/config/config_files.ts";
 import { readSettings } from "../sleap/config/legacy_config.ts";
@@ -34,11 +35,11 @@ export function configuredFiles(text: string, key: string, folder: string): Conf
   const read = readSettings(text);
   if ("reason" in read) return [];
   return pathsSchema.parse(valueAt(read.value, key.split("."))).filter(Boolean).map((path) => {
-    const found = [resolve(path), resolve(folder, path)].find(existsSync);
+    const found = [resolve(path), resolve(folder, path)].find(isVisibleSync);
     if (found === undefined || statSync(found).isFile()) return { path, local: found };
     // SLEAP 1.4 names the folder of the model to start from.
     const weights = read.isLegacy && key.endsWith("_weights") ? [join(found, "best_model.h5")] : [];
-    return { path, local: weights.find(existsSync) };
+    return { path, local: weights.find(isVisibleSync) };
   });
 }
 

@@ -1,8 +1,8 @@
 /** Expands the arguments of an export into `.slp` files, and checks its options. */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { badInput, UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { pathKind } from "../os/folder_content.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
@@ -60,7 +60,7 @@ export async function filesToExport(named: readonly string[]): Promise<Omit<Name
       )
       : [argument];
     for (const path of paths) {
-      if (!existsSync(path)) throw badInput(`${path} does not exist. Check the path.`);
+      if (!isVisibleSync(path)) throw badInput(`${path} does not exist. Check the path.`);
       const isFolder = (await Deno.stat(path)).isDirectory;
       if (!isFolder && !SLP.test(path)) throw noModel(`${path} is not a .slp file`);
       roots.add(isFolder ? resolve(path) : dirname(resolve(path)));
@@ -99,7 +99,7 @@ function isResult(path: string): boolean {
   if (isAccuracyFile(name) || isQualityFile(name) || isWarningsFile(name)) return true;
   const isOfSibling = () =>
     [...name.matchAll(/\./g)].some(({ index }) =>
-      existsSync(join(dirname(path), `${name.slice(0, index)}.slp`))
+      isVisibleSync(join(dirname(path), `${name.slice(0, index)}.slp`))
     );
   return isExportedFile(name) && isOfSibling();
 }

@@ -1,11 +1,11 @@
 /** Checks a job's inputs and decides where its results go, before any worker is asked. */
 
-import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import type { JobId } from "../base/id.ts";
 import type { NoteListener } from "../base/note.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { badInput, UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import type { JobRequest } from "../remote/run/job_request.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
@@ -138,7 +138,7 @@ async function withTypedNames(
 ): Promise<BatchPlan["description"]> {
   const models: string[] = [];
   for (const model of description.models) {
-    const isHere = dirname(model) === startFolder() && existsSync(model);
+    const isHere = dirname(model) === startFolder() && isVisibleSync(model);
     const isName = isHere && await needsLookup(basename(model), description.runner);
     models.push(isName ? basename(model) : model);
   }
@@ -191,14 +191,14 @@ async function planTracking(
   }
   // A bad model is reported once, not for every video.
   const folders = training?.isDownloaded ? training.folders : models;
-  const found = modelFiles && (!isOne || existsSync(file))
+  const found = modelFiles && (!isOne || isVisibleSync(file))
     ? await asUsageError(file, () => selectModels(folders, modelFiles))
     : [];
   // Unlike the drop-in, `track` also refuses a tracker that is chosen without `--tracking`.
   const fault = trackerFault(description.options);
   if (fault !== undefined) throw new UsageError(fault);
   // A missing input is reported first, and a runner that reads no videos refuses these options.
-  const { options, warnings } = readsVideos && (!isOne || existsSync(file))
+  const { options, warnings } = readsVideos && (!isOne || isVisibleSync(file))
     ? await asUsageError(file, () => checkOptions(description, { files, models: found, training }))
     : { options: description.options, warnings: [] };
   [...warnings, ...await mispackedModelWarnings(found)].forEach((warning) => context.tell(warning));

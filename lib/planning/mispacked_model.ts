@@ -1,6 +1,6 @@
 /** Warns of a model that release 0.4.0 or earlier may have trained on wrongly extracted frames. */
 
-import { existsSync } from "node:fs";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { readModelProvenance } from "../remote/run/provenance.ts";
 import { trainedColour } from "../sleap/config/colour_config.ts";
 import { readModelConfig, type TrainedModelFolder } from "../sleap/labels/model_folder.ts";
@@ -30,7 +30,9 @@ async function damageTo(model: TrainedModelFolder): Promise<string | undefined> 
   if (hasPng && trainedColour(await readModelConfig(model)) === "colour") {
     return "exchanged red and blue in its PNG pictures";
   }
-  for (const path of paths.filter((path) => /\.(h5|hdf5|tiff?)$/i.test(path) && existsSync(path))) {
+  for (
+    const path of paths.filter((path) => /\.(h5|hdf5|tiff?)$/i.test(path) && isVisibleSync(path))
+  ) {
     const { hasSignedPixels } = await import("../sleap/labels/videos/pixel_type.ts");
     if (await hasSignedPixels(path)) return `reduced the pixels of ${path} to 8 bits`;
   }

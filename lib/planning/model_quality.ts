@@ -1,8 +1,8 @@
 /** Reads the metrics of trained models together with their jobs' records. Every front end uses it. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isJobId } from "../base/id.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { type Provenance, readModelProvenance } from "../remote/run/provenance.ts";
 import { runNumberOf } from "../protocol/job/run.ts";
 import type { ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
@@ -26,7 +26,7 @@ export function readModelQuality(
       isHere ? splitRecordOf(await readModelProvenance(join(results.folder, model)), type) : {},
     async countAnimals(labels) {
       const path = join(results.folder, labels);
-      if (!isHere || !existsSync(path)) return undefined;
+      if (!isHere || !isVisibleSync(path)) return undefined;
       const { readSavedFrames } = await import("../sleap/labels/data_set/saved_split.ts");
       return (await readSavedFrames(path))?.reduce((sum, { animals }) => sum + animals, 0);
     },

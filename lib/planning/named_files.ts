@@ -1,8 +1,9 @@
 /** Expands the arguments of `track` into input files and model folders. */
 
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { badInput, UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { isMisnamed } from "../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { fromStartFolder } from "../os/start_folder.ts";
@@ -46,7 +47,7 @@ export interface NamedFiles {
 
 /** Returns whether a value of `--model` can only be a name, because there is no such path. */
 export function isModelName(text: string): boolean {
-  return basename(text) === text && !existsSync(fromStartFolder(text));
+  return basename(text) === text && !isVisibleSync(fromStartFolder(text));
 }
 
 /**
@@ -140,7 +141,7 @@ export async function namedFiles(
       continue;
     }
     // A single job reports its missing input itself, and a batch each misnamed one.
-    if (!isOne && !existsSync(argument) && !isMisnamed(argument)) {
+    if (!isOne && !isVisibleSync(argument) && !isMisnamed(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
     }
     const listed = LIST_FILE.test(argument) && !isFolder(argument)
@@ -217,5 +218,5 @@ function filesIn(folder: string): string[] {
 }
 
 function isFolder(path: string): boolean {
-  return existsSync(path) && statSync(path).isDirectory();
+  return isVisibleSync(path) && statSync(path).isDirectory();
 }

@@ -1,9 +1,9 @@
 /** Turns the inference script of a SLEAP job package into the predictions that follow training. */
 
-import { existsSync } from "node:fs";
 import { basename, win32 } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
@@ -104,7 +104,7 @@ function readCommand(words: readonly string[], labels: string): TrackingOptions 
   if (input !== labels && !isInPackage) {
     throw new UsageError(`It reads ${flags.file}, not ${labels}.`);
   }
-  const absent = existingModels(flags).find((model) => !existsSync(model));
+  const absent = existingModels(flags).find((model) => !isVisibleSync(model));
   if (absent !== undefined) throw new UsageError(`The model ${absent} is not on this computer.`);
   const fault = trackingFault(flags);
   if (fault !== undefined) throw new UsageError(fault);

@@ -1,7 +1,7 @@
 /** Finds the models that a training resumes, with their configurations and finished epochs. */
 
-import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { count } from "../text/amount.ts";
 import { badInput } from "../base/usage_error.ts";
 import { areSameStage, modelTypeIn } from "../sleap/config/model_pipeline.ts";
@@ -37,7 +37,7 @@ export async function resumedModels(paths: readonly string[]): Promise<ResumedMo
 }
 
 async function withSavedConfig(checkpoint: string): Promise<ResumedModel> {
-  const file = SAVED_CONFIGS.map((name) => join(dirname(checkpoint), name)).find(existsSync);
+  const file = SAVED_CONFIGS.map((name) => join(dirname(checkpoint), name)).find(isVisibleSync);
   if (file === undefined) return { checkpoint };
   const text = await readConfig(file);
   return { checkpoint, config: { file, text }, modelType: modelTypeIn(text) };

@@ -1,8 +1,8 @@
 /** Refuses labels whose skeleton does not fit the output layers that a training starts from. */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { badInput } from "../base/usage_error.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
@@ -45,7 +45,7 @@ export async function requirePretrainedSkeleton(
     const weights = files.find(({ key }) => key === "model_config.pretrained_head_weights");
     if (weights === undefined) continue;
     const saved = join(dirname(weights.input.local), TRAINING_CONFIG);
-    const text = existsSync(saved) ? await readConfig(saved) : "";
+    const text = mayExistSync(saved) ? await readConfig(saved) : "";
     const change = modelTypeIn(text) === modelType && await skeletonChange(text, labels, true);
     if (!change) continue;
     throw badInput(

@@ -1,8 +1,8 @@
 /** Builds the job for `train` from its arguments, and validates its labels and configurations. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { detail, notice, type UserNote } from "../base/note.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { count, formatBytes } from "../text/amount.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { shownPath } from "../os/shown_path.ts";
@@ -297,7 +297,7 @@ function withResumedFolders(
 ): TrainingOptions & { readonly resume: readonly string[] } {
   const named = [flags.resume ?? []].flat();
   const folders = flags.moreFiles.filter((path) =>
-    named.length > 0 && ["best.ckpt", "last.ckpt"].some((name) => existsSync(join(path, name)))
+    named.length > 0 && ["best.ckpt", "last.ckpt"].some((name) => isVisibleSync(join(path, name)))
   );
   const moreFiles = flags.moreFiles.filter((path) => !folders.includes(path));
   return { ...flags, moreFiles, resume: [...named, ...folders] };

@@ -1,10 +1,11 @@
 /** Reads a list of videos: a text file with one path per line, or a table with a column of paths. */
 
-import { existsSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, resolve } from "node:path";
 import { CsvError, parse } from "csv-parse/sync";
 import { quote, unquote } from "../base/text.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { count } from "../text/amount.ts";
 import { badInput } from "../base/usage_error.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
@@ -137,7 +138,7 @@ function locate(entry: string, list: string): string | undefined {
     return [text, path, path.replace(/\\(\W)/g, "$1"), path.replaceAll("\\", "/")];
   });
   for (const path of new Set(spellings.filter((path) => path !== ""))) {
-    const [one, other] = [path, resolve(dirname(list), path)].filter(existsSync);
+    const [one, other] = [path, resolve(dirname(list), path)].filter(isVisibleSync);
     if (one === undefined) continue;
     if (other === undefined || realpathSync(one) === realpathSync(other)) return one;
     throw badInput(

@@ -1,10 +1,10 @@
 /** Ends the trainers that a service's worker has left running for a restart that will not come. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SECOND_MS } from "../base/time.ts";
 import { JobArchive } from "../files/jobs/job_archive.ts";
 import { ownEntries } from "../files/jobs/own_entries.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
 import { asOwnerOf } from "../os/folder_owner.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
 import { KILL_AFTER_MS } from "../worker/trainer/stop_timing.ts";
@@ -29,7 +29,7 @@ export async function endLeftTrainers(
   { tell, warn, pause }: Caller,
 ): Promise<void> {
   using _owner = await asOwnerOf(folder);
-  if (!existsSync(folder)) return;
+  if (!mayExistSync(folder)) return;
   if (!await stops(() => isWorkerRunning(folder), WORKER_EXIT_MS, pause)) return;
   const live = [];
   for (const job of await new JobArchive(join(folder, "jobs"), join(folder, "parts")).all()) {

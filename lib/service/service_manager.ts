@@ -1,10 +1,10 @@
 /** Installs and removes service files through systemctl, launchctl or schtasks. */
 
 import { Buffer } from "node:buffer";
-import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { SECOND_MS, unixSeconds } from "../base/time.ts";
 import { UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { makeWhole } from "../os/disk/whole_file.ts";
 import { findExecutable } from "../os/executable.ts";
@@ -209,7 +209,7 @@ export async function uninstallService(id: ServiceId, host: Host): Promise<boole
   const text = await readInstalled(path);
   if (text === undefined) {
     const scope = id.scope === "user" ? "system" : "user";
-    if (!existsSync(servicePath({ ...id, scope }, host))) return false;
+    if (!isVisibleSync(servicePath({ ...id, scope }, host))) return false;
     throw new UsageError(`${name} is installed as a ${scope} service. Add --${scope}.`);
   }
   requireRights(id, host);
@@ -277,7 +277,7 @@ function requireRights({ manager, scope }: ServiceId, { uid }: Host): void {
 }
 
 async function readServiceFile(path: string): Promise<string | undefined> {
-  if (!existsSync(path)) return undefined;
+  if (!isVisibleSync(path)) return undefined;
   return await readText(path, { what: "service file", bytesMax: 1024 * 1024 });
 }
 

@@ -6,8 +6,8 @@
  * next command.
  */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathExistsSync } from "../os/disk/existence.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { lockFile } from "../os/platform/file_lock.ts";
@@ -30,18 +30,31 @@ export async function migrate(
   report: (sentence: string) => void,
 ): Promise<void> {
   const marker = join(data, "migrated");
-  if (legacy === undefined || existsSync(marker)) return;
-  const found = [...FILES, ...FOLDERS, SETTINGS].filter((name) => existsSync(join(legacy, name)));
+  if (legacy === undefined || isOurs(marker)) return;
+  const found = [...FILES, ...FOLDERS, SETTINGS].filter((name) => isOurs(join(legacy, name)));
   if (found.length === 0) return;
   await Deno.mkdir(data, { recursive: true, mode: 0o700 });
   // Workers often start together, and none of them may make a new key in the meantime.
   using _lock = await lockFile(`${marker}.lock`);
   for (const name of found) {
     const [from, to] = [join(legacy, name), join(name === SETTINGS ? config : data, name)];
-    if (existsSync(to) || (name === SETTINGS && !await hasOurSettings(from))) continue;
+    if (pathExistsSync(to) || (name === SETTINGS && !await hasOurSettings(from))) continue;
     report(await (FOLDERS.includes(name) ? moveFolder : copyFile)(from, to));
   }
   await writeWhole(marker, `${legacy}\n`);
+}
+
+/**
+ * Returns whether this user has a file at `path`. A service's home may be closed to it. Any other error
+ * is thrown, because an overlooked key would be replaced by a new one.
+ */
+function isOurs(path: string): boolean {
+  try {
+    return pathExistsSync(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) return false;
+    throw error;
+  }
 }
 
 async function hasOurSettings(path: string): Promise<boolean> {

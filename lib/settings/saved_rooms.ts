@@ -5,12 +5,14 @@
  * `rooms/current` the selected ID. Rooms from earlier releases have only the first file.
  */
 
-import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { isRoomId, type RoomId } from "../base/id.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
+import { isAbsence } from "../os/disk/probe.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { removeIfPresent } from "../os/file_removal.ts";
+import { namesInSync } from "../os/folder_content.ts";
 import { decodeJson } from "../protocol/decoding/decode.ts";
 import { decodeInvite, encodeInvite, type Invite } from "../protocol/signal/invite.ts";
 import { ConfigError } from "./setting.ts";
@@ -45,7 +47,7 @@ export class SavedRooms {
   }
 
   ids(): RoomId[] {
-    const names = existsSync(this.#folder) ? readdirSync(this.#folder) : [];
+    const names = listIfPresent(this.#folder);
     const ids = names.flatMap((name) => /^(.+)\.(?:invite|json)$/.exec(name)?.[1] ?? []);
     return [...new Set(ids)].filter(isRoomId).sort();
   }
@@ -169,6 +171,17 @@ function damaged(path: string): ConfigError {
   return new ConfigError(
     `${path} is damaged or was written by a newer sleap-rtc. Restore it from a backup, or remove it.`,
   );
+}
+
+/** A service that gets its invite from elsewhere may have a home that is closed to it. */
+function listIfPresent(folder: string): string[] {
+  try {
+    return namesInSync(folder);
+  } catch (cause) {
+    const isHomeClosed = cause instanceof Deno.errors.PermissionDenied && !isVisibleSync(folder);
+    if (isAbsence(cause) || isHomeClosed) return [];
+    throw new ConfigError(`Cannot read ${folder}`, { cause });
+  }
 }
 
 function readIfPresent(path: string): string | undefined {

@@ -2,7 +2,6 @@
  * Tracks one run that can fail over to another worker: its saved state, checkpoints and watchers.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import type { PeerId } from "../base/id.ts";
@@ -12,6 +11,7 @@ import { readRecordFile, writeRecord } from "../files/jobs/record_file.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { isMandateProof } from "../protocol/job/mandate.ts";
 import { type RunClaim, type RunState, runStateSchema, tagOf } from "../protocol/job/run_claim.ts";
@@ -190,7 +190,7 @@ export class GuardedRun {
  * without a verdict begins again when it is adopted, and a copy of another worker's has no `run` folder.
  */
 async function rebuiltState(folder: JobFolder): Promise<Saved | undefined> {
-  const verdict = existsSync(folder.run.path) ? await folder.events.verdict() : undefined;
+  const verdict = pathExistsSync(folder.run.path) ? await folder.events.verdict() : undefined;
   if (verdict === undefined) return undefined;
   const isDelivered = verdict.type === "job_done" && await folder.fetchedMs() !== undefined;
   return {

@@ -1,6 +1,5 @@
 /** The runs on this worker that have a mandate: all active ones, and the latest of those that have ended. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId, PeerId } from "../base/id.ts";
 import type { Clock } from "../base/time.ts";
@@ -8,6 +7,8 @@ import { isVerdict } from "../files/core/job_record.ts";
 import { JobArchive } from "../files/jobs/job_archive.ts";
 import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { BackgroundTasks } from "../os/background_tasks.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
+import { outlastHiccup } from "../os/disk/hiccup.ts";
 import { claimLine, ENDED_CLAIMS } from "../protocol/job/run_claim.ts";
 import type { JobEffect } from "./core/jobs/job_effect.ts";
 import { GuardedRun } from "./guarded_run.ts";
@@ -45,7 +46,7 @@ export class GuardedRuns {
     const runs: GuardedRun[] = [];
     for (const folder of await this.#archive.all()) {
       try {
-        const run = await GuardedRun.load(this.#self, folder);
+        const run = await outlastHiccup(() => GuardedRun.load(this.#self, folder));
         if (run !== undefined) runs.push(run);
       } catch (error) {
         tasks.warn("The state of a run cannot be read", error, folder.jobId);
@@ -66,7 +67,7 @@ export class GuardedRuns {
         if (!listed.has(run) && run.isSettled) this.#runs.delete(jobId);
       } catch (error) {
         // The retention rule has removed it.
-        if (run.state !== "running" && !existsSync(path)) this.#runs.delete(jobId);
+        if (run.state !== "running" && !mayExistSync(path)) this.#runs.delete(jobId);
         else if (!this.#failing.has(run)) {
           this.#failing.add(run);
           tasks.warn("Cannot save the state or checkpoint of a run", error, jobId);

@@ -3,11 +3,12 @@
  * and accepts no jobs while it exists, also after a restart.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { mayExistSync } from "../os/disk/existence.ts";
+import { outlastHiccup } from "../os/disk/hiccup.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
 import { removeIfPresent } from "../os/file_removal.ts";
 import { readJsonFile } from "../os/json_file.ts";
@@ -34,7 +35,7 @@ export class MaintenanceNote {
   }
 
   exists(): boolean {
-    return existsSync(this.#path);
+    return mayExistSync(this.#path);
   }
 
   async remove(): Promise<void> {
@@ -74,7 +75,7 @@ export class MaintenanceNote {
   /** An unreadable note still blocks jobs, as its author intended. */
   async #reasonOrFault(): Promise<string | undefined> {
     try {
-      return await this.reason();
+      return await outlastHiccup(() => this.reason());
     } catch (error) {
       return errorMessage(error);
     }

@@ -1,5 +1,6 @@
 /** Collects the project's lint rules into one plugin. */
 
+import { absence } from "./absence.ts";
 import { circles } from "./circles.ts";
 import { doors } from "./doors.ts";
 import {
@@ -25,6 +26,7 @@ const plugin: Deno.lint.Plugin = {
     circles,
     purity,
     doors,
+    absence,
     "job-api": jobApi,
     "task-files": taskFiles,
     "platform-calls": platformCalls,

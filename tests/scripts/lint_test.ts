@@ -352,6 +352,17 @@ testRule("no-cast", {
   ],
 });
 
+testRule("absence", {
+  kept: [
+    caseOf("lib/os/disk/existence.ts", 'import { existsSync } from "node:fs";'),
+    caseOf("tests/os/a_test.ts", 'import { existsSync } from "node:fs";'),
+  ],
+  breaks: [
+    caseOf("lib/keeper/a.ts", 'import { existsSync as has } from "node:fs";'),
+    caseOf("signaling/a.ts", 'import fs from "node:fs"; fs.existsSync("a");'),
+  ],
+});
+
 testRule("platform-calls", {
   kept: [
     caseOf("lib/os/platform/renaming.ts", "await Deno.rename(a, b);"),

@@ -1,9 +1,9 @@
 /** Generates the demo's sample training package. */
 
-import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { diskState } from "../../base/disk_shortage.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { makeWhole } from "../../os/disk/whole_file.ts";
 import { shortageOf } from "../../os/disk_space.ts";
 import { writeSamplePackage } from "../../sleap/labels/training_package/label_writer.ts";
@@ -20,7 +20,7 @@ export async function writeSample(path: string): Promise<void> {
   if (!path.endsWith(EXTENSION)) {
     throw new UsageError(`Invalid sample name ${path}. Use a name that ends in ${EXTENSION}.`);
   }
-  if (existsSync(path)) {
+  if (isVisibleSync(path)) {
     throw new UsageError(`${path} already exists. Choose another name for the sample.`);
   }
   try {

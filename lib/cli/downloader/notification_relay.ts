@@ -6,12 +6,13 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, openSync } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import { dirname } from "node:path";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { withVariables } from "../../os/platform/environment.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { selfCommand } from "../../os/self_command.ts";
@@ -94,7 +95,7 @@ async function notify(
 ): Promise<void> {
   if (notify === undefined) return;
   const { err } = logIo(log.path, io);
-  const hasFolder = existsSync(notify.folder);
+  const hasFolder = isVisibleSync(notify.folder);
   const targets = notify.targets.filter((target) => hasFolder || !isCommand(target));
   if (targets.length < notify.targets.length) {
     err(`The --notify command was not run, because ${notify.folder} no longer exists.`);

@@ -1,9 +1,9 @@
 /** Finds the paths in a command line, to expand their wildcards or to make them absolute. */
 
-import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { badInput, UsageError } from "../../base/usage_error.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
 
 const PATH_METAVAR = /^(FILE|FOLDER|PATH)(\|NAME)?$/;
@@ -62,7 +62,7 @@ export function resolvePathArguments(args: readonly string[], usage: Usage): str
   return expandPathArguments(args, usage, (typed, { metavar }) => {
     if (typed.trim() === "" || typed === "-" || metavar === "PATH") return [typed];
     const path = fromStartFolder(typed);
-    const isName = metavar.endsWith("|NAME") && basename(typed) === typed && !existsSync(path);
+    const isName = metavar.endsWith("|NAME") && basename(typed) === typed && !isVisibleSync(path);
     return [isName ? typed : path];
   });
 }

@@ -2,7 +2,6 @@
  * Defines `--sandbox` and opens a worker's sandbox, with a warning if jobs will run without one.
  */
 
-import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { isAbsolute, resolve } from "node:path";
 import { message } from "@optique/core/message";
@@ -11,6 +10,7 @@ import { option } from "@optique/core/primitives";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { withholdPortCapability } from "../../os/platform/port_capability.ts";
 import { startFolder } from "../../os/start_folder.ts";
@@ -71,7 +71,7 @@ export async function openSandbox(
 function sandboxPaths(config: Config, home: string): string[] {
   const { value = [], from } = config.get("worker.sandbox_paths") ?? {};
   return value.map((path) => {
-    if (!isAbsolute(path) || !existsSync(path)) {
+    if (!isAbsolute(path) || !isVisibleSync(path)) {
       throw new UsageError(
         `Cannot find ${path} (from ${from}). Give an absolute path that exists.`,
       );

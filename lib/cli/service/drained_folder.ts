@@ -1,8 +1,8 @@
 /** Finds the worker that `drain` means, which may be a service's. */
 
-import { existsSync } from "node:fs";
 import { isPeerId, type PeerId } from "../../base/id.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { haveOneKey } from "../../protocol/name/identity.ts";
 import { type ServiceFolders, serviceWorkers } from "../../service/service_manager.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";
@@ -38,12 +38,12 @@ export async function findDrainedFolder(
   const own = await loadIdentity(home);
   const identity = { peerIdOf: (one: string) => workerOf(one, own) };
   const place = await findPlace({ gpus, config, home, identity });
-  const exists = existsSync(place.folder);
+  const exists = isVisibleSync(place.folder);
   if (exists && (folder !== undefined || await isWorkerRunning(place.folder))) return place.folder;
   const isAny = name === undefined && gpus.length === 0;
   const services = (folder === undefined ? await serviceWorkers(NATIVE_MANAGER, folders) : [])
     .filter((one) => isAny || identity.peerIdOf(one.name) === identity.peerIdOf(place.name))
-    .map((one) => one.folder).filter((path) => existsSync(path));
+    .map((one) => one.folder).filter((path) => isVisibleSync(path));
   const [service, ...others] = new Set(services);
   if (others.length > 0) {
     throw new UsageError(

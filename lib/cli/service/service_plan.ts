@@ -1,10 +1,11 @@
 /** Works out a service's account, command and environment, and checks that it could start. */
 
-import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs";
+import { lstatSync, readFileSync, readlinkSync } from "node:fs";
 import { basename, delimiter, dirname, isAbsolute, join, resolve } from "node:path";
 import type { Usage } from "@optique/core/usage";
 import { UsageError } from "../../base/usage_error.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { mountPointOf } from "../../os/mount_point.ts";
 import { selfCommand, selfPlaces } from "../../os/self_command.ts";
@@ -176,7 +177,7 @@ async function workerFolders(
 
 /** Whether the settings are in the current folder, or have a path that is relative to it. */
 async function settingsNeedCwd(env: Io["env"], host: Host): Promise<boolean> {
-  if (!env("SLEAP_RTC_CONFIG")) return existsSync(join(host.cwd, LOCAL_CONFIG));
+  if (!env("SLEAP_RTC_CONFIG")) return isVisibleSync(join(host.cwd, LOCAL_CONFIG));
   const config = await loadSettings(env);
   return config === undefined || [config.get("ca"), config.get("worker.folder")]
     .some((path) => path !== undefined && !isAbsolute(path.value));
@@ -255,7 +256,7 @@ function planSandboxedServer(request: ServiceRequest, host: Host): ServicePlan {
     credentials[option.slice(2)] = path;
     return `/run/credentials/${serviceName(request)}.service/${option.slice(2)}`;
   });
-  const problems = Object.values(credentials).filter((path) => !existsSync(path))
+  const problems = Object.values(credentials).filter((path) => !isVisibleSync(path))
     .map((path) => `${path} does not exist. Check the path.`);
   const hidden = [selfCommand().executable, ...selfPlaces(host.env)].find((one) =>
     HIDDEN.test(one)
@@ -316,7 +317,7 @@ function warnOfPrivilegedPort(request: ServiceRequest, host: Host): void {
   const setting = join(host.root, "proc/sys/net/ipv4/ip_unprivileged_port_start");
   const port = privilegedPort(
     request,
-    existsSync(setting) ? Number(readFileSync(setting, "utf8")) : undefined,
+    isVisibleSync(setting) ? Number(readFileSync(setting, "utf8")) : undefined,
   );
   if (port === undefined) return;
   host.warn(
@@ -339,7 +340,7 @@ function warnOfOmissions(id: ServiceId, host: Host): void {
   const parts = ["worker", "signal"] as const;
   const isPart = parts.some((kind) => kind === id.kind);
   for (const kind of id.kind === "up" ? parts : isPart ? ["up"] as const : []) {
-    if (!existsSync(servicePath({ ...id, kind }, host))) continue;
+    if (!isVisibleSync(servicePath({ ...id, kind }, host))) continue;
     host.warn(
       `The ${kind} service is also installed, and \`up\` includes a server and a worker. Uninstall one, or give them different ports, names and GPUs.`,
     );

@@ -1,10 +1,10 @@
 /** Determines a worker's name and folder from its flags, its settings and this computer's past. */
 
-import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import { isPeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { machineId } from "../../os/machine_id.ts";
 import { fromStartFolder } from "../../os/start_folder.ts";
@@ -141,10 +141,10 @@ async function nameForNewHost(
   }
   const fresh = placeOf(hostname, request);
   // Earlier releases kept no record.
-  if (!request.config.get("worker.folder") && existsSync(fresh.folder)) return hostname;
+  if (!request.config.get("worker.folder") && pathExistsSync(fresh.folder)) return hostname;
   const stopped = new Map<string, string>();
   for (const place of [...all.map((one) => placeOf(one, request)), ...await unrecorded(request)]) {
-    const isOther = place.name !== fresh.name && existsSync(place.folder);
+    const isOther = place.name !== fresh.name && pathExistsSync(place.folder);
     if (isOther && await isStopped(place)) stopped.set(place.folder, place.name);
   }
   if (stopped.size === 0) return hostname;
@@ -170,7 +170,7 @@ function unusedName(
     const name = `${labelOf(hostname).slice(0, STEM_LENGTH_MAX)}-${number}`;
     // A worker with --name has a folder, but no record.
     const peerId = request.identity.peerIdOf(placeOf(name, request).name);
-    if (!used.includes(name) && !existsSync(join(request.home, "workers", peerId))) return name;
+    if (!used.includes(name) && !pathExistsSync(join(request.home, "workers", peerId))) return name;
   }
 }
 
@@ -185,7 +185,7 @@ async function unrecorded({ home, identity }: PlaceRequest): Promise<WorkerPlace
 }
 
 async function isStopped({ folder }: WorkerPlace): Promise<boolean> {
-  return !existsSync(folder) || !await isWorkerRunning(folder);
+  return !pathExistsSync(folder) || !await isWorkerRunning(folder);
 }
 
 async function hostOf({ host }: PlaceRequest): Promise<HostIdentity> {

@@ -1,8 +1,8 @@
 /** Delivers the results of a batch. Each video has its own destination, and fails independently. */
 
-import { existsSync } from "node:fs";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { isVisibleSync, mayExistSync } from "../../os/disk/existence.ts";
 import { count } from "../../text/amount.ts";
 import { FAR_PAST, type Instant, msBetween, SECOND_MS } from "../../base/time.ts";
 import { eligibleWorkers } from "../../remote/run/queue_status.ts";
@@ -139,7 +139,7 @@ export class BatchDelivery implements Delivery {
         : undefined;
       // A video that was downloaded by itself lies in a folder of its own, and is moved into place.
       const isElsewhere = state === "succeeded" && download === "elsewhere" &&
-        predictions === "absent" && !existsSync(place.folder);
+        predictions === "absent" && !mayExistSync(place.folder);
       if (skipsDownloaded && isElsewhere) continue;
       const error = predictions === "foreign" && download !== "partial"
         ? `${place.predictions} ${FOREIGN_PREDICTIONS}`
@@ -327,7 +327,7 @@ export class BatchDelivery implements Delivery {
     const task = this.#context.keeper.scheduler.get(id);
     const isTracked = task !== undefined && taskState(task) === "succeeded";
     const isResult = isTracked && !(place instanceof ExportPlace);
-    if (isResult && existsSync(predictions) && !existsSync(record)) {
+    if (isResult && isVisibleSync(predictions) && !mayExistSync(record)) {
       const note = `Keeping ${predictions}. It has no provenance record to show which job made it.`;
       this.watch(video, { type: "note", note });
     }
@@ -361,7 +361,7 @@ async function countAt(
   place: VideoPlace,
   countFile: (path: string) => Promise<PredictionCount>,
 ): Promise<PredictionCount> {
-  const isAway = place instanceof ExportPlace && !existsSync(place.predictions);
+  const isAway = place instanceof ExportPlace && !mayExistSync(place.predictions);
   return isAway ? joinCounts([]) : await countFile(place.predictions);
 }
 

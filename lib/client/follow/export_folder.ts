@@ -1,8 +1,8 @@
 /** Downloads a file's exports in place of its earlier ones. An edited export is never replaced. */
 
-import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
+import { mayExistSync } from "../../os/disk/existence.ts";
 import { type Provenance, replaceProvenance } from "../../remote/run/provenance.ts";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
@@ -52,7 +52,7 @@ export class ExportFolder extends VideoFolder {
   override readonly saveRecord = async (record: Provenance): Promise<void> => {
     const others = (await readSavedExports(this.#place))
       .filter((old) =>
-        !isSuperseded(old.path, record.results) && existsSync(join(this.parent, old.path))
+        !isSuperseded(old.path, record.results) && mayExistSync(join(this.parent, old.path))
       );
     const newest = new Map(others.toReversed().map((old) => [old.path, old]));
     await replaceProvenance(this.#place.record, {

@@ -5,9 +5,10 @@
  * keeps the rows of the others. It also has the table's digest, so that an edited table is left alone.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
+import { mayExistSync } from "../../os/disk/existence.ts";
+import { probeSync } from "../../os/disk/probe.ts";
 import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
@@ -51,7 +52,7 @@ export interface TableRenewal {
 
 /** Returns whether an export has written a table in `folder`. */
 export function hasRenewedTable(folder: string): boolean {
-  return existsSync(join(folder, INDEX_NAME));
+  return mayExistSync(join(folder, INDEX_NAME));
 }
 
 /** Adds or updates the rows of `sources` in the table of `folder`. Returns its path. */
@@ -63,11 +64,13 @@ export async function renewQualityTable(
   const usual = join(folder, QUALITY_TABLE);
   const index = await readIndex(folder);
   const adopted = index.unedited === usual ? undefined : await recognize(usual);
-  const earlier = [...adopted ?? [], ...index.rows].filter((row) => existsSync(row.predictions));
+  const earlier = [...adopted ?? [], ...index.rows].filter((row) =>
+    probeSync(row.predictions).state !== "absent"
+  );
   const merged = await oneForEachRecording(mergeSources([...earlier, ...sources]), state);
   const assessed = assessQuality(await mapInGroups(merged, readTableSource), ignored);
   const text = studyCsv(await state.addTo(assessed), folder);
-  const replaced = adopted ? usual : existsSync(usual) ? index.unedited : undefined;
+  const replaced = adopted ? usual : mayExistSync(usual) ? index.unedited : undefined;
   if (replaced !== undefined) await replaceText(replaced, text);
   const path = replaced ?? await saveWithoutOverwriting(usual, "export", text);
   const within = (file: string) => withSlashes(relative(folder, file));
@@ -86,7 +89,7 @@ export async function readTableSource(
   { name, predictions, measured, input }: TableSource,
 ): Promise<QualityInput> {
   if (input !== undefined) return { ...input, video: name };
-  const files = existsSync(measured) ? [{ path: basename(measured) }] : [];
+  const files = mayExistSync(measured) ? [{ path: basename(measured) }] : [];
   const record = await readQualityRecord({ folder: dirname(measured), files });
   return { video: name, taskId: undefined, predictions, record };
 }

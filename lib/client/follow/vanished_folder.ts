@@ -1,10 +1,10 @@
 /** Keeps a download from silently recreating a folder that the user has moved. */
 
-import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
+import { mayExistSync } from "../../os/disk/existence.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -35,9 +35,11 @@ export async function checkVanishedFolders(
   // A job's own folder is created only by its first download.
   const own = layout || isCorrected ? outputFolder : dirname(outputFolder);
   const folders = Map.groupBy(tasks, ({ stem }) => stem === undefined ? own : dirname(stem));
-  const gone = [...folders].filter(([folder]) => !existsSync(folder));
+  const gone = [...folders].filter(([folder]) => !mayExistSync(folder));
   for (const [folder, some] of gone) {
-    if (some.map((task) => seen[task.id]?.corrected).every((one) => !one || existsSync(one.file))) {
+    if (
+      some.map((task) => seen[task.id]?.corrected).every((one) => !one || mayExistSync(one.file))
+    ) {
       continue;
     }
     throw new Failure(

@@ -1,7 +1,8 @@
 /** Names the exports of an existing `.slp` file after it: `fixed.csv` for `fixed.slp`. */
 
-import { existsSync, lstatSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { type FileGroup, type Provenance, readProvenance } from "../../remote/run/provenance.ts";
 import { EXPORT_ENDING } from "../../planning/result_stems.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
@@ -59,7 +60,8 @@ export class ExportPlace extends VideoPlace {
   /** Returns whether all files of the last export exist. */
   override async isFilled(): Promise<boolean> {
     const record = await readProvenance(this.record);
-    return record?.results.every(({ path }) => existsSync(join(dirname(this.stem), path))) ?? false;
+    return record?.results.every(({ path }) => pathExistsSync(join(dirname(this.stem), path))) ??
+      false;
   }
 
   /** Unedited predictions keep the measurements of their own job, which has also seen the video. */
@@ -74,7 +76,7 @@ export class ExportPlace extends VideoPlace {
       tracked.results.some(({ sha256 }) => sha256 === exportedInput(own.record)?.sha256) &&
       (animals === undefined || animals === tracked.request.options["max_tracks"]);
     const measured = tracked.results.find(({ path }) => isQualityFile(path));
-    if (!isSame || measured === undefined || !existsSync(join(own.folder, measured.path))) {
+    if (!isSame || measured === undefined || !pathExistsSync(join(own.folder, measured.path))) {
       return own;
     }
     return { ...own, files: own.files.map((file) => isQualityFile(file.path) ? measured : file) };

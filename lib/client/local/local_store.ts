@@ -3,7 +3,6 @@
  * of it.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
@@ -11,6 +10,7 @@ import { isJobId, type JobId } from "../../base/id.ts";
 import { withSharedParts } from "../../base/shared_parts.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { indexJobFiles, jobFileStamps } from "../../files/job_file_index.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesInSync } from "../../os/folder_content.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
@@ -88,7 +88,7 @@ export class LocalStore {
    */
   addTask(header: SubmissionHeader, task: SubmittedTask): void {
     const path = this.#pathOf(header.job_id);
-    const lines = existsSync(path) ? [task] : [header, task];
+    const lines = pathExistsSync(path) ? [task] : [header, task];
     Deno.mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
     appendFlushedSync(path, text);
@@ -96,7 +96,7 @@ export class LocalStore {
 
   /** Returns whether a job was submitted from here. */
   hasSubmission(jobId: JobId): boolean {
-    return existsSync(this.#pathOf(jobId));
+    return pathExistsSync(this.#pathOf(jobId));
   }
 
   /**
@@ -117,7 +117,7 @@ export class LocalStore {
 
   async #asSubmitted(jobId: JobId): Promise<Submission | undefined> {
     const path = this.#pathOf(jobId);
-    if (!existsSync(path)) return undefined;
+    if (!pathExistsSync(path)) return undefined;
     // Drop any incomplete last line.
     const [first, ...rest] = (await Deno.readTextFile(path)).split("\n").slice(0, -1);
     const read = <T>(text: string, schema: z.ZodType<T>): T => {
@@ -233,7 +233,7 @@ export class LocalStore {
   /** Returns the folders of a model that was published from here, or else none. */
   async publishedFolders(id: JobId): Promise<string[]> {
     const path = this.#publicationPathOf(id);
-    if (!existsSync(path)) return [];
+    if (!pathExistsSync(path)) return [];
     const folders = decodeJson(await Deno.readTextFile(path), z.array(z.string()));
     return folders.ok ? folders.value : [];
   }

@@ -4,10 +4,10 @@
  * of reading these, which a lint rule enforces. It never contacts a worker.
  */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
+import { mayExistSync } from "../../os/disk/existence.ts";
 import {
   outcomeOf,
   recordedOutcome,
@@ -123,7 +123,7 @@ export class LocalTasks {
       record,
       isStaged: (await Promise.all(folders.map(isStaged))).includes(true),
       predictions: isVideo ? await originOf(place, taskId, task) : "unread",
-      isUnassessed: existsSync(this.#markerOf(taskId)),
+      isUnassessed: mayExistSync(this.#markerOf(taskId)),
     });
     return { ...state, id: taskId, task, run: record && await this.#relocated(savedRun(record)) };
   }

@@ -6,10 +6,10 @@
  * It then applies to all earlier jobs below that folder, including those that have no results yet.
  */
 
-import { existsSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { trackingRecord } from "../../remote/run/provenance.ts";
 import { CACHE_FOLDER } from "../../files/stamped_cache.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -64,7 +64,7 @@ export class MovedFolders {
   ): Promise<Relocation | undefined> {
     const moves = this.#read().filter(isValid);
     let relocate = relocationOf(moves, submittedAtMs);
-    const isGone = (folder: string) => !existsSync(relocate?.(folder) ?? folder);
+    const isGone = (folder: string) => !mayExistSync(relocate?.(folder) ?? folder);
     const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
       .filter(([folder]) => isGone(folder));
     if (gone.length === 0) return relocate;
@@ -87,7 +87,7 @@ export class MovedFolders {
   }
 
   #read(): Move[] {
-    if (!existsSync(this.#path)) return [];
+    if (!pathExistsSync(this.#path)) return [];
     const moves = decodeJson(Deno.readTextFileSync(this.#path), movesSchema);
     return moves.ok ? moves.value : [];
   }
@@ -105,7 +105,7 @@ export class MovedFolders {
 
 /** A move that was undone no longer applies. */
 function isValid({ from, to }: Move): boolean {
-  return !existsSync(from) && existsSync(to);
+  return !isVisibleSync(from) && mayExistSync(to);
 }
 
 /** The newest move comes first. A later job may have been given the old folder's name on purpose. */
@@ -122,7 +122,7 @@ function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation
 function moveBetween(old: string, found: string): Pick<Move, "from" | "to"> {
   const [before, after] = [ancestorsOf(old), ancestorsOf(found)];
   const shared = sharedTail(old.split(sep), found.split(sep));
-  const level = before.slice(0, shared + 1).findLastIndex((folder) => !existsSync(folder));
+  const level = before.slice(0, shared + 1).findLastIndex((folder) => !mayExistSync(folder));
   return { from: before[level] ?? old, to: after[level] ?? found };
 }
 
@@ -132,7 +132,7 @@ function belowStartFolder(path: string): string[] {
 }
 
 async function firstResultOf(job: JobId, paths: readonly string[]): Promise<string | undefined> {
-  for (const path of paths.filter((one) => existsSync(dirname(one)))) {
+  for (const path of paths.filter((one) => isVisibleSync(dirname(one)))) {
     const run = (await trackingRecord(path))?.job_id;
     if (run !== undefined && isJobId(run) && parentJobId(run) === job) return path;
   }

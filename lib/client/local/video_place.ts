@@ -1,8 +1,8 @@
 /** Names one video's results in a shared folder after that video: `trial1.predictions.slp`. */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { JobId } from "../../base/id.ts";
+import { mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { type Provenance, readProvenance } from "../../remote/run/provenance.ts";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { readTextInline } from "../../os/disk/text_file.ts";
@@ -61,7 +61,7 @@ export class VideoPlace {
   /** Like {@linkcode isFilled}, for a scan of thousands of videos. A share that hangs blocks it. */
   hasPredictionsSync(): boolean {
     const { predictions } = this;
-    return existsSync(predictions) && hasContent(Deno.lstatSync(predictions));
+    return pathExistsSync(predictions) && hasContent(Deno.lstatSync(predictions));
   }
 
   /** Returns the task that made the predictions, if their provenance says so. */
@@ -76,7 +76,7 @@ export class VideoPlace {
     // Only the computer that submitted the job writes a provenance record.
     const listed = record?.results ??
       [PREDICTIONS_NAME, QUALITY_NAME].map((name) => ({ path: basename(this.pathOf(name)) }));
-    const files = listed.filter(({ path }) => existsSync(join(folder, path)));
+    const files = listed.filter(({ path }) => mayExistSync(join(folder, path)));
     return { folder, files, maker: makerIn(record), record };
   }
 

@@ -1,10 +1,10 @@
 /** Finds the projects, trained models and unfinished trainings on this computer. */
 
-import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { modelTypes } from "../../remote/run/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
@@ -174,7 +174,7 @@ export class LocalModels {
       }
       // Job records expire, but provenance records stay with the results.
       for (const name of await namesIn(folder)) {
-        if (existsSync(join(folder, name, PROVENANCE_NAME))) roots.add(join(folder, name));
+        if (isVisibleSync(join(folder, name, PROVENANCE_NAME))) roots.add(join(folder, name));
       }
     }
     return roots;

@@ -1,9 +1,9 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
-import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
 import { type RunSource, sourcesOf } from "../../keeper/core/run_sources.ts";
@@ -144,7 +144,9 @@ async function scanFiles(
       : Deno.statSync(file);
     const video = { file, isFile, subfolder: subfolders?.[index], bytes, place, earlier, run };
     videos.push(video);
-    if (isExportOnly ? existsSync(place.record) : place.hasPredictionsSync()) finished.push(video);
+    if (isExportOnly ? pathExistsSync(place.record) : place.hasPredictionsSync()) {
+      finished.push(video);
+    }
   }
   requireTaskCount(videos.length - finished.length);
   const counts = await checkFinished(finished, plan, { known: store.predictions, study, signal });

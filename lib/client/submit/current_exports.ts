@@ -1,7 +1,7 @@
 /** Decides which files an export has to send. */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
@@ -48,7 +48,7 @@ export async function hasCurrentExports(
     exports.every((format) => files.some(({ path }) => exportFormatOf(path) === format)) &&
     exportPathsIn(results).every((path) => sound.includes(path)) &&
     // The user may have moved an edited export away, to make room for the current one.
-    files.every(({ path }) => existsSync(place.usualPathOf(join(folder, path)))) &&
+    files.every(({ path }) => pathExistsSync(place.usualPathOf(join(folder, path)))) &&
     failedExports(await readWarnings(results), record.stage_outcomes).length === 0;
 }
 
@@ -101,7 +101,7 @@ export async function partialStudyWarnings(
 
 /** The recorded path may also be that of the same file on the disk that the study was copied from. */
 async function isOtherFile(recorded: string, file: string, study: StudyState): Promise<boolean> {
-  if (!existsSync(recorded) || await Deno.realPath(recorded) === await Deno.realPath(file)) {
+  if (!isVisibleSync(recorded) || await Deno.realPath(recorded) === await Deno.realPath(file)) {
     return false;
   }
   const [then, now] = [await study.video(recorded), await study.video(file)];

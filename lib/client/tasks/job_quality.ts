@@ -1,11 +1,11 @@
 /** Collects the quality records of a job's predictions, from this computer or from workers. */
 
-import { existsSync } from "node:fs";
 import { Failure, stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { memoized } from "../../base/memoized.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { taskState } from "../../keeper/core/task_record.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -196,7 +196,7 @@ export class JobQuality {
   ): Promise<ResultQuality | undefined> {
     const key = `${source} ${output}`;
     const known = this.#downloaded.get(key);
-    if (known?.predictions !== undefined && existsSync(known.predictions)) return known;
+    if (known?.predictions !== undefined && isVisibleSync(known.predictions)) return known;
     const { predictions } = await this.#store.tasks.read(source, { place });
     const isPlaced = predictions === "own" || predictions === "unrecorded";
     const target = output === undefined ? undefined : await this.#store.target(source, output);

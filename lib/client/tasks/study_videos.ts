@@ -5,12 +5,12 @@
  * names, and a watch or `rerun --failed` continues the batches with the same inputs and output.
  */
 
-import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { systemClock } from "../../os/clock.ts";
+import { probeSync } from "../../os/disk/probe.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -107,7 +107,7 @@ export async function studyVideos(batch: Submission, store: LocalStore): Promise
   return videos.flatMap((video) => {
     const entry = video.isFilled ? undefined : entries.get(video.place.stem);
     const isRemoved = entry !== undefined && parentJobId(entry.id) !== batch.job_id &&
-      !listed.has(video.place.stem) && !existsSync(entry.package);
+      !listed.has(video.place.stem) && probeSync(entry.package).state === "absent";
     return isRemoved ? [] : { ...video, entry };
   });
 }

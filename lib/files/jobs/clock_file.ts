@@ -1,10 +1,10 @@
 /** Stores the times that a worker has seen, in its folder. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { modifiedMs } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
@@ -19,7 +19,7 @@ const UNKNOWN: ClockRecord = { seen_at_ms: 0, gaps: [] };
 /** Returns the stored record. Earlier releases kept none, so their last start stands in for it. */
 export async function readClock(folder: string): Promise<ClockRecord | undefined> {
   const path = join(folder, FILE_NAME);
-  if (existsSync(path)) {
+  if (pathExistsSync(path)) {
     const record = decodeJson(await Deno.readTextFile(path), clockRecordSchema);
     return record.ok ? record.value : UNKNOWN;
   }
@@ -42,7 +42,7 @@ export async function recordClock(folder: string, nowMs: number, log: Log): Prom
       log.write("info", message, { event: "clock_gap" });
     }
     const path = join(folder, FILE_NAME);
-    if (Math.abs(stepMs) >= REST_MS || !existsSync(path)) {
+    if (Math.abs(stepMs) >= REST_MS || !pathExistsSync(path)) {
       await writeWhole(path, JSON.stringify(record));
     }
   } catch (error) {

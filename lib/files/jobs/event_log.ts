@@ -6,9 +6,11 @@
  * flush therefore makes all of them survive a power cut.
  */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { pathExistsSync } from "../../os/disk/existence.ts";
+import { isHiccup } from "../../os/disk/hiccup.ts";
 import { readAtSync } from "../../os/file_bytes.ts";
 import { unlessMissingSync } from "../../os/folder_content.ts";
 import { decodeJsonFile } from "../../os/json_file.ts";
@@ -186,7 +188,8 @@ export class EventLog {
   async #verdictIfReadable(): Promise<VerdictEvent | undefined> {
     try {
       return await this.verdict();
-    } catch {
+    } catch (error) {
+      if (isHiccup(error)) throw error;
       return undefined;
     }
   }
@@ -221,7 +224,7 @@ export class EventLog {
 
   #flushRecord(name: string): void {
     const path = join(this.#folder, name);
-    if (existsSync(path)) flushPathSync(path);
+    if (pathExistsSync(path)) flushPathSync(path);
   }
 
   /** Returns the log's last line, or nothing if the log is missing or ends within a line. */

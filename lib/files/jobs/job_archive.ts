@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { isJobId, type JobId, type RoomId } from "../../base/id.ts";
 import { CLIENTS_MAX } from "../../base/limits.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { unlessMissing } from "../../os/folder_content.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobOwnership, RecordedJob, VerdictEvent } from "../core/job_record.ts";
@@ -68,13 +69,14 @@ export class JobArchive {
     try {
       await this.#lookElsewhere(jobId);
       const folder = this.folderOf(jobId);
-      const submitter = await folder.submitter();
+      const submitter = await outlastHiccup(() => folder.submitter());
       if (submitter === undefined) return await this.#missingJob(jobId);
       ownership = this.#ownership(submitter);
       // A damaged specification locks out keepers only: the submitter must still get the results.
-      const mandate = (await folder.spec().catch(() => undefined))?.run?.mandate;
+      const spec = await outlastHiccup(() => folder.spec()).catch(() => undefined);
+      const mandate = spec?.run?.mandate;
       if (mandate !== undefined) ownership = { ...ownership, mandate };
-      const verdict = lateVerdict() ?? await folder.events.verdict();
+      const verdict = lateVerdict() ?? await outlastHiccup(() => folder.events.verdict());
       return { state: "found", ...ownership, verdict };
     } catch (error) {
       const why = errorMessage(error);

@@ -3,9 +3,9 @@
  * It holds the plan, process IDs, output, stop request and exit status, and outlives both.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
@@ -154,7 +154,7 @@ export class RunFolder {
   }
 
   hasMark(mark: RunMark): boolean {
-    return existsSync(join(this.path, mark));
+    return pathExistsSync(join(this.path, mark));
   }
 
   /** A mark is not flushed, because a power cut ends the run anyway. */

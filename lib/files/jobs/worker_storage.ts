@@ -1,9 +1,10 @@
 /** Classifies and removes the job data in a worker's folder. Safe to use while the worker runs. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
+import { isHiccup } from "../../os/disk/hiccup.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { datedEntries, namesIn, removeTree } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
@@ -57,9 +58,11 @@ export class WorkerStorage {
       else if (isJobId(name)) {
         const job = new JobFolder(jobs, name);
         const sinceMs = await job.lastEventMs() ?? folderMs;
-        // A damaged job may still hold a model, so it gets the full period.
-        const damaged = { retention: "unfetched", sinceMs } as const;
-        items.push({ path, job, ...await classify(job, sinceMs).catch(() => damaged) });
+        const retained = await classify(job, sinceMs).catch((error: unknown): Retained => (
+          // A job that cannot be read now may be running. A damaged one may still hold a model.
+          { retention: isHiccup(error) ? "live" : "unfetched", sinceMs }
+        ));
+        items.push({ path, job, ...retained });
       }
     }
     for (const [name, retention] of [["parts", "temporary"], ["removed", "history"]] as const) {
@@ -98,8 +101,8 @@ export class WorkerStorage {
 
   /** Returns whether a job's unfetched results were removed on purpose, or are being removed. */
   hasRemoved(jobId: JobId): boolean {
-    return existsSync(join(this.folder, "jobs", jobId + TRASH_SUFFIX)) ||
-      existsSync(this.#noticePath(jobId));
+    return isVisibleSync(join(this.folder, "jobs", jobId + TRASH_SUFFIX)) ||
+      isVisibleSync(this.#noticePath(jobId));
   }
 
   #noticePath(jobId: JobId): string {

@@ -7,6 +7,7 @@ import { realpath } from "node:fs/promises";
 import { isAbsolute, join, relative, resolve } from "node:path";
 import { addMs } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { isHiccup, outlastHiccup } from "../../os/disk/hiccup.ts";
 import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { type SharedPlace, sharedPlaceSchema } from "../../protocol/job/manifest.ts";
@@ -62,7 +63,7 @@ export class MountTable {
           `The mount ${label} needs an absolute path, not ${path}`,
         );
       }
-      const root = await resolved(path);
+      const root = await realpath(path).catch(() => undefined);
       if (root === undefined || !(await Deno.stat(root)).isDirectory) {
         const problem = root === undefined ? "missing or unreadable" : "a file, not a folder";
         throw new Error(
@@ -172,7 +173,10 @@ export class MountTable {
     // Reject paths outside the mounts before touching the disk, because even a lookup can wake it.
     const named = this.#mounts.find((one) => isWithin(one.root, path) || isWithin(one.path, path));
     if (named === undefined) return undefined;
-    const real = await this.#guard.run(`The mount ${named.label}`, () => resolved(path));
+    const real = await this.#guard.run(
+      `The mount ${named.label}`,
+      () => outlastHiccup(() => resolved(path)),
+    );
     if (real === undefined) return undefined;
     const mount = this.#mounts.find(({ root }) => isWithin(root, real));
     if (mount === undefined) return undefined;
@@ -181,11 +185,12 @@ export class MountTable {
   }
 }
 
-/** Resolves the links in `path`. Returns `undefined` if it is missing or inaccessible. */
+/** Resolves the links in `path`. Returns `undefined` if it is missing or closed to this user. */
 async function resolved(path: string): Promise<string | undefined> {
   try {
     return await realpath(path);
   } catch (error) {
+    if (isHiccup(error)) throw error;
     // A job cannot use the path, whether the cause is a link loop, permissions or its length.
     if (error instanceof Error && "code" in error) return undefined;
     throw error;

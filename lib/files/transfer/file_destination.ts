@@ -4,11 +4,11 @@
  */
 
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { QuotaRelief } from "../../base/disk_shortage.ts";
 import { Failure } from "../../base/failure.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import {
   type DiskErrorContext,
   freeBytes,
@@ -89,7 +89,8 @@ export class FileDestination {
     }
     const temporary = wholePathOf(this.#options.partsFolder, entry);
     if (
-      existsSync(temporary) && await matchesEntry(temporary, entry, { followsLinks: false, beat })
+      pathExistsSync(temporary) &&
+      await matchesEntry(temporary, entry, { followsLinks: false, beat })
     ) {
       await renamePath(temporary, await this.#preparePath(entry));
       return true;

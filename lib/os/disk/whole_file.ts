@@ -6,13 +6,13 @@
  */
 
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { lockFile } from "../platform/file_lock.ts";
 import { flushFile, flushPathSync } from "../platform/flushing.ts";
 import { type LinkCalls, tryHardLink } from "../platform/links.ts";
 import { removePath } from "../platform/removing.ts";
 import { renamePath, renamePathSync } from "../platform/renaming.ts";
+import { pathExists } from "./existence.ts";
 
 /** The default mode: only the owner can read and write. */
 const OWNER_ONLY = 0o600;
@@ -79,7 +79,7 @@ export async function createWhole(path: string, text: string, links?: LinkCalls)
     await flushPath(temporary);
     if (await tryHardLink(temporary, path, links)) return;
     using _lock = await lockFile(`${path}.lock`);
-    if (!existsSync(path)) await renamePath(temporary, path);
+    if (!await pathExists(path)) await renamePath(temporary, path);
   } catch (error) {
     if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
   } finally {

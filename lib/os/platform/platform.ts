@@ -11,6 +11,7 @@ export type SystemErrorKind =
   | "busy"
   | "emptying"
   | "full_disk"
+  | "hiccup"
   | "no_flush"
   | "no_locks"
   | "quota"
@@ -76,6 +77,8 @@ const LINUX: Platform = {
     emptying: [],
     // ENOSPC and EDQUOT.
     full_disk: [28, 122],
+    // EIO, ETIMEDOUT and ESTALE.
+    hiccup: [5, 110, 116],
     // EINVAL, ENOSYS and EOPNOTSUPP.
     no_flush: [22, 38, 95],
     // ENOLCK on NFS without a lock service, ENOSYS on Lustre, EOPNOTSUPP, and ENOTSUPP on Cray DVS.
@@ -99,6 +102,7 @@ const MACOS: Platform = {
     ...LINUX.errors,
     // ENOSPC and EDQUOT.
     full_disk: [28, 69],
+    hiccup: [5, 60, 70],
     // EINVAL, ENOTTY, ENOTSUP and EOPNOTSUPP. Deno asks for F_FULLFSYNC, which most shares lack.
     no_flush: [22, 25, 45, 102],
     // ENOTSUP, ENOLCK, ENOSYS and EOPNOTSUPP.
@@ -138,6 +142,8 @@ const WINDOWS: Platform = {
     emptying: [145],
     // Disk full, in two forms, and quota exceeded.
     full_disk: [39, 112, 1295],
+    // Unexpected network error, lost share and timeout.
+    hiccup: [59, 64, 121],
     // Invalid function and not supported.
     no_flush: [1, 50],
     no_locks: [1, 50],

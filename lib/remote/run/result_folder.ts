@@ -7,12 +7,12 @@
  * clients that download the same job.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
+import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { type DiskErrorContext, explainDiskError } from "../../os/disk_space.ts";
 import { removeTemporary } from "../../os/file_removal.ts";
 import { type FileLock, tryLockFile } from "../../os/platform/file_lock.ts";
@@ -73,7 +73,7 @@ export class ResultFolder {
   static async prepare(path: string, jobId: JobId, layout?: ResultLayout): Promise<ResultFolder> {
     const folder = new ResultFolder(path, jobId, layout);
     try {
-      const isMoved = existsSync(folder.stagingFolder) && !existsSync(folder.files);
+      const isMoved = pathExistsSync(folder.stagingFolder) && !pathExistsSync(folder.files);
       if (layout === undefined && !isMoved) await requireEmpty(folder.path);
       await Deno.mkdir(folder.parent, { recursive: true });
       await folder.#requireWritable();
@@ -96,7 +96,7 @@ export class ResultFolder {
       await removePath(this.stagingFolder);
     } catch (error) {
       // A folder that a sync client keeps open is used for the download, and removed after it.
-      if (isSystemError(error, "busy") && existsSync(this.stagingFolder)) return;
+      if (isSystemError(error, "busy") && isVisibleSync(this.stagingFolder)) return;
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }
   }
@@ -178,11 +178,11 @@ export class ResultFolder {
     const places = new Map<Part, string>();
     for (const part of this.#partsOf(results)) {
       // If the name with the job's ID exists, the plain one was another job's.
-      const place = this.#placesFor(part).findLast((path) => existsSync(path));
+      const place = this.#placesFor(part).findLast((path) => pathExistsSync(path));
       if (place !== undefined) places.set(part, place);
     }
     const { folder, files } = savedResultsOf(places, this.path);
-    return { folder, files: files.filter(({ path }) => existsSync(join(folder, path))) };
+    return { folder, files: files.filter(({ path }) => mayExistSync(join(folder, path))) };
   }
 
   /**

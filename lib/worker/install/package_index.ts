@@ -3,11 +3,11 @@
  * ignores, so these apply wherever uv has none of its own.
  */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parse as parseToml, TomlError } from "smol-toml";
 import { z } from "zod";
 import { UsageError } from "../../base/usage_error.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { readText } from "../../os/disk/text_file.ts";
 
 const PYPI = "https://pypi.org/simple";
@@ -100,7 +100,7 @@ export async function readPackageIndex(
  */
 export function systemCertificates(
   env: Env,
-  hasStore = Deno.build.os !== "linux" || LINUX_STORES.some((path) => existsSync(path)),
+  hasStore = Deno.build.os !== "linux" || LINUX_STORES.some((path) => isVisibleSync(path)),
 ): Readonly<Record<string, string>> {
   return hasStore && !TRUST_VARIABLES.some((name) => env(name)) ? { UV_SYSTEM_CERTS: "1" } : {};
 }
@@ -145,5 +145,5 @@ async function pipSettings(env: Env, usual: readonly string[]): Promise<Env> {
 
 /** A missing file has no settings. */
 async function textOf(path: string): Promise<string> {
-  return existsSync(path) ? await readText(path, SETTINGS_FILE) : "";
+  return isVisibleSync(path) ? await readText(path, SETTINGS_FILE) : "";
 }

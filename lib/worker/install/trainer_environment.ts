@@ -1,9 +1,9 @@
 /** Creates a Python environment with sleap-nn and the planned PyTorch build. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { diskState, shortageIn } from "../../base/disk_shortage.ts";
 import { Failure } from "../../base/failure.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { formatBytes } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { freeBytes } from "../../os/disk_space.ts";
@@ -149,7 +149,7 @@ function isDone({ isOk, output, lastError }: UvRun): boolean {
 async function torchVersionFile(folder: string): Promise<string> {
   const libraries = ["Lib", ...(await namesIn(join(folder, "lib"))).map((name) => `lib/${name}`)];
   const path = libraries.map((name) => join(folder, name, "site-packages", "torch", "version.py"))
-    .find((path) => existsSync(path));
+    .find((path) => isVisibleSync(path));
   if (path !== undefined) return await Deno.readTextFile(path);
   throw new UsageError("uv did not install PyTorch. Check uv's settings for excluded packages.");
 }

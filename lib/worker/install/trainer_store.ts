@@ -9,10 +9,10 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
@@ -128,7 +128,7 @@ export async function holdManagedTrainers(
 /** Whether a running worker or pool offers the installation, or a trainer runs from it. */
 export async function isTrainerInUse({ folder }: Pick<ManagedTrainer, "folder">): Promise<boolean> {
   // Creating the file could fail on a full disk, which is when a sweep matters most.
-  if (!existsSync(lockOf(folder))) return false;
+  if (!pathExistsSync(lockOf(folder))) return false;
   using lock = await tryLockFile(lockOf(folder), { isOptional: true });
   return lock === undefined;
 }

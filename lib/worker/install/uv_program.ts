@@ -1,9 +1,9 @@
 /** Finds or downloads uv, and runs it with the machine's index and proxy settings. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { hideSecrets } from "../../base/text.ts";
 import { HOUR_MS, MINUTE_MS } from "../../base/time.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { executablesOnPath } from "../../os/executable.ts";
 import { variableKey, type Variables, withVariables } from "../../os/platform/environment.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -82,7 +82,7 @@ export class Uv {
     };
     const path = join(ownFolder, `uv${PLATFORM.executableSuffix}`);
     const uv = new Uv(path, { ...options, variables: withVariables(variables, places) });
-    if (existsSync(path) && await uv.#isRecent()) return uv;
+    if (isVisibleSync(path) && await uv.#isRecent()) return uv;
     report("Downloading uv");
     await downloadUv(path, { system, sha256: UV_WHEELS[system], index, signal });
     return uv;

@@ -6,6 +6,7 @@ import { addMs, type Clock } from "../../base/time.ts";
 import type { RecoveredJob } from "../../files/core/job_record.ts";
 import type { JobArchive } from "../../files/jobs/job_archive.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { bytesIn } from "../../os/folder_content.ts";
 import { isPidReused } from "../../os/process_identity.ts";
 import { type JobGpu, slotsIn } from "./job_gpu.ts";
@@ -35,7 +36,7 @@ export async function findStoredJobs(
   const unreadable: UnreadableJob[] = [];
   for (const folder of await archive.all()) {
     try {
-      left.push(await leftJobIn(folder, clock, gpus));
+      left.push(await outlastHiccup(() => leftJobIn(folder, clock, gpus)));
     } catch (error) {
       const why = errorMessage(error);
       log.write("warning", `Cannot read a job from before the restart: ${why}`, {

@@ -1,7 +1,7 @@
 /** Requests to stop one of a job's models. They are files, so they survive a restart of the worker. */
 
-import { existsSync } from "node:fs";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import type { RunnerJob } from "../../sleap/runner/runner.ts";
 
@@ -22,8 +22,8 @@ export async function requestModelStop(
   const name = models[model]?.name;
   if (name === undefined) return `The job has no model ${model + 1}; it trains ${models.length}`;
   const files = folder.modelStopFiles(model);
-  if (existsSync(files.ended)) return `The ${name} model has already finished training`;
-  if (!existsSync(files.started)) return `The ${name} model has not started training yet`;
+  if (pathExistsSync(files.ended)) return `The ${name} model has already finished training`;
+  if (!pathExistsSync(files.started)) return `The ${name} model has not started training yet`;
   await Deno.writeTextFile(files.request, "");
   return undefined;
 }
@@ -33,5 +33,5 @@ export function stoppedModels(
   folder: JobFolder,
   { models = [] }: RunnerJob,
 ): NonNullable<RunnerJob["models"]> {
-  return models.filter((_, model) => existsSync(folder.modelStopFiles(model).request));
+  return models.filter((_, model) => pathExistsSync(folder.modelStopFiles(model).request));
 }

@@ -3,10 +3,11 @@
  * are removed when the job ends.
  */
 
-import { constants, existsSync } from "node:fs";
+import { constants } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { padPathFor, type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -69,7 +70,7 @@ export async function writeNames(
 /** Returns whether a power cut has damaged that record, without which SLEAP cannot open the results. */
 export function hasLostNames(folder: JobFolder): boolean {
   const { names } = folder.pathsWith(new Map());
-  return existsSync(names) && recordText(names) === undefined;
+  return pathExistsSync(names) && recordText(names) === undefined;
 }
 
 /**

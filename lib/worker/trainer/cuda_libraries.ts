@@ -4,8 +4,9 @@
  * version. Matrix products then fail.
  */
 
-import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 
 /** Returns `variables` with the CUDA packages of `python` first on `LD_LIBRARY_PATH`, if that is set. */
 export function withOwnCuda(
@@ -13,7 +14,7 @@ export function withOwnCuda(
   python: string | undefined,
 ): Record<string, string> {
   const inherited = variables["LD_LIBRARY_PATH"];
-  if (!inherited || python === undefined || !existsSync(python)) return variables;
+  if (!inherited || python === undefined || !isVisibleSync(python)) return variables;
   return { ...variables, LD_LIBRARY_PATH: [...cudaFolders(python), inherited].join(":") };
 }
 
@@ -28,9 +29,9 @@ function cudaFolders(python: string): string[] {
     // NCCL is no part of CUDA, and clusters provide one that is built for their network.
     .filter((path) => basename(path) !== "nccl")
     .map((path) => join(path, "lib"))
-    .filter((path) => existsSync(path));
+    .filter((path) => isVisibleSync(path));
 }
 
 function pathsIn(folder: string): string[] {
-  return existsSync(folder) ? readdirSync(folder).sort().map((name) => join(folder, name)) : [];
+  return isVisibleSync(folder) ? readdirSync(folder).sort().map((name) => join(folder, name)) : [];
 }

@@ -4,10 +4,11 @@
  * half the batch size. A stage without a GPU that is killed runs once more, alone.
  */
 
-import { existsSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { type ModelStopFiles, modelStopFilesSchema } from "../../files/jobs/model_stop_files.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -232,7 +233,7 @@ async function watchModel(
   let isStopped = false;
   while (await runsAfter(STOP_REQUEST_POLL_MS)) {
     const isJobStopped = isAskedToStop();
-    if (!isJobStopped && !existsSync(files.request)) continue;
+    if (!isJobStopped && !isVisibleSync(files.request)) continue;
     writeFileSync(files.stop, "");
     // The supervisor signals a job that is stopped as a whole.
     if (isJobStopped) break;
@@ -249,5 +250,5 @@ async function watchModel(
 /** Windows has no catchable stop signal, so there the request file is the only notice. */
 function isAskedToStop(): boolean {
   const request = Deno.env.get(STOP_REQUEST_VARIABLE);
-  return request !== undefined && existsSync(request);
+  return request !== undefined && isVisibleSync(request);
 }

@@ -1,7 +1,8 @@
 /** Tails a trainer's training logs. */
 
-import { closeSync, existsSync, readSync } from "node:fs";
+import { closeSync, readSync } from "node:fs";
 import { errorMessage } from "../../base/error_message.ts";
+import { mayExistSync } from "../../os/disk/existence.ts";
 import {
   type EpochRow,
   type LogEntry,
@@ -110,7 +111,7 @@ class OneLog {
     this.#guarded(() => {
       if (this.#file === undefined) return;
       // A training that starts again with a smaller batch writes a new log.
-      const isRemoved = !this.#paths.some((path) => existsSync(path));
+      const isRemoved = !this.#paths.some((path) => mayExistSync(path));
       this.#readOn(this.#file);
       if (!isRemoved) return;
       this.#report(this.#parser.end());

@@ -1,8 +1,9 @@
 /** The file in a task's output to which its stages append their outcomes, one JSON object a line. */
 
-import { constants, existsSync } from "node:fs";
+import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import {
   OUTCOMES_MAX,
   type StageOutcome,
@@ -26,7 +27,7 @@ export async function appendOutcome(
 export async function takeOutcomes(output: string): Promise<StageOutcome[]> {
   const path = join(output, OUTCOMES_NAME);
   // The job may have left a link of this name, to any file of the worker.
-  if (!existsSync(path) || !(await Deno.lstat(path)).isFile) return [];
+  if (!pathExistsSync(path) || !(await Deno.lstat(path)).isFile) return [];
   const lines = (await readStart(path)).split("\n");
   await Deno.remove(path);
   return lines.flatMap((line) => {

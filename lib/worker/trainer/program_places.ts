@@ -3,11 +3,11 @@
  * Python's package folders, and the paths that a shell script mentions.
  */
 
-import { existsSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { SECOND_MS } from "../../base/time.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 import {
   explainStartError,
   findExecutable,
@@ -49,7 +49,7 @@ export async function programPaths(
   environment: ProcessVariables,
 ): Promise<string[]> {
   const interpreter = await interpreterOf(path, environment);
-  if (interpreter !== undefined && !existsSync(interpreter)) {
+  if (interpreter !== undefined && !isVisibleSync(interpreter)) {
     throw new Error(await explainStartError(path, new Deno.errors.NotFound()));
   }
   const programs = new Set([path]);
@@ -77,7 +77,7 @@ async function ownPaths(path: string, environment: ProcessVariables): Promise<st
   if (interpreter !== undefined) names.push(...await symlinkChain(interpreter));
   const around = names.flatMap(environmentsAround);
   const pythons = [...names, ...around.map((folder) => join(folder, "bin", "python"))]
-    .filter((name) => /^python[\d.]*$/.test(basename(name)) && existsSync(name));
+    .filter((name) => /^python[\d.]*$/.test(basename(name)) && isVisibleSync(name));
   // A venv's Python links to its base installation. Only the first in the chain knows both.
   const [python] = pythons;
   return [
@@ -94,7 +94,9 @@ async function ownPaths(path: string, environment: ProcessVariables): Promise<st
 function environmentsAround(path: string): string[] {
   const folder = dirname(path);
   if (folder === path) return [];
-  const isEnvironment = ["pyvenv.cfg", "conda-meta"].some((name) => existsSync(join(folder, name)));
+  const isEnvironment = ["pyvenv.cfg", "conda-meta"].some((name) =>
+    isVisibleSync(join(folder, name))
+  );
   return [...isEnvironment ? [folder] : [], ...environmentsAround(folder)];
 }
 
@@ -179,5 +181,5 @@ async function pathsInScript(path: string, home: string | undefined): Promise<st
     if (tilde === undefined) return [resolve(rest)];
     return home === undefined ? [] : [resolve(`${home}${rest}`)];
   });
-  return [...new Set(paths)].filter((path) => existsSync(path));
+  return [...new Set(paths)].filter((path) => isVisibleSync(path));
 }

@@ -3,13 +3,14 @@
  * paths exist, and `sandbox_view.ts` decides how they are mounted.
  */
 
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
 import { systemClock } from "../../os/clock.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { findExecutable } from "../../os/executable.ts";
 import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
@@ -162,7 +163,7 @@ export class Sandbox {
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
       if (as === "empty" || needs.inputs.includes(path) || programs.includes(path)) return true;
-      if (as === "write" || as === "device") return existsSync(path);
+      if (as === "write" || as === "device") return pathExistsSync(path);
       const isSystem = as === "read" && !needs.data.includes(path);
       return (await (isSystem ? look(path, () => namesOf(path)) : namesOf(path))).length > 0;
     }));

@@ -1,7 +1,7 @@
 /** Runs a stage's command once, and prepares the next attempt if the GPU's memory was too small. */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { FailureLine } from "../../sleap/runner/failure_line.ts";
@@ -68,7 +68,9 @@ export function retryPreparer(
       // NFS cannot remove the folder itself while the worker has the log open.
       for (const name of await namesIn(folder)) await removeTree(join(folder, name));
     }
-    earlier ??= existsSync(warnings) ? (await Deno.readTextFile(warnings)).match(/.+/g) ?? [] : [];
+    earlier ??= pathExistsSync(warnings)
+      ? (await Deno.readTextFile(warnings)).match(/.+/g) ?? []
+      : [];
     const warning = reductionWarning({ step, from, to });
     const lines = new Set([...earlier, warning]);
     await Deno.mkdir(dirname(warnings), { recursive: true });

@@ -7,13 +7,13 @@
  */
 
 import { Buffer } from "node:buffer";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { shortageIn } from "../../base/disk_shortage.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { formatDuration, MINUTE_MS, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
@@ -220,7 +220,7 @@ export class TrialPredictions implements AsyncDisposable {
   /** Returns the last prediction's results, or why it has none. */
   async #read(): Promise<TrialColumns | string> {
     const path = join(this.#paths.output, PREDICTIONS_NAME);
-    if (!existsSync(path)) return "it saved no file";
+    if (!pathExistsSync(path)) return "it saved no file";
     return await withLabelsFile(path, "r", (file) => {
       const columns: Record<string, number[]> = {};
       for (const [table, tolerances] of Object.entries(TOLERANCES)) {

@@ -10,12 +10,12 @@
  * then exits as soon as it has no task, so only a running task survives a restart of the worker.
  */
 
-import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { withinOr } from "../../os/deadline.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { linkFolder, tryHardLink, trySymlink } from "../../os/platform/links.ts";
 import { groupMembers, isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
@@ -67,7 +67,7 @@ export class WarmFolder {
     const inView = (path: string) => join(this.view, relative(dirname(task.path), path));
     Deno.mkdirSync(inView(task.path));
     for (const path of inputs) {
-      if (existsSync(path)) await linkTree(path, inView(path), Deno.lstatSync(path));
+      if (pathExistsSync(path)) await linkTree(path, inView(path), Deno.lstatSync(path));
     }
     linkFolder(this.#transitOf(basename(task.path)), inView(task.output));
   }
@@ -111,7 +111,7 @@ export async function findWarmProcess({ run }: WarmFolder): Promise<number | und
 
 /** Kills the process that was started in `folder`, with any fork, and removes the folder. */
 export async function removeWarmProcess(folder: WarmFolder): Promise<void> {
-  if (!existsSync(folder.path)) return;
+  if (!pathExistsSync(folder.path)) return;
   const leader = await folder.run.trainer();
   if (leader !== undefined && await isSafeToSignal(leader)) {
     signalGroup(leader.pid, "SIGKILL");

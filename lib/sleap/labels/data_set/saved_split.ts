@@ -1,7 +1,7 @@
 /** Reads the training and validation frames that are saved in a model's folder. */
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isVisibleSync } from "../../../os/disk/existence.ts";
 import { namesIn } from "../../../os/folder_content.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
@@ -16,7 +16,7 @@ export async function readSavedSplit(
   folder: string,
   part: "train" | "val",
 ): Promise<FileFrames<LabelledFrame>[] | undefined> {
-  const names = existsSync(folder) ? await namesIn(folder) : [];
+  const names = isVisibleSync(folder) ? await namesIn(folder) : [];
   const files: FileFrames<LabelledFrame>[] = [];
   for (const name of names.filter((name) => SPLIT_FILE.exec(name)?.[1] === part)) {
     const path = join(folder, name);
