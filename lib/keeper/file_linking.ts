@@ -2,6 +2,7 @@
 
 import { constants, lstatSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { outlastHiccup } from "../os/disk/hiccup.ts";
 import { removeIfPresent } from "../os/file_removal.ts";
 import { namesInSync } from "../os/folder_content.ts";
 import { flushFile } from "../os/platform/flushing.ts";
@@ -25,13 +26,16 @@ export async function linkOrCopy(from: string, to: string): Promise<boolean> {
  * @param flushed Paths that are further names of files that are already flushed.
  */
 export async function syncTree(path: string, flushed?: ReadonlySet<string>): Promise<void> {
-  const info = flushed?.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false });
+  if (flushed?.has(path)) return;
+  const info = await outlastHiccup(() => lstatSync(path, { throwIfNoEntry: false }));
   if (info?.isDirectory()) {
-    for (const name of namesInSync(path)) await syncTree(join(path, name), flushed);
+    const names = await outlastHiccup(() => namesInSync(path));
+    for (const name of names) await syncTree(join(path, name), flushed);
   } else if (info?.isFile()) {
     // Windows cannot flush a read-only file, which a custom command may leave among its results.
     if (PLATFORM.syncNeedsWriting && (info.mode & constants.S_IWUSR) === 0) return;
-    using file = Deno.openSync(path, PLATFORM.syncNeedsWriting ? { write: true } : undefined);
+    const access = PLATFORM.syncNeedsWriting ? { write: true } : undefined;
+    using file = await outlastHiccup(() => Deno.openSync(path, access));
     await flushFile(file);
   }
 }

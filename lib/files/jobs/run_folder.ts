@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { z } from "zod";
 import { pathExistsSync } from "../../os/disk/existence.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { lockFile, tryLockFile } from "../../os/platform/file_lock.ts";
@@ -80,7 +81,7 @@ export const printedLineSchema = z.object({
 });
 export type PrintedLine = z.infer<typeof printedLineSchema>;
 
-/** The folder of one run. */
+/** The folder of one run. Access to its records and locks waits out a hiccup of the disk. */
 export class RunFolder {
   readonly path: string;
 
@@ -140,7 +141,7 @@ export class RunFolder {
 
   async writeStopRequest(request: StopRequest): Promise<void> {
     // Without the flush, a power cut would make a cancelled run look lost, and so start it again.
-    await Promise.try(writeWholeSync, this.stopRequestFile, `${JSON.stringify(request)}\n`);
+    await outlastHiccup(() => writeWholeSync(this.stopRequestFile, `${JSON.stringify(request)}\n`));
   }
 
   /** Reads how the trainer ended. `undefined` until then. */
@@ -199,7 +200,7 @@ export class RunFolder {
    * supervisor ends. Returns `undefined` if another process holds it.
    */
   async tryLock(): Promise<Disposable | undefined> {
-    return await tryLockFile(join(this.path, "lock"));
+    return await outlastHiccup(() => tryLockFile(join(this.path, "lock")));
   }
 
   /** Whether a worker follows the run. */
@@ -213,22 +214,22 @@ export class RunFolder {
    * worker dies. Returns `undefined` if another worker follows it.
    */
   async follow(): Promise<Disposable | undefined> {
-    return await tryLockFile(join(this.path, "follower"));
+    return await outlastHiccup(() => tryLockFile(join(this.path, "follower")));
   }
 
   /** Takes the lock as soon as it is free. */
   async lock(): Promise<Disposable> {
-    return await lockFile(join(this.path, "lock"));
+    return await outlastHiccup(() => lockFile(join(this.path, "lock")));
   }
 
   /** These files describe processes, which a power cut ends anyway, so they are not flushed. */
   #write(name: string, value: unknown): Promise<void> {
-    return Promise.try(writeRecord, join(this.path, name), `${JSON.stringify(value)}\n`);
+    return outlastHiccup(() => writeRecord(join(this.path, name), `${JSON.stringify(value)}\n`));
   }
 
   /** @throws {Error} If the file is invalid. */
   #read<T>(name: string, schema: z.ZodType<T>): Promise<T | undefined> {
-    return Promise.try(() => readRecordFile(join(this.path, name), schema, "run"));
+    return outlastHiccup(() => readRecordFile(join(this.path, name), schema, "run"));
   }
 }
 

@@ -8,6 +8,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
@@ -15,6 +16,7 @@ import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../protocol/job/checkp
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { LIVE_VARIABLE } from "../../protocol/job/live_folder.ts";
+import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { Epoch } from "../../protocol/link/job_message.ts";
@@ -221,7 +223,10 @@ export class JobRun {
     try {
       // An adopted run may have borrowed the slot of another GPU.
       const plan = from.type === "adopted" ? await this.#folder.run.plan() : undefined;
-      if (plan !== undefined) this.#gpuUuids = uuidsIn(plan);
+      if (plan !== undefined) {
+        this.#gpuUuids = uuidsIn(plan);
+        this.#needsGpu = !await this.#hasMark("gpu_unneeded");
+      }
       this.#process = from.type === "adopted"
         ? JobProcess.adopt(from.reported, this.#processOptions(spec))
         : await this.#begin(spec, from);
@@ -332,7 +337,7 @@ export class JobRun {
         started: (pid) => {
           handlers.started(pid);
           this.#trainerPid = pid;
-          if (!this.#needsGpu || this.#folder.run.hasMark("gpu_unneeded")) this.#giveUpGpu();
+          if (!this.#needsGpu) this.#giveUpGpu();
           // It loads while the trainer runs, so that neither the GPU nor the results wait for it.
           if (kindTraits(spec.kind).predicts || isRealTrainer) labels.begin();
         },
@@ -364,9 +369,13 @@ export class JobRun {
    */
   #noteDevice(device: string): void {
     const isFallback = device === "cpu" && gpuCount(this.#options.executables) > 0 &&
-      this.#needsGpu && !this.#folder.run.hasMark("gpu_unneeded");
+      this.#needsGpu;
     this.#mark(isFallback ? "ignored_gpu" : `device_${device}`);
     if (isFallback) this.end("quit");
+  }
+
+  #hasMark(mark: RunMark): Promise<boolean> {
+    return outlastHiccup(() => this.#folder.run.hasMark(mark));
   }
 
   #mark(mark: RunMark): void {
@@ -395,11 +404,11 @@ export class JobRun {
   async #judge(end: RunEnd, spec: JobSpec): Promise<Verdict> {
     // Read from disk, since the request may predate a restart of the worker.
     const request = await this.#folder.run.stopRequest();
-    if (request !== "cancel" && hasLostNames(this.#folder)) {
+    if (request !== "cancel" && await outlastHiccup(() => hasLostNames(this.#folder))) {
       return this.#lost("A power cut has damaged the run's files");
     }
     await this.#removeWorkFiles(spec);
-    const outcomes = await takeOutcomes(this.#folder.output);
+    const outcomes = await outlastHiccup(() => takeOutcomes(this.#folder.output));
     // A cancelled job has no results.
     const crash = request === "cancel" ? undefined : await this.#rewritePaths();
     const hasNotStarted = end.type === "lost" && request === undefined &&
@@ -407,10 +416,10 @@ export class JobRun {
     if (hasNotStarted) {
       return failed(null, "Cannot start the trainer: its supervisor process ended");
     }
-    if (request !== "cancel" && this.#folder.run.hasMark("ignored_gpu")) {
+    if (request !== "cancel" && await this.#hasMark("ignored_gpu")) {
       return failed(null, CPU_FALLBACK);
     }
-    const isTerminated = end.type === "exited" && this.#folder.run.hasMark("terminated");
+    const isTerminated = end.type === "exited" && await this.#hasMark("terminated");
     const judged = verdictByEnd(isTerminated ? { ...end, exit_code: TERMINATED } : end, request);
     const change = judged.type === "cancelled"
       ? undefined
@@ -433,12 +442,8 @@ export class JobRun {
     try {
       const job = runnerJobOf(spec);
       if (judged.exitCode !== 0) await this.#discardUnfinished(job);
-      const leftOut: string[] = [];
-      const results = await describeFolder(this.#folder.output, (path, why) => {
-        leftOut.push(`${JSON.stringify(path.slice(0, LEFT_OUT_NAME_MAX))} (${why})`);
-      }, () => this.#requireWanted());
-      this.#reportOmitted(leftOut);
-      const stopped = stoppedModels(this.#folder, job);
+      const results = await outlastHiccup(() => this.#describeResults());
+      const stopped = await outlastHiccup(() => stoppedModels(this.#folder, job));
       const isStoppedEarly = judged.isStoppedEarly || stopped.length > 0;
       const unfinished = job.needsCleanExit && judged.exitCode !== 0
         ? "complete result"
@@ -452,7 +457,8 @@ export class JobRun {
           return lacks === undefined ? [] : `${lacks} for ${name}`;
         })[0];
       const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
-      const device = this.#folder.run.devices().slice(0, DEVICES_MAX).join("+");
+      const devices = await outlastHiccup(() => this.#folder.run.devices());
+      const device = devices.slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;
       // The verdict vouches for the results, which the worker has edited since the supervisor's flush.
       await syncTree(this.#folder.output);
@@ -471,6 +477,15 @@ export class JobRun {
       }`;
       return failed(judged.exitCode, reason);
     }
+  }
+
+  async #describeResults(): Promise<Manifest> {
+    const leftOut: string[] = [];
+    const results = await describeFolder(this.#folder.output, (path, why) => {
+      leftOut.push(`${JSON.stringify(path.slice(0, LEFT_OUT_NAME_MAX))} (${why})`);
+    }, () => this.#requireWanted());
+    this.#reportOmitted(leftOut);
+    return results;
   }
 
   /** The job is not at fault, so it may run elsewhere, or here after a restart. */

@@ -11,6 +11,7 @@ import type {
   RunPlan,
   StopRequest,
 } from "../../files/jobs/run_folder.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { pause } from "../../os/pause.ts";
 import { variableKey, type Variables, withVariables } from "../../os/platform/environment.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -128,7 +129,9 @@ export class JobProcess {
       superviseOnce(options.folder, environment);
     return new JobProcess(options, { outputBytes: 0, rows: 0 }, async (left) => {
       const late = setTimeout(async () => {
-        if (await options.folder.trainer() === undefined) signalGroup(supervisor.pid, "SIGKILL");
+        // `#follow` reports a record that cannot be read.
+        const mayHaveStarted = await options.folder.trainer().then(Boolean, () => true);
+        if (!mayHaveStarted) signalGroup(supervisor.pid, "SIGKILL");
       }, START_MS);
       left.then(() => {
         clearTimeout(late);
@@ -184,7 +187,8 @@ export class JobProcess {
     let isLeft = false;
     // Racing these promises in each poll would keep a reaction per poll until the run ends.
     const woken = new AbortController();
-    this.#supervisorGone.then(() => isGone = true).then(() => woken.abort());
+    // After an error of the lock, `settled` waits for it again, or throws.
+    Promise.allSettled([this.#supervisorGone]).then(() => isGone = true).then(() => woken.abort());
     this.#left.promise.then(() => isLeft = true).then(() => woken.abort());
     using _seat = await folder.follow();
     try {
@@ -197,7 +201,7 @@ export class JobProcess {
           await this.#findTrainer();
         }
         if (isLeft) return undefined;
-        while (!this.#journal.read() && end !== undefined);
+        while (!await outlastHiccup(() => this.#journal.read()) && end !== undefined);
         if (end !== undefined || poll % POLLS_PER_LOG_READ === 0) this.#log.read();
         if (end !== undefined) {
           this.#log.end();

@@ -9,6 +9,7 @@ import { z } from "zod";
 import { errorMessage } from "../../base/error_message.ts";
 import { type ModelStopFiles, modelStopFilesSchema } from "../../files/jobs/model_stop_files.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
@@ -102,7 +103,7 @@ export async function runStages(
       }
       // After a failure, the worker may have to test the GPU.
       if (index === cpuOnlyFrom && exitCode === 0) out(GPU_UNNEEDED);
-      if (stopFiles !== undefined) writeFileSync(stopFiles.started, "");
+      if (stopFiles !== undefined) await writeMark(stopFiles.started);
       if (index > 0 || !isOneStep) out(stage.announcement ?? title);
       const options = {
         stopLimitMs,
@@ -114,7 +115,7 @@ export async function runStages(
         out(RERUN_NOTICE);
         ({ code, signal } = await runStage(stage, output, { ...options, isAlone: true }));
       }
-      if (stopFiles !== undefined) writeFileSync(stopFiles.ended, "");
+      if (stopFiles !== undefined) await writeMark(stopFiles.ended);
       if (optional !== undefined && code !== 0) await removeTree(optional.scratch);
       if (isCleanup) {
         if (code !== 0) out(`${title} ${CLEANUP_FAILED}`);
@@ -234,7 +235,7 @@ async function watchModel(
   while (await runsAfter(STOP_REQUEST_POLL_MS)) {
     const isJobStopped = isAskedToStop();
     if (!isJobStopped && !isVisibleSync(files.request)) continue;
-    writeFileSync(files.stop, "");
+    await writeMark(files.stop);
     // The supervisor signals a job that is stopped as a whole.
     if (isJobStopped) break;
     isStopped = true;
@@ -245,6 +246,10 @@ async function watchModel(
   }
   await child.status;
   return isStopped;
+}
+
+function writeMark(path: string): Promise<void> {
+  return outlastHiccup(() => writeFileSync(path, ""));
 }
 
 /** Windows has no catchable stop signal, so there the request file is the only notice. */

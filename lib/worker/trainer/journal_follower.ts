@@ -13,23 +13,19 @@ const LINE_FEED = 10;
 
 export class JournalFollower {
   readonly #onLine: (line: PrintedLine) => void;
-  readonly #file: Deno.FsFile;
+  readonly #path: string;
   readonly #buffer = new Uint8Array(CHUNK_BYTES);
   #rest = new Uint8Array();
   #bytes: number;
-  #isOpen = true;
+  #file: Deno.FsFile | undefined;
   /** Set at a zero, which only a power cut leaves. The journal ends there. */
   #isCut = false;
 
-  /**
-   * @param bytes Offset of the first unreported line.
-   * @throws {Error} If the journal does not exist.
-   */
+  /** @param bytes Offset of the first unreported line. */
   constructor(path: string, bytes: number, onLine: (line: PrintedLine) => void) {
     this.#onLine = onLine;
     this.#bytes = bytes;
-    this.#file = Deno.openSync(path);
-    this.#file.seekSync(bytes, Deno.SeekMode.Start);
+    this.#path = path;
   }
 
   /** Offset of the first unreported line. */
@@ -41,22 +37,37 @@ export class JournalFollower {
    * Reports new lines.
    *
    * @returns Whether the end of the file was reached.
-   * @throws {Error} If a line is invalid.
+   * @throws {Error} If the journal is unreadable, or a line is invalid. The next call opens it again,
+   *   because a stale handle never recovers.
    */
   read(): boolean {
+    try {
+      if (this.#file === undefined) {
+        this.#file = Deno.openSync(this.#path);
+        this.#file.seekSync(this.#bytes, Deno.SeekMode.Start);
+        this.#rest = new Uint8Array();
+      }
+      return this.#readOn(this.#file);
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#file?.close();
+    this.#file = undefined;
+  }
+
+  #readOn(file: Deno.FsFile): boolean {
     for (let reads = 0; reads < READS_MAX; reads++) {
-      const length = this.#file.readSync(this.#buffer);
+      const length = file.readSync(this.#buffer);
       if (length === null || length === 0 || this.#isCut) return true;
       const hole = this.#buffer.subarray(0, length).indexOf(0);
       this.#isCut = hole >= 0;
       this.#take(this.#buffer.subarray(0, this.#isCut ? hole : length));
     }
     return false;
-  }
-
-  close(): void {
-    if (this.#isOpen) this.#file.close();
-    this.#isOpen = false;
   }
 
   #take(bytes: Uint8Array): void {

@@ -3,6 +3,7 @@
 import { closeSync, readSync } from "node:fs";
 import { errorMessage } from "../../base/error_message.ts";
 import { mayExistSync } from "../../os/disk/existence.ts";
+import { isHiccup } from "../../os/disk/hiccup.ts";
 import {
   type EpochRow,
   type LogEntry,
@@ -86,7 +87,10 @@ export class LogFollower {
   }
 }
 
-/** Follows one log. It never throws: a read error is reported once, and the log is then ignored. */
+/**
+ * Follows one log, and never throws. After a hiccup of the disk it reads on. Any other error is reported
+ * once, and the log is then ignored.
+ */
 class OneLog {
   readonly #paths: readonly string[];
   readonly #handlers: LogFollowerHandlers;
@@ -138,6 +142,7 @@ class OneLog {
     try {
       work();
     } catch (error) {
+      if (isHiccup(error)) return;
       this.#broken = true;
       const reason = errorMessage(error);
       this.#handlers.unreadable(`The trainer's log cannot be read: ${reason}`);

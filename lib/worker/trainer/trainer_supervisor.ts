@@ -14,6 +14,7 @@ import {
 } from "../../files/jobs/run_folder.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
 import { systemClock } from "../../os/clock.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { writeTextSync } from "../../os/line_writer.ts";
 import { pause } from "../../os/pause.ts";
@@ -27,6 +28,7 @@ import { isOutOfGpuMemory } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { verdictByEnd } from "../core/jobs/verdict.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
+import { JournalWriter } from "./journal_writer.ts";
 import { PlannedProcess } from "./planned_process.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 import { TrainerOutput } from "./trainer_output.ts";
@@ -109,7 +111,9 @@ export async function superviseTrainer(
   if (plan === undefined) throw new Error(`No run plan found in ${folder.path}`);
   using installations = new DisposableStack();
   for (const path of plan.locks ?? []) {
-    installations.use(await lockFile(path, { isShared: true, isOptional: true }));
+    installations.use(
+      await outlastHiccup(() => lockFile(path, { isShared: true, isOptional: true })),
+    );
   }
   let end = await run(plan, folder, { asked, stopLimitMs });
   if (plan.takeover !== undefined && ranOutOfMemory(end) && !await folder.stopRequest()) {
@@ -151,7 +155,7 @@ async function run(
   using orphans = plan.sandbox === undefined ? undefined : new OrphanReaper();
   let trainer: SupervisedTrainer;
   try {
-    trainer = new SupervisedTrainer(plan, folder, stopLimitMs);
+    trainer = await outlastHiccup(() => new SupervisedTrainer(plan, folder, stopLimitMs));
   } catch (error) {
     const reason = `Cannot start the trainer: ${await explainStartError(plan.executable, error)}`;
     return { type: "broken", reason };
@@ -172,19 +176,21 @@ class SupervisedTrainer {
   readonly #folder: RunFolder;
   readonly #stopLimitMs: number;
   readonly #process: PlannedProcess;
-  readonly #journal: Deno.FsFile;
+  readonly #journal: JournalWriter;
   readonly #outputs: readonly TrainerOutput[];
   readonly #limiters: Readonly<Record<PrintedLine["stream"], OutputRateLimiter>>;
   readonly #lastError = new FailureLine();
   #applied: StopRequest | undefined;
   #killTimer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;
+  #isPolling = false;
+  #written: Promise<void> = Promise.resolve();
 
   /** @throws {Error} If the program is missing or not executable. */
   constructor(plan: RunPlan, folder: RunFolder, stopLimitMs: number) {
     this.#folder = folder;
     this.#stopLimitMs = stopLimitMs;
-    this.#journal = Deno.openSync(folder.output, { append: true });
+    this.#journal = new JournalWriter(folder.output);
     try {
       this.#process = new PlannedProcess(plan, {
         [STOP_REQUEST_VARIABLE]: folder.stopRequestFile,
@@ -230,6 +236,7 @@ class SupervisedTrainer {
     for (const stream of ["stdout", "stderr"] as const) {
       this.#print(stream, this.#limiters[stream].end());
     }
+    await this.#written;
     await orphans?.reap(this.pid);
     return {
       type: "exited",
@@ -244,11 +251,13 @@ class SupervisedTrainer {
     this.#journal.close();
   }
 
-  /** Polls for a stop request. Requests are written atomically, so a read error means `quit`. */
+  /** Polls for a stop request. Requests are written atomically, so a lasting error means `quit`. */
   #poll(asked: AbortSignal): void {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     this.#stopRequest(asked).then((request) => {
       if (request !== undefined) this.#apply(request);
-    }, () => this.#apply("quit"));
+    }, () => this.#apply("quit")).finally(() => this.#isPolling = false);
   }
 
   async #stopRequest(asked: AbortSignal): Promise<StopRequest | undefined> {
@@ -284,7 +293,9 @@ class SupervisedTrainer {
   #print(stream: PrintedLine["stream"], lines: readonly string[]): void {
     if (lines.length === 0) return;
     const text = lines.map((line) => `${JSON.stringify({ stream, text: line })}\n`).join("");
-    writeTextSync(this.#journal, text);
+    this.#written = this.#journal.append(text);
+    // `end` throws the error.
+    this.#written.catch(() => this.#process.kill());
   }
 
   /** Ends the trainer's remaining children, which would keep its group and its output open. */
