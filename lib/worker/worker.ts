@@ -13,6 +13,7 @@ import { selectBackend, selectMeshBackend } from "../net/link/webrtc/backend.ts"
 import { guardAgainstStrayFailures } from "../net/link/webrtc/guard.ts";
 import { DirectPort } from "../net/paths/direct_port.ts";
 import { loadAutomerge } from "../net/room/automerge_module.ts";
+import { KnownRoomCache } from "../net/room/known_room_cache.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { MeshPeer } from "../net/room/mesh_peer.ts";
 import { clockDoubt } from "../net/room/server_clock.ts";
@@ -126,6 +127,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
         "another computer. If jobs cannot open HDF5 files, set HDF5_USE_FILE_LOCKING=FALSE.",
     );
   }
+  await using _knownRoom = await KnownRoomCache.open(options.home, room.roomId, log);
   await loadAutomerge();
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);

@@ -22,7 +22,7 @@ const knownWorkerSchema = portAddressSchema.extend({
 /** A worker's last known port. */
 export type RememberedWorker = z.infer<typeof knownWorkerSchema>;
 
-const knownRoomSchema = z.object({
+export const knownRoomSchema = z.object({
   version: z.literal(1),
   room_key: publicKeySchema,
   name: z.string().optional(),
@@ -43,8 +43,18 @@ const knownRoomSchema = z.object({
 /** What this computer last knew of a room. */
 export type KnownRoom = z.infer<typeof knownRoomSchema>;
 
+/** An update. It may be applied again, to a newer state of the room. */
+export type KnownRoomChange = (room: KnownRoom) => KnownRoom;
+
+/** Holds what is known of one room. */
+export interface KnownRoomStore {
+  read(): KnownRoom | undefined;
+  /** Applies `change` to the room with that key. */
+  update(roomKey: string, change: KnownRoomChange): void;
+}
+
 /** A room's file, which several processes share. A file that cannot be used never fails a command. */
-export class KnownRoomFile {
+export class KnownRoomFile implements KnownRoomStore {
   readonly #path: string | undefined;
   readonly #log: Log;
   #room: KnownRoom | undefined;
@@ -63,17 +73,17 @@ export class KnownRoomFile {
     try {
       this.#room = readRecord(this.#path, knownRoomSchema) ?? this.#room;
     } catch (error) {
+      // A damaged file is replaced. One that cannot be read may list removals, and is left alone.
+      if (error instanceof Error && error.cause !== undefined) this.#isShared = false;
       this.#log.write("info", `Ignoring the last known state of the room: ${errorMessage(error)}`);
     }
     return this.#room;
   }
 
   /** Applies `change` to the room with that key, and writes the file if that changes it. */
-  update(roomKey: string, change: (room: KnownRoom) => KnownRoom): void {
+  update(roomKey: string, change: KnownRoomChange): void {
     const before = this.read();
-    const room = knownRoomSchema.parse(
-      change(before?.room_key === roomKey ? before : emptyRoom(roomKey)),
-    );
+    const room = changedRoom(before, roomKey, change);
     const text = JSON.stringify(room);
     this.#room = room;
     if (this.#path === undefined || !this.#isShared || text === JSON.stringify(before)) return;
@@ -88,6 +98,15 @@ export class KnownRoomFile {
       );
     }
   }
+}
+
+/** Applies `change` to `room`, or to an empty room if that has another key. */
+export function changedRoom(
+  room: KnownRoom | undefined,
+  roomKey: string,
+  change: KnownRoomChange,
+): KnownRoom {
+  return knownRoomSchema.parse(change(room?.room_key === roomKey ? room : emptyRoom(roomKey)));
 }
 
 function emptyRoom(room_key: string): KnownRoom {

@@ -15,7 +15,8 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { ADDRESSES_MAX, portOf } from "../../protocol/worker/port.ts";
 import type { Metadata } from "../../protocol/worker/worker.ts";
 import type { RoomAccess } from "../../settings/config.ts";
-import { type KnownRoom, KnownRoomFile, type RememberedWorker } from "./known_room.ts";
+import type { KnownRoom, KnownRoomChange, KnownRoomStore, RememberedWorker } from "./known_room.ts";
+import { knownRoomStore } from "./known_room_cache.ts";
 import { isOnMachine, machineHash } from "./machine_hash.ts";
 import { RoomMembership } from "./room_membership.ts";
 
@@ -46,7 +47,7 @@ export class RoomMemory {
   readonly #server: string;
   readonly #memberKey: PublicKey;
   readonly #mark: string;
-  readonly #file: KnownRoomFile;
+  readonly #file: KnownRoomStore;
   #wasAdmitted: boolean;
   /** The same for any server, because a room can be restored at another address. */
   #isMember: boolean;
@@ -58,7 +59,7 @@ export class RoomMemory {
     this.#server = room.server;
     this.#memberKey = roomKeyOf(room.token).publicKey;
     this.#mark = machineHash(room.roomId);
-    this.#file = new KnownRoomFile(home, room.roomId, log);
+    this.#file = knownRoomStore(home, room.roomId, log);
     this.membership = new RoomMembership(
       room,
       (removals) => this.addMembers({ passes: [], removals: [...removals] }),
@@ -131,7 +132,8 @@ export class RoomMemory {
   /** Adds the member list that the server has just sent. */
   checked(list: MemberList): void {
     this.addMembers(list);
-    this.#update((room) => ({ ...room, checked_minute: currentMinute() }));
+    const checked_minute = currentMinute();
+    this.#update((room) => ({ ...room, checked_minute }));
   }
 
   /** The invites, their machines and the removals, as far as this computer knows them. */
@@ -218,12 +220,13 @@ export class RoomMemory {
     this.#isMember = true;
     this.#wasAdmitted = true;
     const admission = { server: this.#server, member_key: this.#memberKey, pass: message.pass };
+    const checked_minute = currentMinute();
     this.#update((room) => ({
       ...room,
       name: message.room_name,
       max_workers: message.max_workers,
       admin: answeringAdmin(message),
-      checked_minute: currentMinute(),
+      checked_minute,
       admissions: [admission, ...this.#otherAdmissions(room)].slice(0, ADMISSIONS_MAX),
     }));
     this.addWorkers(message.peers.filter(({ role }) => role === "worker"));
@@ -235,7 +238,7 @@ export class RoomMemory {
     );
   }
 
-  #update(change: (room: KnownRoom) => KnownRoom): void {
+  #update(change: KnownRoomChange): void {
     this.#file.update(this.membership.roomKey, change);
   }
 }
