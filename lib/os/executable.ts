@@ -2,7 +2,8 @@
 
 import { isAbsolute, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
-import { isVisibleSync } from "./disk/existence.ts";
+import { isVisible } from "./disk/existence.ts";
+import { onDiskOf } from "./disk/thread_share.ts";
 import { searchFolders } from "./platform/environment.ts";
 import { PLATFORM } from "./platform/platform.ts";
 
@@ -40,7 +41,7 @@ export async function* executablesOnPath(
 /** Whether `path` is an executable file. */
 export async function isExecutable(path: string): Promise<boolean> {
   try {
-    const { isFile, mode } = await Deno.stat(path);
+    const { isFile, mode } = await onDiskOf(path, () => Deno.stat(path));
     return isFile && (!PLATFORM.hasModes || mode === null || (mode & 0o111) !== 0);
   } catch (error) {
     // PATH may list folders that are missing or inaccessible.
@@ -57,8 +58,8 @@ export async function isExecutable(path: string): Promise<boolean> {
  */
 export async function explainStartError(path: string, error: unknown): Promise<string> {
   const isMissing = error instanceof Deno.errors.NotFound;
-  const [interpreter] = isMissing && isVisibleSync(path) ? await readShebang(path) : [];
-  if (interpreter !== undefined && !isVisibleSync(interpreter)) {
+  const [interpreter] = isMissing && await isVisible(path) ? await readShebang(path) : [];
+  if (interpreter !== undefined && !await isVisible(interpreter)) {
     return `${path} needs the interpreter ${interpreter}, which does not exist; reinstall the program`;
   }
   return errorMessage(error);

@@ -1,6 +1,7 @@
 /** Puts a deadline on calls to file systems that may hang, such as network mounts. */
 
 import { withinOr } from "./deadline.ts";
+import { DiskTurns } from "./disk/thread_share.ts";
 
 /** A file system has not answered in time. */
 export class UnresponsiveDisk extends Error {}
@@ -12,6 +13,7 @@ export class UnresponsiveDisk extends Error {}
 export class HangGuard {
   readonly #limitMs: number;
   readonly #overdue = new Set<string>();
+  readonly #turns = new DiskTurns();
 
   constructor(limitMs: number) {
     this.#limitMs = limitMs;
@@ -25,7 +27,7 @@ export class HangGuard {
   async run<T>(place: string, call: () => Promise<T>): Promise<T> {
     const message = `${place} is not responding`;
     if (this.#overdue.has(place)) throw new UnresponsiveDisk(message);
-    const work = call();
+    const work = this.#turns.run(place, call);
     const settled = Promise.allSettled([work]);
     if (await withinOr<unknown>(settled, this.#limitMs, undefined) !== undefined) return await work;
     this.#overdue.add(place);

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
 import { SECOND_MS } from "../base/time.ts";
+import { withinOr } from "../os/deadline.ts";
 import { mayExistSync } from "../os/disk/existence.ts";
 import { outlastHiccup } from "../os/disk/hiccup.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
@@ -55,7 +56,7 @@ export class MaintenanceNote {
   /**
    * Reports each change, starting with an existing note, until `ended` is aborted.
    *
-   * @param otherReason Called whenever there is no note.
+   * @param otherReason Called whenever there is no note. While it hangs, its last answer counts.
    */
   async watch(
     ended: AbortSignal,
@@ -63,9 +64,15 @@ export class MaintenanceNote {
     otherReason?: () => Promise<string | undefined>,
   ): Promise<void> {
     let last: string | undefined;
+    let other: string | undefined;
+    let asking: Promise<string | undefined> | undefined;
     while (!ended.aborted) {
       const noted = await this.#reasonOrFault();
-      const reason = noted ?? await otherReason?.();
+      if (noted === undefined && otherReason !== undefined) {
+        asking ??= otherReason().then((answer) => other = answer).finally(() => asking = undefined);
+        await withinOr(asking, POLL_MS, undefined);
+      }
+      const reason = noted ?? other;
       if (reason !== last) changed(reason, noted !== undefined);
       last = reason;
       await pause(POLL_MS, ended);

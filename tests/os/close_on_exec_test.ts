@@ -6,6 +6,7 @@
 import { equal } from "node:assert/strict";
 import { join } from "node:path";
 import { withFolder } from "../support/condition.ts";
+import { CONFIG_OPTION } from "../support/deno_config.ts";
 
 const MODULE = new URL("../../lib/worker/trainer/planned_process.ts", import.meta.url).href;
 
@@ -26,8 +27,8 @@ Deno.test({
         const { stdout } = new PlannedProcess(${JSON.stringify(plan)});
         console.log((await new Response(stdout).text()).trim());`;
       const { stdout, stderr } = await new Deno.Command("/bin/sh", {
-        args: ["-c", 'ls /proc/self/fd/7/ 7< "$1"; exec "$2" eval "$3" 7< "$1"', "", folder]
-          .concat(Deno.execPath(), worker),
+        args: ["-c", 'ls /proc/self/fd/7/ 7< "$1"; exec "$2" eval "$4" "$3" 7< "$1"', "", folder]
+          .concat(Deno.execPath(), worker, CONFIG_OPTION),
       }).output();
       const said = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
       equal(said, "secret\nnothing\n");

@@ -283,7 +283,7 @@ export class JobRun {
       const takeover = takeoverCommand(stages, stagesPath, executables);
       // The takeover needs the stage's variables, and its own.
       const { environment } = takeover ?? command;
-      const planned = runPlanOf({ ...command, environment }, folder.path, clock.wallMs());
+      const planned = await runPlanOf({ ...command, environment }, folder.path, clock.wallMs());
       const checkpoints = spec.run && {
         [CHECKPOINTS_VARIABLE]: folder.checkpoints,
         [RESUME_VARIABLE]: folder.resumedCheckpoints,

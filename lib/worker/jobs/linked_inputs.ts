@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { originalPath } from "../../files/core/origin.ts";
@@ -54,6 +55,6 @@ export async function changedInputsWarning(folder: InputFolder): Promise<string 
 }
 
 async function versionOf(link: string): Promise<string | undefined> {
-  const info = await unlessMissing(Deno.stat(link));
+  const info = await unlessMissing(outlastHiccup(() => Deno.stat(link)));
   return info && `${info.size} ${info.mtime?.getTime()}`;
 }

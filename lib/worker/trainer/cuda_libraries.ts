@@ -4,34 +4,42 @@
  * version. Matrix products then fail.
  */
 
-import { readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { isVisibleSync } from "../../os/disk/existence.ts";
+import { pathExists } from "../../os/disk/existence.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { namesIn } from "../../os/folder_content.ts";
 
 /** Returns `variables` with the CUDA packages of `python` first on `LD_LIBRARY_PATH`, if that is set. */
-export function withOwnCuda(
+export async function withOwnCuda(
   variables: Record<string, string>,
   python: string | undefined,
-): Record<string, string> {
+): Promise<Record<string, string>> {
   const inherited = variables["LD_LIBRARY_PATH"];
-  if (!inherited || python === undefined || !isVisibleSync(python)) return variables;
-  return { ...variables, LD_LIBRARY_PATH: [...cudaFolders(python), inherited].join(":") };
+  if (!inherited || python === undefined) return variables;
+  const folders = await outlastHiccup(() => cudaFolders(python));
+  return { ...variables, LD_LIBRARY_PATH: [...folders, inherited].join(":") };
 }
 
-function cudaFolders(python: string): string[] {
-  const versions = pathsIn(join(dirname(dirname(python)), "lib"))
+async function cudaFolders(python: string): Promise<string[]> {
+  if (!await pathExists(python)) return [];
+  const versions = (await pathsIn(join(dirname(dirname(python)), "lib")))
     .filter((path) => /^python\d/.test(basename(path)));
   // Only the program's real name tells which of several versions under one prefix it is.
+  const name = basename(await Deno.realPath(python));
   const own = versions.length === 1
-    ? versions
-    : versions.filter((path) => basename(path) === basename(realpathSync(python)));
-  return own.flatMap((path) => pathsIn(join(path, "site-packages", "nvidia")))
+    ? versions[0]
+    : versions.find((path) => basename(path) === name);
+  if (own === undefined) return [];
+  const folders = [];
+  for (const path of await pathsIn(join(own, "site-packages", "nvidia"))) {
     // NCCL is no part of CUDA, and clusters provide one that is built for their network.
-    .filter((path) => basename(path) !== "nccl")
-    .map((path) => join(path, "lib"))
-    .filter((path) => isVisibleSync(path));
+    if (basename(path) === "nccl") continue;
+    if (await pathExists(join(path, "lib"))) folders.push(join(path, "lib"));
+  }
+  return folders;
 }
 
-function pathsIn(folder: string): string[] {
-  return isVisibleSync(folder) ? readdirSync(folder).sort().map((name) => join(folder, name)) : [];
+async function pathsIn(folder: string): Promise<string[]> {
+  const names = await pathExists(folder) ? await namesIn(folder) : [];
+  return names.sort().map((name) => join(folder, name));
 }

@@ -64,12 +64,19 @@ export interface JobProcessOptions {
 }
 
 /** Builds the supervisor's plan, with the environment resolved. Unset variables are omitted. */
-export function runPlanOf(command: RunnerCommand, folder: string, nowMs: number): RunPlan {
+export async function runPlanOf(
+  command: RunnerCommand,
+  folder: string,
+  nowMs: number,
+): Promise<RunPlan> {
   const { executable, args, environment } = command;
   return {
     executable,
     args: [...args],
-    environment: withOwnCuda(jobVariables(environment, Deno.env.toObject()), environment.python),
+    environment: await withOwnCuda(
+      jobVariables(environment, Deno.env.toObject()),
+      environment.python,
+    ),
     folder,
     started_at_ms: nowMs,
   };
@@ -126,7 +133,7 @@ export class JobProcess {
       Deno.env.toObject(),
     );
     const supervisor = await options.supervisors?.supervise(options.folder, environment) ??
-      superviseOnce(options.folder, environment);
+      await superviseOnce(options.folder, environment);
     return new JobProcess(options, { outputBytes: 0, rows: 0 }, async (left) => {
       const late = setTimeout(async () => {
         // `#follow` reports a record that cannot be read.

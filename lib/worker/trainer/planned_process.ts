@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import type { RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
 import { withVariables } from "../../os/platform/environment.ts";
+import { indirectStart } from "../../os/indirect_start.ts";
 import { signalFollowers, signalGroup, startGroup } from "../../os/platform/process_group.ts";
 
 /** Shells, bubblewrap and `job-stages` report death by a signal as this value plus the signal's number. */
@@ -43,6 +44,21 @@ export class PlannedProcess {
       code,
       signal: signal ?? (isRelayed ? signalOf(code) : null),
     }));
+  }
+
+  /**
+   * Like the constructor, but a disk that hangs does not block this process.
+   *
+   * @throws {Error} If the program is missing or not executable.
+   */
+  static async start(plan: RunPlan): Promise<PlannedProcess> {
+    const [wrapper, ...options] = plan.sandbox ?? [];
+    if (wrapper === undefined) {
+      const { program, args } = await indirectStart(plan.executable, plan.args);
+      return new PlannedProcess({ ...plan, executable: program, args });
+    }
+    const { program, args } = await indirectStart(wrapper, options);
+    return new PlannedProcess({ ...plan, sandbox: [program, ...args] });
   }
 
   /** The PID of the group's leader. */

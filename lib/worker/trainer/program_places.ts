@@ -3,20 +3,22 @@
  * Python's package folders, and the paths that a shell script mentions.
  */
 
-import { readlink } from "node:fs/promises";
+import { readlink, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { SECOND_MS } from "../../base/time.ts";
-import { isVisibleSync } from "../../os/disk/existence.ts";
+import { pathExists } from "../../os/disk/existence.ts";
 import {
   explainStartError,
   findExecutable,
   isExecutable,
   readShebang,
 } from "../../os/executable.ts";
+import { indirectStart } from "../../os/indirect_start.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import INSTALLATION_FOLDERS from "../../sleap/python/installation_folders.py" with { type: "text" };
 import type { ProcessVariables } from "../core/sandbox_view.ts";
+import { accessibleAmong, ifAccessible } from "./path_lookup.ts";
 
 /** Timeout for Python to list its folders. The first start is slow on a busy shared disk. */
 const PYTHON_MS = 60 * SECOND_MS;
@@ -49,7 +51,7 @@ export async function programPaths(
   environment: ProcessVariables,
 ): Promise<string[]> {
   const interpreter = await interpreterOf(path, environment);
-  if (interpreter !== undefined && !isVisibleSync(interpreter)) {
+  if (interpreter !== undefined && !await pathExists(interpreter)) {
     throw new Error(await explainStartError(path, new Deno.errors.NotFound()));
   }
   const programs = new Set([path]);
@@ -59,7 +61,7 @@ export async function programPaths(
     places.push(...await ownPaths(program, environment));
     for (const named of await pathsInScript(program, environment["HOME"])) {
       if (programs.size < PROGRAMS_MAX && await isExecutable(named)) programs.add(named);
-      else places.push(named, ...environmentsAround(named));
+      else places.push(named, ...await environmentsAround(named));
     }
   }
   return places;
@@ -75,11 +77,11 @@ async function ownPaths(path: string, environment: ProcessVariables): Promise<st
   const names = await symlinkChain(path);
   const interpreter = await interpreterOf(path, environment);
   if (interpreter !== undefined) names.push(...await symlinkChain(interpreter));
-  const around = names.flatMap(environmentsAround);
+  const around = (await Promise.all(names.map(environmentsAround))).flat();
   const pythons = [...names, ...around.map((folder) => join(folder, "bin", "python"))]
-    .filter((name) => /^python[\d.]*$/.test(basename(name)) && isVisibleSync(name));
+    .filter((name) => /^python[\d.]*$/.test(basename(name)));
   // A venv's Python links to its base installation. Only the first in the chain knows both.
-  const [python] = pythons;
+  const [python] = await accessibleAmong(pythons);
   return [
     ...names.flatMap((name) => [dirname(name), name]),
     ...around,
@@ -91,26 +93,23 @@ async function ownPaths(path: string, environment: ProcessVariables): Promise<st
 }
 
 /** Returns the venv, uv or conda environments that contain `path`. */
-function environmentsAround(path: string): string[] {
+async function environmentsAround(path: string): Promise<string[]> {
   const folder = dirname(path);
   if (folder === path) return [];
-  const isEnvironment = ["pyvenv.cfg", "conda-meta"].some((name) =>
-    isVisibleSync(join(folder, name))
+  const marks = await accessibleAmong(
+    ["pyvenv.cfg", "conda-meta"].map((name) => join(folder, name)),
   );
-  return [...isEnvironment ? [folder] : [], ...environmentsAround(folder)];
+  return [...marks.length > 0 ? [folder] : [], ...await environmentsAround(folder)];
 }
 
 /** Returns `path` and each successive symlink target. */
 async function symlinkChain(path: string): Promise<string[]> {
   const names = [path];
   for (let name = path; names.length <= LINKS_MAX;) {
-    try {
-      name = resolve(dirname(name), await readlink(name));
-    } catch (error) {
-      // It is not a symlink, or does not exist.
-      if (error instanceof Error && "code" in error) return names;
-      throw error;
-    }
+    const target = await ifAccessible(name, (link) => readlink(link));
+    // It is not a symlink, or does not exist.
+    if (target === undefined) return names;
+    name = resolve(dirname(name), target);
     names.push(name);
   }
   return names;
@@ -139,16 +138,17 @@ async function pythonPaths(python: string, environment: ProcessVariables): Promi
 
 async function stampOf(paths: readonly string[]): Promise<string> {
   // A missing or inaccessible folder has no timestamp.
-  const times = paths.map((path) => Deno.stat(path).then(({ mtime }) => mtime, () => null));
+  const times = paths.map(async (path) => (await ifAccessible(path, (one) => stat(one)))?.mtime);
   return JSON.stringify(await Promise.all(times));
 }
 
 async function askPython(python: string, environment: ProcessVariables): Promise<string[]> {
+  const { program, args } = await indirectStart(python, ["-c", INSTALLATION_FOLDERS]);
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), PYTHON_MS);
   try {
-    const { stdout } = await new Deno.Command(python, {
-      args: ["-c", INSTALLATION_FOLDERS],
+    const { stdout } = await new Deno.Command(program, {
+      args,
       cwd: "/",
       clearEnv: true,
       env: environment,
@@ -181,5 +181,5 @@ async function pathsInScript(path: string, home: string | undefined): Promise<st
     if (tilde === undefined) return [resolve(rest)];
     return home === undefined ? [] : [resolve(`${home}${rest}`)];
   });
-  return [...new Set(paths)].filter((path) => isVisibleSync(path));
+  return await accessibleAmong([...new Set(paths)]);
 }

@@ -10,7 +10,7 @@ import { TrainerOutput } from "./trainer_output.ts";
  * @throws {Error} If Python cannot be started.
  */
 export async function pythonFault(plan: RunPlan, limitMs: number): Promise<string | undefined> {
-  const process = new PlannedProcess(plan);
+  const process = await PlannedProcess.start(plan);
   const timer = setTimeout(() => process.kill(), limitMs);
   let last = "its Python has failed or not answered";
   const outputs = [process.stdout, process.stderr].map((stream) =>

@@ -114,7 +114,7 @@ export class PythonPackage {
     const variables = sandbox?.bytecodeVariables(python) ?? {};
     const compile = async () => {
       const script = join(this.#root, PACKAGE_NAME, "compile_package.py");
-      const plan = runPlanOf(pythonCommand(python, [script]), this.#root, 0);
+      const plan = await runPlanOf(pythonCommand(python, [script]), this.#root, 0);
       const environment = { ...plan.environment, ...variables };
       const fault = await pythonFault({ ...plan, environment }, COMPILE_MS).catch(errorMessage);
       if (fault === undefined) return;

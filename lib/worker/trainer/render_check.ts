@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { addMs, FAR_FUTURE, type Instant, MINUTE_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
+import { PLATFORM } from "../../os/platform/platform.ts";
 import { renderCheckCommand } from "../../sleap/runner/result_stages.ts";
 import { runPlanOf } from "./job_process.ts";
 import { pythonFault } from "./python_fault.ts";
@@ -48,7 +49,9 @@ export class RenderCheck {
   async #tryImports(python: string): Promise<string | undefined> {
     const { environment: { inherit, set }, ...command } = renderCheckCommand(python);
     const environment = { inherit: [...inherit, ...this.#passedVariables], set };
-    const plan = runPlanOf({ ...command, environment }, dirname(python), 0);
+    // Python imports from its current folder, and on Windows any user may write to the root folder.
+    const folder = PLATFORM.hasModes ? "/" : dirname(python);
+    const plan = await runPlanOf({ ...command, environment }, folder, 0);
     return await pythonFault(plan, IMPORT_MS);
   }
 }

@@ -10,7 +10,8 @@ import { basename, dirname, join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import type { JobFiles, RunPlan } from "../../files/jobs/run_folder.ts";
 import { systemClock } from "../../os/clock.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
+import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { findExecutable } from "../../os/executable.ts";
 import { PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import type { Executables } from "../../sleap/runner/runner_command.ts";
@@ -24,6 +25,7 @@ import {
   type SeenPath,
   seenPaths,
 } from "../core/sandbox_view.ts";
+import { ifAccessible } from "./path_lookup.ts";
 import { pathVariables, programPaths } from "./program_places.ts";
 import { type PathLookup, RecentLookups } from "./recent_lookups.ts";
 
@@ -111,7 +113,10 @@ export class Sandbox {
     const look = this.#lookups.of(job);
     const places = await Promise.all(
       started.map((path) =>
-        look([path, pathVariables(environment)], () => programPaths(path, environment))
+        look(
+          [path, pathVariables(environment)],
+          () => outlastHiccup(() => programPaths(path, environment)),
+        )
       ),
     );
     const caches = this.bytecodeVariables(...started);
@@ -163,7 +168,8 @@ export class Sandbox {
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
       if (as === "empty" || needs.inputs.includes(path) || programs.includes(path)) return true;
-      if (as === "write" || as === "device") return pathExistsSync(path);
+      if (as === "device") return isVisibleSync(path);
+      if (as === "write") return pathExistsSync(path);
       const isSystem = as === "read" && !needs.data.includes(path);
       return (await (isSystem ? look(path, () => namesOf(path)) : namesOf(path))).length > 0;
     }));
@@ -214,13 +220,11 @@ export class Sandbox {
  */
 export async function mountedFiles({ sandbox = [] }: RunPlan, ignored: string): Promise<string[]> {
   const paths = new Set(sandbox.filter((arg) => arg.startsWith("/") && arg !== ignored));
-  const identities = [...paths].map((path) =>
-    ifAccessible(async () => {
-      // A mount keeps its inode in use, so no other file can get that number.
-      const { dev, ino } = await Deno.stat(path);
-      return [`${dev} ${ino} ${path}`];
-    })
-  );
+  const identities = [...paths].map(async (path) => {
+    // A mount keeps its inode in use, so no other file can get that number.
+    const info = await ifAccessible(path, Deno.stat);
+    return info === undefined ? [] : [`${info.dev} ${info.ino} ${path}`];
+  });
   return (await Promise.all(identities)).flat();
 }
 
@@ -238,8 +242,9 @@ async function makeMemoryDevice(env: (name: string) => string | undefined): Prom
 }
 
 /** Returns `path` and its real path, or nothing if it is missing or inaccessible. */
-function namesOf(path: string): Promise<readonly string[]> {
-  return ifAccessible(async () => [path, await Deno.realPath(path)]);
+async function namesOf(path: string): Promise<readonly string[]> {
+  const real = await ifAccessible(path, Deno.realPath);
+  return real === undefined ? [] : [path, real];
 }
 
 async function allNamesOf(paths: readonly string[]): Promise<readonly string[]> {
@@ -247,17 +252,17 @@ async function allNamesOf(paths: readonly string[]): Promise<readonly string[]> 
 }
 
 /** Lists `folder`, without hidden files. */
-function modelsIn(folder: string): Promise<readonly string[]> {
-  return ifAccessible(async () => {
-    const names = (await readdir(folder)).filter((name) => !name.startsWith("."));
-    return names.slice(0, MODELS_MAX).map((name) => join(folder, name));
-  });
+async function modelsIn(folder: string): Promise<readonly string[]> {
+  const names = await ifAccessible(folder, (path) => readdir(path)) ?? [];
+  return names.filter((name) => !name.startsWith(".")).slice(0, MODELS_MAX).map((name) =>
+    join(folder, name)
+  );
 }
 
 /** Returns the targets of the worker's symlinks below `folder`, and the folders of target files. */
 async function symlinkTargets(folder: string): Promise<readonly string[]> {
   const places = new Set<string>();
-  for (const link of await ifAccessible(() => Promise.try(symlinksIn, folder))) {
+  for (const link of await ifAccessible(folder, () => Promise.try(symlinksIn, folder)) ?? []) {
     const [, place] = await namesOf(link);
     if (place === undefined) continue;
     places.add(place);
@@ -272,14 +277,4 @@ function symlinksIn(folder: string): string[] {
   return [...Deno.readDirSync(folder)].flatMap(({ name, isSymlink, isDirectory }) =>
     isSymlink ? [join(folder, name)] : isDirectory ? symlinksIn(join(folder, name)) : []
   );
-}
-
-/** Returns the callback's result, or nothing if a path is missing or inaccessible. */
-async function ifAccessible<T>(look: () => Promise<readonly T[]>): Promise<readonly T[]> {
-  try {
-    return await look();
-  } catch (error) {
-    if (error instanceof Error && "code" in error) return [];
-    throw error;
-  }
 }

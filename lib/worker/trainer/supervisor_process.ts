@@ -9,6 +9,7 @@
 import { join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import type { RunFolder } from "../../files/jobs/run_folder.ts";
+import { indirectStart } from "../../os/indirect_start.ts";
 import { selfCommand } from "../../os/self_command.ts";
 
 /** The entry point of supervisors and stages. The binary uses subcommands instead. */
@@ -28,8 +29,11 @@ export interface Supervision {
 }
 
 /** Starts a supervisor that exits with its run. */
-export function superviseOnce(folder: RunFolder, environment: Environment): Supervision {
-  const child = spawn(folder, environment, { isReused: false });
+export async function superviseOnce(
+  folder: RunFolder,
+  environment: Environment,
+): Promise<Supervision> {
+  const child = await spawn(folder, environment, { isReused: false });
   return { pid: child.pid, over: child.status.then(() => {}), leave: () => child.unref() };
 }
 
@@ -41,7 +45,7 @@ export class SupervisorPool {
 
   /** Gives a run to an idle supervisor, or to a new one with that environment. */
   async supervise(folder: RunFolder, environment: Environment): Promise<Supervision> {
-    const supervisor = await this.#handToIdle(folder) ?? this.#start(folder, environment);
+    const supervisor = await this.#handToIdle(folder) ?? await this.#start(folder, environment);
     let isOver = false;
     const over = supervisor.finished().then(async (takesMore) => {
       isOver = true;
@@ -68,8 +72,8 @@ export class SupervisorPool {
     return undefined;
   }
 
-  #start(folder: RunFolder, environment: Environment): ReusedSupervisor {
-    return new ReusedSupervisor(spawn(folder, environment, { isReused: true }));
+  async #start(folder: RunFolder, environment: Environment): Promise<ReusedSupervisor> {
+    return new ReusedSupervisor(await spawn(folder, environment, { isReused: true }));
   }
 
   #dismiss(supervisor: ReusedSupervisor): void {
@@ -123,14 +127,16 @@ class ReusedSupervisor {
   }
 }
 
-function spawn(
+async function spawn(
   { path }: RunFolder,
   env: Environment,
   { isReused }: { readonly isReused: boolean },
-): Deno.ChildProcess {
+): Promise<Deno.ChildProcess> {
   const { executable, leading } = selfCommand(SUPERVISOR_PROGRAM);
-  return new Deno.Command(executable, {
-    args: [...leading, "trainer-supervisor", "--run", path, ...isReused ? ["--more"] : []],
+  const words = ["trainer-supervisor", "--run", path, ...isReused ? ["--more"] : []];
+  const { program, args } = await indirectStart(executable, [...leading, ...words]);
+  return new Deno.Command(program, {
+    args,
     cwd: path,
     clearEnv: true,
     env,

@@ -14,6 +14,8 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { withinOr } from "../../os/deadline.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { DiskTurns } from "../../os/disk/thread_share.ts";
 import { pause } from "../../os/pause.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Executables, InstalledProgram } from "../../sleap/runner/runner_command.ts";
@@ -43,6 +45,7 @@ export class TrainerChanges {
   readonly #trainers: readonly InstalledProgram[];
   /** Describes each change, by the version that the installation had. */
   readonly #changes = new Map<string | undefined, string>();
+  readonly #turns = new DiskTurns();
 
   constructor(options: TrainerChangesOptions) {
     this.#options = options;
@@ -77,7 +80,9 @@ export class TrainerChanges {
     await withinOr(this.#readMetadata(trainer), READ_MS, undefined);
     if (trainer.answersVersion && !this.#changes.has(version)) {
       const { executables: { passedVariables = [] }, ended: signal, folder } = this.#options;
-      const answer = await askVersion(trainer, passedVariables, { signal, spareFolder: folder });
+      const answer = await outlastHiccup(() =>
+        askVersion(trainer, passedVariables, { signal, spareFolder: folder })
+      );
       if ("version" in answer) this.#compare(trainer, { ...trainer, ...answer });
     }
     return this.#changes.get(version);
@@ -95,8 +100,9 @@ export class TrainerChanges {
   async #readMetadata(trainer: InstalledProgram): Promise<void> {
     // The metadata beside such a wrapper belongs to another installation.
     if (trainer.version === undefined || trainer.isVersionReported) return;
+    const read = () => installedPackages(trainer.path, sleapNn.name);
     try {
-      for (const found of await installedPackages(trainer.path, sleapNn.name)) {
+      for (const found of await this.#turns.run(trainer.path, read)) {
         this.#compare(trainer, found);
       }
     } catch (error) {

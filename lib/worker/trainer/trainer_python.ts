@@ -1,7 +1,7 @@
 /** Finds the Python of an installed sleap-nn without running it. */
 
 import { dirname, join } from "node:path";
-import { isVisibleSync } from "../../os/disk/existence.ts";
+import { isVisible } from "../../os/disk/existence.ts";
 import { isExecutable } from "../../os/executable.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 
@@ -25,7 +25,7 @@ export async function pythonOf(path: string, platform = PLATFORM): Promise<strin
     // A venv has it beside the launcher, and conda above. A folder of copied launchers, such as uv's,
     // may have a bare Python that lacks the package.
     const [folder, environment] = [dirname(path), dirname(dirname(path))];
-    const isVenv = isVisibleSync(join(environment, "pyvenv.cfg"));
+    const isVenv = await isVisible(join(environment, "pyvenv.cfg"));
     const python = join(isVenv ? folder : environment, "python.exe");
     return await isExecutable(python) ? python : undefined;
   }

@@ -76,7 +76,8 @@ async function prepareCaches(options: Trial): Promise<void> {
   const python = testedPython(options);
   if (sandbox === undefined || python === undefined || bytecodeFolder === undefined) return;
   const running = preparations.get(bytecodeFolder) ??
-    pythonPackage.addTo(runPlanOf(cachesCommand(python, bytecodeFolder), "/", 0), python)
+    runPlanOf(cachesCommand(python, bytecodeFolder), "/", 0)
+      .then((plan) => pythonPackage.addTo(plan, python))
       .then((plan) => runOnce(plan, options))
       .finally(() => preparations.delete(bytecodeFolder));
   preparations.set(bytecodeFolder, running);
@@ -126,7 +127,7 @@ async function train(options: Trial): Promise<Attempt> {
   await writeTexts(job, folder);
   const caching = { ...executables, frameCacheBytes: FRAME_CACHE_BYTES };
   const stages = stagesOf(job, pathsIn(folder, folder), caching);
-  const plan = runPlanOf(stagesCommand(stages, "", executables), folder, 0);
+  const plan = await runPlanOf(stagesCommand(stages, "", executables), folder, 0);
   const [crash, trained] = await Promise.all([
     tryReader(labels),
     // A failure after training, such as in the evaluation on four images, is tolerated.

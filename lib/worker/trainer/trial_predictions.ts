@@ -207,7 +207,7 @@ export class TrialPredictions implements AsyncDisposable {
       stages = shared.stages;
       visibleFiles.outputs.push(shared.folder);
     }
-    const plan = runPlanOf(stagesCommand(stages, "", executables), path, 0);
+    const plan = await runPlanOf(stagesCommand(stages, "", executables), path, 0);
     const environment = {
       ...plan.environment,
       [SHORTCUTS_OFF_VARIABLE]: shortcutsOff.join(","),

@@ -184,7 +184,7 @@ export async function runOnce(
   let hasStarted = false;
   let process: PlannedProcess;
   try {
-    process = new PlannedProcess(plan);
+    process = await PlannedProcess.start(plan);
   } catch (error) {
     const lastError = await explainStartError(plan.executable, error);
     return { exitCode: undefined, hasStarted, isLate: false, lastError, device };

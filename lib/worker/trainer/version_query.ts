@@ -116,7 +116,7 @@ export async function askVersion(
     const made = Deno.makeTempDir({ prefix })
       .catch(() => Deno.makeTempDir({ prefix, dir: spareFolder }));
     const folder = stack.adopt(await made, removeTree);
-    process = new PlannedProcess(runPlanOf({ ...command, environment }, folder, 0));
+    process = await PlannedProcess.start(await runPlanOf({ ...command, environment }, folder, 0));
   } catch (error) {
     return { reason: `it cannot be started (${errorMessage(error)})` };
   }

@@ -317,7 +317,7 @@ export class WarmSlot {
     const known = this.#running?.setup;
     const open = known !== undefined && isDeepStrictEqual(known.server, server)
       ? known.open
-      : await pythonPackage.addTo(runPlanOf(server, shared, 0), server.executable);
+      : await pythonPackage.addTo(await runPlanOf(server, shared, 0), server.executable);
     const plan = await sandbox?.confine(open, {
       programs: [],
       inputs: [],

@@ -20,7 +20,7 @@ function runIn(folder: string, letter: string, remarks: string[] = []): AskingRu
   return {
     jobId: jobOf(`job-${letter.repeat(12)}`),
     folder: {
-      plan: () => Promise.resolve({ ...plan, environment: { [GRANTS_VARIABLE]: folder } }),
+      plan: async () => ({ ...await plan, environment: { [GRANTS_VARIABLE]: folder } }),
     },
     remark: (text) => remarks.push(`${letter}: ${text}`),
   };

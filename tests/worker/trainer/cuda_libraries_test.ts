@@ -26,19 +26,19 @@ for (const versions of [["3.13"], ["3.12", "3.13"]]) {
       const self = { executable: "sleap-rtc", leading: [] };
       const executables = { programs: { "sleap-nn": { path, python } }, self };
       const environment = { inherit: [], set: { LD_LIBRARY_PATH: MODULE } };
-      const searched = (...programs: string[]) => {
+      const searched = async (...programs: string[]) => {
         const stages = programs.map((program) => ({
           title: program,
           command: withWorkerVariables(executables, { ...pythonCommand(program, []), environment }),
         }));
-        const plan = runPlanOf(stagesCommand(stages, "", executables), prefix, 0);
+        const plan = await runPlanOf(stagesCommand(stages, "", executables), prefix, 0);
         return plan.environment["LD_LIBRARY_PATH"];
       };
       const wanted = [libraries("cublas"), libraries("nvjitlink"), MODULE].join(":");
       for (const stages of [[python], [path], ["other", python]]) {
-        equal(searched(...stages), wanted);
+        equal(await searched(...stages), wanted);
       }
-      equal(searched("other"), MODULE);
-      deepEqual(withOwnCuda({}, python), {});
+      equal(await searched("other"), MODULE);
+      deepEqual(await withOwnCuda({}, python), {});
     }));
 }

@@ -119,7 +119,7 @@ test("a missing executable is reported", async (folder) => {
 test("a handler that fails ends the trainer, and is thrown", async (folder) => {
   const pids: number[] = [];
   const process = await JobProcess.start(
-    runPlanOf(
+    await runPlanOf(
       {
         executable: SHELL,
         args: ["-c", "echo up; exec sleep 300"],

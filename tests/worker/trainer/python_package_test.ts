@@ -30,7 +30,11 @@ function startWorker(folder: string, python: string) {
   const log = { write: (_level: string, text: string) => void warnings.push(text) };
   const unpacked = new PythonPackage({ folder, log });
   const command = pythonCommand(python, [...programArgs("sleap_nn_entry"), "train"]);
-  return { warnings, unpacked, plan: () => unpacked.addTo(runPlanOf(command, folder, 0), python) };
+  return {
+    warnings,
+    unpacked,
+    plan: async () => await unpacked.addTo(await runPlanOf(command, folder, 0), python),
+  };
 }
 
 function modulesOf({ environment }: RunPlan): string {

@@ -39,7 +39,7 @@ export class Trainer {
     environment: RunnerCommand["environment"] = { inherit: ["PATH"], set: {} },
     executable = SHELL,
   ): Promise<Trainer> {
-    const plan = runPlanOf({ executable, args: ["-c", script], environment }, folder, 0);
+    const plan = await runPlanOf({ executable, args: ["-c", script], environment }, folder, 0);
     const heard = new Trainer();
     return new Trainer(
       await JobProcess.start(plan, optionsFor(folder, heard)),

@@ -118,7 +118,7 @@ test("a trainer counts as stopped even if its supervisor gets SIGTERM just after
   for (let round = 0; round < 10; round++) {
     const run = new RunFolder(join(folder, `${round}`));
     const command = { executable: SHELL, args: ["-c", "exec sleep 300"], environment };
-    await run.create(runPlanOf(command, folder, 0));
+    await run.create(await runPlanOf(command, folder, 0));
     const asked = new AbortController();
     const supervised = superviseTrainer(run, asked.signal);
     await until("a trainer", () => existsSync(join(run.path, "trainer.json")));
@@ -141,7 +141,7 @@ test("a reused PID is not mistaken for our trainer", async (folder) => {
     equal(await isPidReused({ ...now, start_ticks: (now.start_ticks ?? 0) + 1 }), true);
     const run = new RunFolder(join(folder, "run"));
     await run.create(
-      runPlanOf(
+      await runPlanOf(
         { executable: SHELL, args: [], environment: { inherit: [], set: {} } },
         folder,
         0,
@@ -167,7 +167,9 @@ test("a trainer that ignores the stop request is terminated", async (folder) => 
   const run = new RunFolder(join(folder, "run"));
   const environment = { inherit: ["PATH"], set: {} };
   const deaf = "trap '' INT; echo ready; while :; do sleep 0.02; done";
-  await run.create(runPlanOf({ executable: SHELL, args: ["-c", deaf], environment }, folder, 0));
+  await run.create(
+    await runPlanOf({ executable: SHELL, args: ["-c", deaf], environment }, folder, 0),
+  );
   const supervised = superviseTrainer(run, new AbortController().signal, 1);
   await until("a trainer that is ready", () => Deno.readTextFileSync(run.output) !== "");
   await run.writeStopRequest("stop");
@@ -183,7 +185,10 @@ async function superviseFlush(folder: string, onFlush: (run: RunFolder) => void)
   const environment = { inherit: ["PATH"], set: {} };
   const args = ["-c", "mkdir output; echo weights > output/best.ckpt"];
   const results = join(folder, "output");
-  await run.create({ ...runPlanOf({ executable: SHELL, args, environment }, folder, 0), results });
+  await run.create({
+    ...await runPlanOf({ executable: SHELL, args, environment }, folder, 0),
+    results,
+  });
   const { syncData } = Deno.FsFile.prototype;
   Deno.FsFile.prototype.syncData = function () {
     const result = statSync(join(results, "best.ckpt"), { throwIfNoEntry: false });
@@ -218,7 +223,7 @@ test("a supervisor that comes after the end was written starts nothing", async (
   const run = new RunFolder(join(folder, "run"));
   const environment = { inherit: ["PATH"], set: {} };
   await run.create(
-    runPlanOf({ executable: SHELL, args: ["-c", "touch ran"], environment }, folder, 0),
+    await runPlanOf({ executable: SHELL, args: ["-c", "touch ran"], environment }, folder, 0),
   );
   await run.writeEnd({ type: "lost", reason: "The worker came first" });
   await superviseTrainer(run, new AbortController().signal);
