@@ -9,7 +9,9 @@ if (import.meta.main) {
   // Deno reads this before its first TLS connection, and otherwise trusts only its built-in list.
   if (!Deno.env.get("DENO_TLS_CA_STORE")) Deno.env.set("DENO_TLS_CA_STORE", "mozilla,system");
   try {
-    Deno.exit(await enter([...standInName(process.argv0), ...Deno.args], systemIo()));
+    const io = systemIo();
+    const args = [...standInName(process.argv0), ...Deno.args];
+    Deno.exit(await enter(args, io).finally(io.flushPrinted));
   } catch (error) {
     if (error instanceof Deno.errors.BrokenPipe) Deno.exit(EXIT.brokenPipe);
     throw error;

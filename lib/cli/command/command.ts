@@ -110,6 +110,7 @@ async function execute<T extends object>(
     if (definition.isLongRunning?.(args)) {
       words = resolvePathArguments(words, usage);
       io.leaveStartFolder();
+      io.printInBackground?.();
     }
     words = packArguments(words);
   } catch (error) {

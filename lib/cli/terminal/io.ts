@@ -4,9 +4,10 @@ import type { RoomOptions } from "../../client/connection/job_context.ts";
 import type { JobHandOver } from "../../client/tasks/hand_over.ts";
 import type { JobId } from "../../base/id.ts";
 import { readTextStream } from "../../os/disk/text_file.ts";
-import { lineWriter, writeTextSync } from "../../os/line_writer.ts";
+import { writeTextSync } from "../../os/line_writer.ts";
 import { keepHangupIgnored } from "../../os/platform/hangup.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
+import { flushPrinted, printInBackground, printLine } from "../../os/standard_output.ts";
 import { leaveStartFolder } from "../../os/start_folder.ts";
 import type { StatusChange } from "../../service/service_status.ts";
 import { onStopRequest } from "./stop_requests.ts";
@@ -94,6 +95,10 @@ export interface Io extends Writers {
   holdTerminal(listener: TerminalListener): TerminalHold;
   /** Changes the current folder to one that cannot be removed. */
   leaveStartFolder(): void;
+  /** Stops waiting for the disk if the output goes to a file. */
+  printInBackground?(): void;
+  /** Waits for that output, before the process exits. */
+  flushPrinted?(): Promise<void>;
   /** Records the job's progress for `--notify`. */
   reached?(milestone: JobMilestone): void;
   /** Present in a service: records its state for `service` and `drain`. */
@@ -118,8 +123,8 @@ export function systemIo(): Io {
   let stdin: Promise<string> | undefined;
   const interrupter = () => interruption ??= listen(() => secondInterrupt);
   return {
-    out: lineWriter(Deno.stdout),
-    err: lineWriter(Deno.stderr),
+    out: (line) => printLine(Deno.stdout, line),
+    err: (line) => printLine(Deno.stderr, line),
     draw: (text) => writeTextSync(Deno.stdout, text),
     env: (name) => Deno.env.get(name),
     // A command may read its room settings twice.
@@ -148,6 +153,8 @@ export function systemIo(): Io {
       return (secondInterrupt ??= new AbortController()).signal;
     },
     leaveStartFolder,
+    printInBackground,
+    flushPrinted,
     holdTerminal: (listener) =>
       holdTerminal({
         keyboard: Deno.stdin,
