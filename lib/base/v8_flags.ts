@@ -16,6 +16,9 @@
  *
  * `--memory-reducer-gc-count`: one full collection when a process becomes idle, instead of two. The
  * second costs 60 ms and frees about 1 MB.
+ *
+ * `--no-short-builtin-calls`: otherwise each new thread opens the executable to map its built-in functions
+ * again. The main thread waits for that, so a worker that is installed on a share would hang with it.
  */
 export const V8_FLAGS =
-  "--max-semi-space-size=4,--no-parallel-scavenge,--heap-growing-percent=20,--initial-old-space-size=64,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1";
+  "--max-semi-space-size=4,--no-parallel-scavenge,--heap-growing-percent=20,--initial-old-space-size=64,--wasm-tiering-budget=130000000,--memory-reducer-gc-count=1,--no-short-builtin-calls";
