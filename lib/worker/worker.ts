@@ -18,8 +18,10 @@ import { sendToPeer } from "../net/room/link_sending.ts";
 import { MeshPeer } from "../net/room/mesh_peer.ts";
 import { clockDoubt } from "../net/room/server_clock.ts";
 import { systemClock } from "../os/clock.ts";
+import { isOnShare } from "../os/disk/shared_disk.ts";
 import { watchInstallation } from "../os/installation.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
+import { preloadRuntime } from "../os/preloading.ts";
 import { selfCommand, selfFiles } from "../os/self_command.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
@@ -64,6 +66,8 @@ export interface WorkerOptions extends WorkerInfo {
   readonly webhook?: string | undefined;
   /** Holds its persistent data. Only one worker may use it at a time. */
   readonly folder: string;
+  /** Whether it manages a pool, or a pool has started it. A pool needs its folders on a share. */
+  readonly isInPool: boolean;
   /** The installation's folder, for the room's ledger and the worker's timeline. */
   readonly home: string;
   /** Whether the trainer must pass a self-test before the worker accepts jobs. */
@@ -132,6 +136,16 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);
   const meshBackend = await selectMeshBackend(options.rtc, backend, log);
+  if (!await isOnShare(folder.path)) await preloadRuntime(log);
+  else if (!options.isInPool) {
+    log.write(
+      "warning",
+      `The worker's folder ${folder.path} seems to be on a network share. While that ` +
+        "share hangs, the worker stops responding, and its jobs may restart elsewhere. To avoid " +
+        "this, give --folder a folder on a local disk.",
+      { event: "folder_on_share" },
+    );
+  }
   const peerId = identity.peerIdOf(options.name);
   await adoptOldFolder(folder.path, peerId, log);
   const over = Promise.withResolvers<void>();

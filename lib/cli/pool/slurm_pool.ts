@@ -106,6 +106,7 @@ export async function runSlurmPool(flags: PoolFlags, io: Io): Promise<number> {
     sandbox: undefined,
     keepDays: config.get("worker.keep_results_days")?.value,
     webhook: config.get("worker.webhook")?.value,
+    isInPool: true,
     isTrainerTried: false,
     keepsStandbys: false,
     usesShortcuts: false,

@@ -132,6 +132,7 @@ export async function serveRoom(
         keepDays: config.get("worker.keep_results_days")?.value,
         // A pool posts the webhook for its workers, which read the same settings.
         webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
+        isInPool: flags.startedBy !== undefined,
         isTrainerTried: !flags.untried,
         keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
         usesShortcuts: config.get("worker.shortcuts")?.value !== false,
