@@ -53,8 +53,13 @@ export class Detachment {
   /** Prints the next steps for a job whose command is exiting with `error`. */
   printAdvice(error: unknown, isJson: boolean, io: Writers): void {
     const jobId = this.#jobId;
+    // A silent worker may be dead, or only frozen by its disk while its trainer goes on.
+    const isSilent = error instanceof Failure && error.kind === "worker_lost";
     if (this.#isStranded && !isFinal(error) && !hasFailed(error)) {
-      return io.err(`The job has no worker now. To restart it: sleap-rtc follow ${jobId}`);
+      const advice = isSilent
+        ? "The job may still be running. To reattach, or to restart it if it is lost"
+        : "The job has no worker now. To restart it";
+      return io.err(`${advice}: sleap-rtc follow ${jobId}`);
     }
     if (this.#hasUploaded && !isFinal(error)) return printUploadKept(io);
     if (jobId === undefined || this.#state === "before") return;
@@ -63,10 +68,14 @@ export class Detachment {
     const standing = this.#state;
     if (standing === "waiting" && this.#isSubmitter) return printLeftQueue(jobId, isJson, io);
     if (isJson) io.out(jsonText({ event: "detached", job_id: jobId, standing }));
-    for (const line of this.#lines(jobId, standing)) io.err(line);
+    for (const line of this.#lines(jobId, standing, isSilent)) io.err(line);
   }
 
-  #lines(jobId: JobId, standing: "waiting" | "running" | "trained"): readonly string[] {
+  #lines(
+    jobId: JobId,
+    standing: "waiting" | "running" | "trained",
+    isSilent: boolean,
+  ): readonly string[] {
     if (standing === "trained") {
       return [
         "The job has finished. " +
@@ -74,10 +83,10 @@ export class Detachment {
         `To resume the download: sleap-rtc results ${jobId}`,
       ];
     }
+    const verb = isSilent ? "may still be" : "is still";
+    const state = standing === "waiting" ? "queued" : "running";
     return [
-      `The job is still ${
-        standing === "waiting" ? "queued" : "running"
-      }. To reattach: sleap-rtc follow ${jobId}`,
+      `The job ${verb} ${state}. To reattach: sleap-rtc follow ${jobId}`,
       `To cancel it: sleap-rtc cancel ${jobId}`,
     ];
   }

@@ -48,6 +48,6 @@ export function linkingText(worker: PeerId): string {
 /** Returns the message for a worker that has stopped responding. */
 export function stallText(worker: PeerId): string {
   const name = cleanText(workerName(worker));
-  return `${name} is not responding, still trying; check your network, or run \`sleap-rtc doctor ` +
-    `${name}\``;
+  return `${name} is not responding, still trying; its disk or the network may be stuck; ` +
+    `to diagnose, run \`sleap-rtc doctor ${name}\``;
 }

@@ -156,6 +156,23 @@ Deno.test("an interrupted upload prints that it can be resumed", () => {
   match(hints(5, "SIGINT", [STARTED]), /^The job is still running/);
 });
 
+Deno.test("the job of a silent worker is called neither running nor lost", () => {
+  const moving = {
+    type: "moving",
+    jobId: JOB,
+    from: WORKER,
+    keeper: undefined,
+    hasRestarted: false,
+  } as const;
+  for (const events of [[STARTED], [STARTED, moving]]) {
+    const io = fakeIo();
+    const detachment = new Detachment();
+    for (const event of events) detachment.watch(event);
+    detachment.printAdvice(new Failure("worker_lost", "x"), false, io);
+    match(io.errLines[0] ?? "", /^The job may still be running\. .*sleap-rtc follow job-12345678/);
+  }
+});
+
 Deno.test("a failed reattach does not claim that the job is still running", () => {
   const hints = (events: readonly SubmissionEvent[]) => {
     const io = fakeIo();
