@@ -7,6 +7,7 @@ import { type DiskShortage, diskState } from "../base/disk_shortage.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { DiskFailure, type FailureKind } from "../base/failure.ts";
 import { isVisibleSync } from "./disk/existence.ts";
+import { isHiccup, outlastHiccup } from "./disk/hiccup.ts";
 import { writeFully } from "./file_bytes.ts";
 import { flushFile } from "./platform/flushing.ts";
 import { ancestorsOf } from "./platform/paths.ts";
@@ -52,6 +53,21 @@ export async function exceedsQuota(folder: string): Promise<boolean> {
 /** Whether a small file can be written in `folder`. */
 export async function acceptsWrites(folder: string): Promise<boolean> {
   return await writeErrorIn(folder) === undefined;
+}
+
+/**
+ * Like `outlastHiccup`, for work in `folder` whose errors lose their cause. The HDF5 library, for example,
+ * calls a file damaged if one read has failed.
+ */
+export function outlastHiccupIn<T>(folder: string, work: () => Promise<T>): Promise<T> {
+  return outlastHiccup(async () => {
+    try {
+      return await work();
+    } catch (error) {
+      const diskError = await writeErrorIn(folder);
+      throw isHiccup(diskError) ? diskError : error;
+    }
+  });
 }
 
 async function writeErrorIn(folder: string): Promise<unknown> {

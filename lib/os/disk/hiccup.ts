@@ -1,5 +1,6 @@
 /** Waits out the brief errors of a network file system, as during its server's failover. */
 
+import { errorMessage } from "../../base/error_message.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { isSystemError } from "../platform/platform.ts";
 
@@ -11,6 +12,16 @@ export const HICCUP_RETRY_MS = 250;
 export function isHiccup(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   return code === "EIO" || code === "ESTALE" || isSystemError(error, "hiccup");
+}
+
+/**
+ * Returns an error's message with the system's own phrase for a hiccup, by which people and the review of a
+ * failed run recognize a disk's fault. `node:fs` has another phrase for EIO, and none for ESTALE.
+ */
+export function diskErrorMessage(error: unknown): string {
+  const message = errorMessage(error).replace(/^EIO: i\/o error/, "EIO: Input/output error");
+  if (!isSystemError(error, "stale_file")) return message;
+  return message.replace(/^UNKNOWN: unknown error/, "ESTALE: Stale file handle");
 }
 
 /**

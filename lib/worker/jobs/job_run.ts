@@ -8,7 +8,8 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import type { PrintedLine, RunEnd, RunMark, StopRequest } from "../../files/jobs/run_folder.ts";
 import { describeFolder } from "../../files/transfer/file_digest.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
-import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { diskErrorMessage, outlastHiccup } from "../../os/disk/hiccup.ts";
+import { outlastHiccupIn } from "../../os/disk_space.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { readMemory } from "../../os/memory.ts";
 import type { ProcessIdentity } from "../../os/process_identity.ts";
@@ -244,7 +245,7 @@ export class JobRun {
       this.#gpuUuids = [];
       return end === undefined ? undefined : await this.#judge(end, spec);
     } catch (error) {
-      return failed(null, `Cannot monitor the trainer: ${errorMessage(error)}`);
+      return failed(null, `Cannot monitor the trainer: ${diskErrorMessage(error)}`);
     }
   }
 
@@ -256,8 +257,8 @@ export class JobRun {
     const aborted = this.#aborted.signal;
     let paths: RunnerPaths;
     try {
-      paths = await prepare(aborted);
-      await recordLinkedInputs(this.#folder);
+      paths = await outlastHiccupIn(this.#folder.path, () => prepare(aborted));
+      await outlastHiccup(() => recordLinkedInputs(this.#folder));
     } catch (error) {
       if (aborted.aborted) return undefined;
       throw error;
@@ -321,7 +322,7 @@ export class JobRun {
       return await JobProcess.start(confined ?? plan, this.#processOptions(spec));
     } catch (cause) {
       if (cause instanceof WorkerUnfit) throw cause;
-      throw new Error(`Cannot start the trainer: ${errorMessage(cause)}`, { cause });
+      throw new Error(`Cannot start the trainer: ${diskErrorMessage(cause)}`, { cause });
     }
   }
 
@@ -442,7 +443,7 @@ export class JobRun {
     try {
       const job = runnerJobOf(spec);
       if (judged.exitCode !== 0) await this.#discardUnfinished(job);
-      const results = await outlastHiccup(() => this.#describeResults());
+      const results = await outlastHiccupIn(this.#folder.path, () => this.#describeResults());
       const stopped = await outlastHiccup(() => stoppedModels(this.#folder, job));
       const isStoppedEarly = judged.isStoppedEarly || stopped.length > 0;
       const unfinished = job.needsCleanExit && judged.exitCode !== 0
@@ -473,7 +474,7 @@ export class JobRun {
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
       const reason = `The trainer finished, but its results cannot be collected: ${
-        errorMessage(error)
+        diskErrorMessage(error)
       }`;
       return failed(judged.exitCode, reason);
     }
@@ -569,7 +570,7 @@ export class JobRun {
 /** Returns the verdict for an error, with its code if it is from reading labels. */
 export function failedToRead(error: unknown): Extract<Verdict, { type: "failed" }> {
   return {
-    ...failed(null, errorMessage(error)),
+    ...failed(null, diskErrorMessage(error)),
     ...error instanceof LabelsDamaged && { isUnreadable: true },
     ...error instanceof ReaderCrashed && { isReaderCrash: true },
   };

@@ -4,7 +4,6 @@
  */
 
 import { z } from "zod";
-import { errorMessage } from "../../base/error_message.ts";
 import {
   type PrintedLine,
   type RunEnd,
@@ -14,7 +13,7 @@ import {
 } from "../../files/jobs/run_folder.ts";
 import { syncTree } from "../../keeper/file_linking.ts";
 import { systemClock } from "../../os/clock.ts";
-import { outlastHiccup } from "../../os/disk/hiccup.ts";
+import { diskErrorMessage, outlastHiccup } from "../../os/disk/hiccup.ts";
 import { explainStartError } from "../../os/executable.ts";
 import { writeTextSync } from "../../os/line_writer.ts";
 import { pause } from "../../os/pause.ts";
@@ -136,7 +135,10 @@ async function flushResults(
     await syncTree(results);
     return end;
   } catch (error) {
-    return { type: "broken", reason: `Cannot save the trainer's results: ${errorMessage(error)}` };
+    return {
+      type: "broken",
+      reason: `Cannot save the trainer's results: ${diskErrorMessage(error)}`,
+    };
   }
 }
 
@@ -165,7 +167,7 @@ async function run(
     return await trainer.end(asked, orphans);
   } catch (error) {
     signalGroup(trainer.pid, "SIGKILL");
-    return { type: "broken", reason: `Cannot monitor the trainer: ${errorMessage(error)}` };
+    return { type: "broken", reason: `Cannot monitor the trainer: ${diskErrorMessage(error)}` };
   } finally {
     trainer.close();
   }
