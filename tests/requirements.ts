@@ -47,6 +47,7 @@ const REQUIREMENTS = {
     advice: "install slurmctld, slurmd, slurm-client and munge",
     isMet: () => ["slurmctld", "slurmd", "sbatch", "munged"].every((name) => installed(name)),
   },
+  strace: program("strace"),
   "systemd-analyze": program("systemd-analyze"),
   tun: { advice: "provide /dev/net/tun", isMet: () => existsSync("/dev/net/tun") },
   "user namespaces": {
