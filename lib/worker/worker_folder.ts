@@ -1,13 +1,15 @@
-/** Locks a worker's persistent folder, counts its incarnations and notices if it is replaced. */
+/** Claims a worker's persistent folder, counts its incarnations and notices if it is replaced. */
 
-import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { LEASE_MS } from "../base/claim_decision.ts";
 import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
-import type { Log } from "../base/log.ts";
+import { type Log, SILENT_LOG } from "../base/log.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
-import { namesIn, removeTree, unlessMissing } from "../os/folder_content.ts";
+import { CLAIM_FILE, type ClaimWait, FolderClaim, type Rival } from "../os/folder_claim.ts";
+import { infoIfPresent, namesIn, removeTree, unlessMissing } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
 import { linkFolder } from "../os/platform/links.ts";
 import { renamePath } from "../os/platform/renaming.ts";
@@ -18,35 +20,45 @@ export interface WorkerFolder extends Disposable {
   readonly path: string;
   /** Higher than at any earlier start, even if the clock has gone back. */
   readonly incarnation: number;
-  /** Whether its file system has no locks, so that a worker on another computer could take it too. */
+  /** Whether its file system has no locks. */
   readonly isLockLocal: boolean;
+  /** Keeps other nodes out while it is renewed. It outlasts the lock, as trainers may. */
+  readonly claim: FolderClaim;
   /** Whether its path now leads to another folder or to none, as after a mount or a removal. */
   isReplaced(): Promise<boolean>;
 }
 
 /**
- * Locks `path` for this process and starts a new incarnation.
+ * Locks `path` for this process, claims it for this node and starts a new incarnation.
  *
- * @throws {Failure} If another process holds the lock.
+ * @throws {Failure} If another process holds the lock, or another node uses the folder.
  * @throws {Error} If the folder cannot be written.
  */
-export async function holdWorkerFolder(path: string, nowMs: number): Promise<WorkerFolder> {
+export async function holdWorkerFolder(
+  path: string,
+  nowMs: number,
+  wait: ClaimWait = { log: SILENT_LOG, delay: sleep },
+): Promise<WorkerFolder> {
   await Deno.mkdir(join(path, "jobs"), { recursive: true, mode: 0o700 });
+  const claim = await FolderClaim.of(path);
   const lock = await tryLockFile(join(path, "lock"));
   if (lock === undefined) {
+    refuseIfClaimed(path, await claim.rival());
     throw new Failure(
       "no_place",
-      `A worker with this name is already running on this computer (in ${path}). ` +
-        "Stop it, or start this one with a different --name.",
+      `A worker with this folder or name is already running on this computer (in ${path}). ` +
+        "Stop it, or start this one with a different --name and --folder.",
     );
   }
   try {
+    refuseIfClaimed(path, await claim.acquire(wait));
     const incarnation = await nextIncarnation(path, nowMs);
     const held = await Deno.stat(path);
     return {
       path,
       incarnation,
       isLockLocal: lock.isLocal,
+      claim,
       // The open lock file keeps the folder's inode in use, so no other folder can get its number.
       isReplaced: () =>
         Deno.stat(path).then(
@@ -62,8 +74,22 @@ export async function holdWorkerFolder(path: string, nowMs: number): Promise<Wor
   }
 }
 
-/** Returns whether a worker is running in that folder. */
+function refuseIfClaimed(path: string, rival: Rival | undefined): void {
+  if (rival === undefined) return;
+  throw new Failure(
+    "no_place",
+    `A worker on ${rival.host} is using ${path}. Give each node its own --folder and --name, or ` +
+      "stop that worker and its jobs.",
+  );
+}
+
+/**
+ * Returns whether a worker is running in that folder. It does not wait for another node's renewal, so
+ * the answer relies on that node's clock.
+ */
 export async function isWorkerRunning(path: string): Promise<boolean> {
+  const rival = await (await FolderClaim.of(path)).rival();
+  if (rival !== undefined && Math.abs(Date.now() - rival.renewedAtMs) < LEASE_MS) return true;
   using lock = await tryLockFile(join(path, "lock"));
   return lock === undefined;
 }
@@ -76,10 +102,10 @@ export async function isWorkerRunning(path: string): Promise<boolean> {
  */
 export async function adoptOldFolder(path: string, peerId: PeerId, log: Log): Promise<void> {
   const old = join(dirname(path), shortPeerId(peerId));
-  if (basename(path) !== peerId || !existsSync(old)) return;
+  if (basename(path) !== peerId || !await unlessMissing(Deno.stat(old))) return;
   if (await Deno.realPath(old) === await Deno.realPath(path)) return;
   (await holdWorkerFolder(old, 0))[Symbol.dispose]();
-  for (const name of ["lock", "incarnation"]) await Deno.remove(join(old, name));
+  for (const name of ["lock", "incarnation", CLAIM_FILE]) await Deno.remove(join(old, name));
   await moveEntries(old, path);
   for (const name of ["cache", "parts"]) await removeTree(join(old, name));
   if ((await namesIn(old)).length > 0) {
@@ -94,7 +120,7 @@ export async function adoptOldFolder(path: string, peerId: PeerId, log: Log): Pr
 async function moveEntries(from: string, to: string): Promise<void> {
   for (const name of await namesIn(from)) {
     const [source, target] = [join(from, name), join(to, name)];
-    if (!existsSync(target)) await move(source, target);
+    if (!await infoIfPresent(target)) await move(source, target);
     else if (["jobs", "cache"].includes(name)) {
       await moveEntries(source, target);
       if ((await namesIn(source)).length === 0) await Deno.remove(source);

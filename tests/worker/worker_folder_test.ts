@@ -1,10 +1,12 @@
 /** Tests the lock on a worker's folder, its incarnation counter and its replacement. */
 
-import { equal, ok, rejects } from "node:assert/strict";
+import { equal, fail, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { SILENT_LOG } from "../../lib/base/log.ts";
+import { CLAIM_FILE } from "../../lib/os/folder_claim.ts";
 import { startGroup } from "../../lib/os/platform/process_group.ts";
 import { FolderGuard } from "../../lib/worker/folder_guard.ts";
-import { holdWorkerFolder } from "../../lib/worker/worker_folder.ts";
+import { holdWorkerFolder, lastIncarnation } from "../../lib/worker/worker_folder.ts";
 import { withFolder } from "../support/condition.ts";
 
 Deno.test("worker folder: one process holds it at a time", () =>
@@ -55,6 +57,27 @@ Deno.test("worker folder: a removal or a replacement ends its worker", {
     equal((await trainer.status).signal, "SIGKILL");
     await Deno.mkdir(path);
     ok(await folder.isReplaced());
+  }));
+
+Deno.test("worker folder: another node's claim ends the worker, and keeps the next one out", () =>
+  withFolder(async (path) => {
+    const claim = join(path, CLAIM_FILE);
+    const refusal = { kind: "no_place", message: /on gpu2 is using .* its own --folder/ };
+    {
+      using folder = await holdWorkerFolder(path, 1_000);
+      const rival = { host: "gpu2", boot_id: "other", machine_id: null, is_on_share: true };
+      await Deno.writeTextFile(claim, JSON.stringify(rival));
+      const guard = new FolderGuard({
+        folder,
+        pids: () => [],
+        abandon: (failure) => fail(failure),
+      });
+      await rejects(guard.check(), /on gpu2 took over/);
+      await rejects(holdWorkerFolder(path, 2_000), refusal);
+    }
+    const whileRenewed = { log: SILENT_LOG, delay: () => Deno.utime(claim, 1, 1) };
+    await rejects(holdWorkerFolder(path, 3_000, whileRenewed), refusal);
+    equal(await lastIncarnation(path), 1_000);
   }));
 
 for (const text of ["", "nonsense", "-5", "1e400"]) {
