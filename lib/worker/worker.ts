@@ -19,7 +19,9 @@ import { MeshPeer } from "../net/room/mesh_peer.ts";
 import { clockDoubt } from "../net/room/server_clock.ts";
 import { systemClock } from "../os/clock.ts";
 import { isOnShare } from "../os/disk/shared_disk.ts";
+import { keepRenewing } from "../os/folder_claim.ts";
 import { watchInstallation } from "../os/installation.ts";
+import { delay } from "../os/pause.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
 import { preloadRuntime } from "../os/preloading.ts";
 import { selfCommand, selfFiles } from "../os/self_command.ts";
@@ -120,15 +122,19 @@ export interface WorkerReady {
 export async function runWorker(options: WorkerOptions): Promise<void> {
   const { room, identity, signal, waits } = options;
   const upgradeNotice = await watchInstallation(selfFiles());
-  using folder = await holdWorkerFolder(options.folder, systemClock.wallMs());
+  using folder = await holdWorkerFolder(options.folder, systemClock.wallMs(), {
+    log: options.log,
+    delay: (ms) => delay(ms, signal),
+  });
+  using renewals = keepRenewing(() => folder.claim.renew(), options.log);
   const clockRecord = await recordClock(folder.path, systemClock.wallMs(), options.log);
   await using books = await WorkerAccounting.open(options, clockRecord);
   const { log } = books;
   if (folder.isLockLocal) {
     log.write(
       "warning",
-      `The file system of ${folder.path} has no locks. Do not start a worker with this folder on ` +
-        "another computer. If jobs cannot open HDF5 files, set HDF5_USE_FILE_LOCKING=FALSE.",
+      `The file system of ${folder.path} has no locks. If jobs cannot open HDF5 files, set ` +
+        "HDF5_USE_FILE_LOCKING=FALSE.",
     );
   }
   await using _knownRoom = await KnownRoomCache.open(options.home, room.roomId, log);
@@ -436,6 +442,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     if (isAllocationFolder(folder.path) && !stays) {
       await waits.step("its cache to be removed", dropScratch(folder.path, log));
     }
+    renewals[Symbol.dispose]();
+    if (!stays) await waits.step("its folder to be released", folder.claim.release(log));
   }
 }
 

@@ -13,7 +13,7 @@ const UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
 /** The names that a worker gives to the entries of each subfolder. `.` is its folder itself. */
 const NAMES = {
-  ".": named("lock|incarnation|(clock|retention|maintenance|handover|maps)\\.json"),
+  ".": named("lock|incarnation|(clock|retention|maintenance|handover|maps|node_claim)\\.json"),
   "bytecode": named(".+"),
   "cache": named(`${DIGEST}(\\.chunks|\\.\\d+\\.new)?`),
   "collected": named(UUID),

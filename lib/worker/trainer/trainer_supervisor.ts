@@ -29,6 +29,7 @@ import { verdictByEnd } from "../core/jobs/verdict.ts";
 import { OutputRateLimiter } from "../core/output/output_rate_limiter.ts";
 import { JournalWriter } from "./journal_writer.ts";
 import { PlannedProcess } from "./planned_process.ts";
+import { renewClaimDuring } from "./run_claim.ts";
 import { KILL_AFTER_MS, STOP_LIMIT_MS, STOP_REQUEST_POLL_MS } from "./stop_timing.ts";
 import { TrainerOutput } from "./trainer_output.ts";
 
@@ -77,6 +78,7 @@ function reportIdle(): boolean {
 
 /** Returns whether a signal came. Between runs, signals end this process as usual. */
 async function superviseWithSignals(folder: RunFolder): Promise<boolean> {
+  using _claim = renewClaimDuring(folder);
   const asked = new AbortController();
   const end = () => asked.abort();
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
