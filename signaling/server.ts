@@ -37,6 +37,8 @@ export interface SignalingOptions {
   readonly port: number;
   /** Holds the local identity's keys and the `sqlite` store. Created if it is missing. */
   readonly dataFolder: string;
+  /** Returns why the `sqlite` store must not use that folder now, if that is so. */
+  readonly folderFault?: () => string | undefined;
   readonly store: "sqlite" | "memory" | Extract<StoreChoice, { kind: "dynamodb" | "redis" }>;
   /** The cluster to join. Its servers must also share the store. */
   readonly cluster?: ClusterOptions | undefined;
@@ -98,7 +100,7 @@ export async function startSignaling(
   });
   opened.defer(() => identity.close());
   const choice: StoreChoice = options.store === "sqlite"
-    ? { kind: "sqlite", folder: dataFolder }
+    ? { kind: "sqlite", folder: dataFolder, folderFault: options.folderFault }
     : options.store === "memory"
     ? { kind: "memory" }
     : options.store;

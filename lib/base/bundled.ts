@@ -19,6 +19,8 @@ export const BUNDLED = {
   digestThread: "digest_thread.js",
   /** The thread that reads untrusted labels. */
   labelThread: "label_thread.js",
+  /** The thread of the server's room database. */
+  sqliteThread: "sqlite_thread.js",
   /** The folder with the dashboard's files. */
   page: "page",
 } as const;

@@ -19,6 +19,7 @@ import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { decodeJson } from "../protocol/decoding/decode.ts";
+import { within } from "./deadline.ts";
 import { isOnShare } from "./disk/shared_disk.ts";
 import { removeIfPresent } from "./file_removal.ts";
 import { unlessMissing } from "./folder_content.ts";
@@ -28,6 +29,8 @@ import { bootId } from "./process_identity.ts";
 
 export const CLAIM_FILE = "node_claim.json";
 const POLL_MS = SECOND_MS;
+/** Higher: a hung share delays an exit for longer. Lower: a slow one makes the next node wait. */
+const RELEASE_MS_MAX = 10 * SECOND_MS;
 const CLAIM_BYTES_MAX = 4096;
 
 const claimantSchema: z.ZodType<Claimant> = z.object({
@@ -125,8 +128,11 @@ export class FolderClaim {
 
   /** Lets another node take the folder without waiting. End the renewals first. */
   async release(log: Log): Promise<void> {
-    try {
+    const remove = async () => {
       if (await this.rival() === undefined) await removeIfPresent(this.#path);
+    };
+    try {
+      await within(remove(), RELEASE_MS_MAX, "its disk is not responding");
     } catch (error) {
       log.write("warning", `Cannot mark ${this.#folder} as free: ${errorMessage(error)}`);
     }

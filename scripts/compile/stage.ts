@@ -179,6 +179,7 @@ async function stageScripts(
         supervisor_program: "lib/worker/trainer/supervisor_program.ts",
         digest_thread: "lib/files/transfer/digest_thread.ts",
         label_thread: "lib/sleap/labels/label_thread.ts",
+        sqlite_thread: "signaling/store/sqlite_thread.ts",
       },
       outdir: ".",
       write: false,

@@ -5,6 +5,7 @@
 
 import { z } from "zod";
 import { modeAdvice, sharedMode } from "../../lib/base/file_mode.ts";
+import { probe } from "../../lib/os/disk/probe.ts";
 import { writeWhole } from "../../lib/os/disk/whole_file.ts";
 import { PLATFORM } from "../../lib/os/platform/platform.ts";
 import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
@@ -56,28 +57,25 @@ export async function newKey(kid: string, nowSeconds: number): Promise<KeyRing["
 /**
  * Reads the key ring. Returns `undefined` if the file does not exist.
  *
- * @throws {SetupError} If the file is invalid, or other users can access it.
+ * @throws {SetupError} If the file is invalid or out of reach, or other users can access it.
  * @throws {Error} If it cannot be read.
  */
 export async function readRing(path: string): Promise<KeyRing | undefined> {
-  let text: string;
-  try {
-    const mode = PLATFORM.hasModes ? sharedMode((await Deno.stat(path)).mode) : undefined;
-    if (mode !== undefined) {
-      throw new SetupError(
-        `Other users can access ${path} (mode ${mode}). ` +
-          modeAdvice(
-            `chmod 600 ${path}`,
-            "move its folder to a local disk and pass that as --data",
-          ),
-      );
-    }
-    text = await Deno.readTextFile(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
+  const file = await probe(path);
+  if (file.state === "absent") return undefined;
+  if (file.state === "unknown") {
+    throw new SetupError(
+      `Cannot read ${path}: ${file.reason}. Check the --data folder and its disk.`,
+    );
   }
-  const ring = decodeJson(text, ringSchema);
+  const mode = PLATFORM.hasModes ? sharedMode(file.value.mode) : undefined;
+  if (mode !== undefined) {
+    throw new SetupError(
+      `Other users can access ${path} (mode ${mode}). ` +
+        modeAdvice(`chmod 600 ${path}`, "move its folder to a local disk and pass that as --data"),
+    );
+  }
+  const ring = decodeJson(await Deno.readTextFile(path), ringSchema);
   if (ring.ok) return ring.value;
   // Omit the decoder's reason, which may quote the private key.
   throw new SetupError(

@@ -4,13 +4,14 @@ import type { Log } from "../../lib/base/log.ts";
 import type { Clock } from "../../lib/base/time.ts";
 import type { DynamoOptions } from "./dynamo_table.ts";
 import { MemoryStore } from "./memory.ts";
+import type { DatabaseFile } from "./sqlite_file.ts";
 import type { Store } from "./store.ts";
 
 /** A store and its settings. */
 export type StoreChoice =
   | { readonly kind: "memory" }
   /** A file in `folder`, which must exist. */
-  | { readonly kind: "sqlite"; readonly folder: string }
+  | { readonly kind: "sqlite"; readonly folder: string } & Pick<DatabaseFile, "folderFault">
   | { readonly kind: "redis"; readonly url: string }
   | { readonly kind: "dynamodb" } & DynamoOptions;
 
@@ -28,7 +29,7 @@ export async function openStore(
       return new MemoryStore();
     case "sqlite": {
       const { SqliteStore } = await import("./sqlite.ts");
-      return new SqliteStore(choice.folder, log);
+      return await SqliteStore.open(choice.folder, log, { folderFault: choice.folderFault });
     }
     case "redis": {
       const { RedisStore } = await import("./redis.ts");

@@ -3,16 +3,17 @@
  * so that existing rooms go on working.
  */
 
-import { readdirSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
 import { WORKERS_DEFAULT } from "../../lib/base/limits.ts";
 import { type Log, SILENT_LOG } from "../../lib/base/log.ts";
-import { addMs, instant, SECOND_MS } from "../../lib/base/time.ts";
+import { isOnShare } from "../../lib/os/disk/shared_disk.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
-import { type FullDiskCheck, isDiskFull, openDatabase, resultCode, SQLITE } from "./sqlite_file.ts";
+import { SqliteDatabase } from "./sqlite_database.ts";
+import { type DatabaseFile, isDiskFull, TRIAL_WRITE } from "./sqlite_file.ts";
+import type { SqlValues } from "./sqlite_thread.ts";
 import {
   DiskFull,
   IGNORE_EXPIRY,
@@ -29,13 +30,6 @@ import {
 } from "./store.ts";
 
 const FILE_NAME = "signaling.sqlite";
-/**
- * How long a write waits for another process's. Higher: it outlasts a backup. Lower: it fails
- * sooner.
- */
-const LOCKED_MS_MAX = SECOND_MS;
-/** Delay between attempts on a locked database. Other requests are served in between. */
-const LOCKED_POLL_MS = 20;
 
 const COLUMNS = Object.keys(storedRoomSchema.shape);
 const UNEXPIRED = "(expires_at IS NULL OR expires_at > :now)";
@@ -63,56 +57,72 @@ const rowSchema = storedRoomSchema.extend({
 });
 
 export class SqliteStore implements Store {
-  readonly #folder: string;
+  readonly #database: SqliteDatabase;
   readonly #log: Log;
-  readonly #isDiskFull: FullDiskCheck;
-  readonly #database: DatabaseSync;
-  readonly #findStatement: StatementSync;
-  /** The delay until the next attempt on a locked database, shared by all waiting requests. */
-  #pause: Promise<void> | undefined;
   /** The changes that are not on disk yet. Every write saves them first. */
   readonly #renewals = new Map<RoomId, Renewal>();
   #heartbeat: ServerHeartbeat | undefined;
+  /** Shared by all waiting writes. */
+  #saving: Promise<void> | undefined;
   #wasFull = false;
+  /** Whether the latest write failed, and not for lack of space. */
+  #hasWriteFailed = false;
+
+  private constructor(database: SqliteDatabase, log: Log) {
+    this.#database = database;
+    this.#log = log;
+  }
 
   /**
    * Opens or creates the database in `folder`, which must exist.
    *
    * @throws {SetupError} If the file cannot be opened, is not SQLite, or has a newer schema.
    */
-  constructor(folder: string, log = SILENT_LOG, fullDiskCheck = isDiskFull) {
-    this.#folder = folder;
-    this.#log = log;
-    this.#isDiskFull = fullDiskCheck;
-    this.#database = openDatabase(join(folder, FILE_NAME), fullDiskCheck);
-    this.#findStatement = this.#database.prepare(FIND);
-    this.#warnOfUnusedBackup();
-  }
-
-  createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
-    return this.#write(() => {
-      const { room_id, ttl_seconds = null } = room;
-      this.#run(`DELETE FROM rooms WHERE room_id = :room_id AND ${EXPIRED}`, {
-        room_id,
-        now: nowSeconds,
-      });
-      return this.#run(INSERT, { ...room, ttl_seconds }) === 1;
+  static async open(
+    folder: string,
+    log: Log = SILENT_LOG,
+    disk: Partial<Omit<DatabaseFile, "path">> = {},
+  ): Promise<SqliteStore> {
+    const database = await SqliteDatabase.open({
+      path: join(folder, FILE_NAME),
+      isOnShare: await isOnShare(folder),
+      isDiskFull,
+      ...disk,
     });
+    const store = new SqliteStore(database, log);
+    await store.#warnOfUnusedBackup(folder);
+    return store;
   }
 
-  findRoom(roomId: RoomId, nowSeconds: number): Promise<StoredRoom | undefined> {
-    return this.#retryWhileLocked(() => this.#find(roomId, nowSeconds));
+  async createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
+    const { room_id, ttl_seconds = null } = room;
+    await this.#change(`DELETE FROM rooms WHERE room_id = :room_id AND ${EXPIRED}`, {
+      room_id,
+      now: nowSeconds,
+    });
+    return await this.#change(INSERT, { ...room, ttl_seconds }) === 1;
   }
 
-  extendRoom(
+  /** Always reads and decodes a row, so that timing does not reveal which rooms exist. */
+  async findRoom(roomId: RoomId, nowSeconds: number): Promise<StoredRoom | undefined> {
+    const renewal = this.#renewals.get(roomId);
+    const now = (renewal?.expires_at ?? 0) > nowSeconds ? IGNORE_EXPIRY : nowSeconds;
+    const [row] = await this.#database.query(FIND, { room_id: roomId, now });
+    const { data, error: cause } = rowSchema.safeParse(row);
+    if (data === undefined) throw new UnreadableRoom(`Room ${roomId} is damaged`, { cause });
+    const { is_there, ttl_seconds, ...rest } = data;
+    const room: StoredRoom = { ...rest, ...ttl_seconds !== null && { ttl_seconds } };
+    if (is_there === 0) return undefined;
+    return renewal ? renewed(room, renewal) : room;
+  }
+
+  async extendRoom(
     roomId: RoomId,
     renewal: Renewal,
     nowSeconds: number,
   ): Promise<StoredRoom | undefined> {
-    return this.#write(() => {
-      this.#run(RENEW, { room_id: roomId, ...renewal, now: nowSeconds });
-      return this.#find(roomId, nowSeconds);
-    });
+    await this.#change(RENEW, { room_id: roomId, ...renewal, now: nowSeconds });
+    return await this.findRoom(roomId, nowSeconds);
   }
 
   async renewRoom(roomId: RoomId, renewal: Renewal): Promise<StoredRoom | undefined> {
@@ -121,32 +131,25 @@ export class SqliteStore implements Store {
     return await this.findRoom(roomId, IGNORE_EXPIRY);
   }
 
-  makePermanent(roomId: RoomId): Promise<boolean> {
-    return this.#write(() =>
-      this.#run("UPDATE rooms SET expires_at = NULL, ttl_seconds = NULL WHERE room_id = :room_id", {
-        room_id: roomId,
-      }) === 1
-    );
+  async makePermanent(roomId: RoomId): Promise<boolean> {
+    const sql = "UPDATE rooms SET expires_at = NULL, ttl_seconds = NULL WHERE room_id = :room_id";
+    return await this.#change(sql, { room_id: roomId }) === 1;
   }
 
-  expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
-    return this.#retryWhileLocked(() =>
-      this.#database.prepare("SELECT room_id, expires_at FROM rooms WHERE expires_at IS NOT NULL")
-        .all().flatMap((row) => {
-          const roomId = roomIdSchema.parse(row["room_id"]);
-          const unsaved = this.#renewals.get(roomId)?.expires_at ?? 0;
-          return Math.max(Number(row["expires_at"]), unsaved) > nowSeconds ? roomId : [];
-        })
-    );
+  async expiringRoomIds(nowSeconds: number): Promise<RoomId[]> {
+    const renewals = new Map(this.#renewals);
+    const sql = "SELECT room_id, expires_at FROM rooms WHERE expires_at IS NOT NULL";
+    return (await this.#database.query(sql)).flatMap((row) => {
+      const roomId = roomIdSchema.parse(row["room_id"]);
+      const unsaved = renewals.get(roomId)?.expires_at ?? 0;
+      return Math.max(Number(row["expires_at"]), unsaved) > nowSeconds ? roomId : [];
+    });
   }
 
-  readHeartbeat(): Promise<ServerHeartbeat | undefined> {
-    return this.#retryWhileLocked(() =>
-      this.#heartbeat ??
-        serverHeartbeatSchema.optional().parse(
-          this.#database.prepare("SELECT * FROM heartbeat").get(),
-        )
-    );
+  async readHeartbeat(): Promise<ServerHeartbeat | undefined> {
+    if (this.#heartbeat !== undefined) return this.#heartbeat;
+    const [row] = await this.#database.query("SELECT * FROM heartbeat");
+    return serverHeartbeatSchema.optional().parse(row);
   }
 
   writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void> {
@@ -154,86 +157,70 @@ export class SqliteStore implements Store {
     return this.#saveIfThereIsSpace();
   }
 
-  replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
-    return this.#write(() =>
-      this.#run(
-        "UPDATE rooms SET members = :members WHERE room_id = :room_id AND members = :before",
-        { room_id: roomId, members, before },
-      ) === 1
+  async replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
+    const sql =
+      "UPDATE rooms SET members = :members WHERE room_id = :room_id AND members = :before";
+    return await this.#change(sql, { room_id: roomId, members, before }) === 1;
+  }
+
+  async replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
+    const sql = "UPDATE rooms SET token_key = :key WHERE room_id = :room_id AND token_key = :hash";
+    await this.#change(sql, { room_id: roomId, hash, key });
+  }
+
+  async deleteRoom(roomId: RoomId): Promise<boolean> {
+    const sql = "DELETE FROM rooms WHERE room_id = :room_id";
+    return await this.#change(sql, { room_id: roomId }) === 1;
+  }
+
+  async countRooms(nowSeconds: number, owner?: string): Promise<number> {
+    const [row] = await this.#database.query(
+      `SELECT count(*) AS count FROM rooms WHERE ${UNEXPIRED} AND owner = coalesce(:owner, owner)`,
+      { now: nowSeconds, owner: owner ?? null },
     );
-  }
-
-  replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
-    return this.#write(() => {
-      this.#run(
-        "UPDATE rooms SET token_key = :key WHERE room_id = :room_id AND token_key = :hash",
-        { room_id: roomId, hash, key },
-      );
-    });
-  }
-
-  deleteRoom(roomId: RoomId): Promise<boolean> {
-    return this.#write(() =>
-      this.#run("DELETE FROM rooms WHERE room_id = :room_id", { room_id: roomId }) === 1
-    );
-  }
-
-  countRooms(nowSeconds: number, owner?: string): Promise<number> {
-    return this.#retryWhileLocked(() => {
-      const row = this.#database.prepare(
-        `SELECT count(*) AS count FROM rooms WHERE ${UNEXPIRED} AND owner = coalesce(:owner, owner)`,
-      ).get({ now: nowSeconds, owner: owner ?? null });
-      return Number(row?.["count"]);
-    });
+    return Number(row?.["count"]);
   }
 
   sweepExpired(nowSeconds: number): Promise<number> {
-    return this.#write(() => this.#run(`DELETE FROM rooms WHERE ${EXPIRED}`, { now: nowSeconds }));
+    return this.#change(`DELETE FROM rooms WHERE ${EXPIRED}`, { now: nowSeconds });
   }
 
-  ping(): Promise<void> {
-    return this.#retryWhileLocked(() => {
-      this.#database.prepare("SELECT 1").get();
-    });
+  async ping(): Promise<void> {
+    await this.#hasRooms();
+    // A cache can answer reads long after its disk has failed.
+    if (this.#hasWriteFailed) await this.#write(TRIAL_WRITE);
   }
 
-  close(): Promise<void> {
-    return this.#retryWhileLocked(() => this.#database.close());
+  async close(): Promise<void> {
+    try {
+      await this.#database.close();
+    } catch (error) {
+      if (!(error instanceof StoreUnavailable)) throw error;
+      this.#log.write("warning", error.message);
+    }
+  }
+
+  async #hasRooms(): Promise<boolean> {
+    return (await this.#database.query("SELECT 1 FROM rooms LIMIT 1")).length > 0;
   }
 
   /** A backup that was put back under another name would otherwise be ignored without a word. */
-  #warnOfUnusedBackup(): void {
-    if (this.#database.prepare("SELECT 1 FROM rooms LIMIT 1").get() !== undefined) return;
-    const others = readdirSync(this.#folder).filter((name) =>
+  async #warnOfUnusedBackup(folder: string): Promise<void> {
+    if (await this.#hasRooms()) return;
+    const others = (await readdir(folder)).filter((name) =>
       name.endsWith(".sqlite") && name !== FILE_NAME
     );
     if (others.length === 0) return;
     this.#log.write(
       "warning",
-      `The server has no rooms, and does not read ${others.join(" or ")} in ${this.#folder}. To ` +
+      `The server has no rooms, and does not read ${others.join(" or ")} in ${folder}. To ` +
         `restore a backup, stop the server, and rename the backup to ${FILE_NAME}.`,
     );
   }
 
-  /** Always reads and decodes a row, so that timing does not reveal which rooms exist. */
-  #find(roomId: RoomId, nowSeconds: number): StoredRoom | undefined {
-    const renewal = this.#renewals.get(roomId);
-    const now = (renewal?.expires_at ?? 0) > nowSeconds ? IGNORE_EXPIRY : nowSeconds;
-    const row = this.#findStatement.get({ room_id: roomId, now });
-    const { data, error: cause } = rowSchema.safeParse(row);
-    if (data === undefined) throw new UnreadableRoom(`Room ${roomId} is damaged`, { cause });
-    const { is_there, ttl_seconds, ...rest } = data;
-    const room: StoredRoom = { ...rest, ...ttl_seconds !== null && { ttl_seconds } };
-    return is_there === 0 ? undefined : renewal ? renewed(room, renewal) : room;
-  }
-
-  #run(statement: string, values: Record<string, SQLInputValue>): number {
-    return Number(this.#database.prepare(statement).run(values).changes);
-  }
-
   async #saveIfThereIsSpace(): Promise<void> {
     try {
-      await this.#write(() => {});
+      await this.#saved();
       if (this.#wasFull) this.#log.write("info", "The server's disk has space again");
       this.#wasFull = false;
     } catch (error) {
@@ -243,45 +230,45 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** @throws {DiskFull} If there is no space for the change. */
-  async #write<T>(change: () => T): Promise<T> {
+  /**
+   * Returns the number of changed rows.
+   *
+   * @throws {DiskFull} If there is no space for the change.
+   */
+  async #change(sql: string, values: SqlValues): Promise<number> {
+    await this.#saved();
+    return await this.#write(`${sql} RETURNING 1`, values);
+  }
+
+  /** Resolves when the changes that are unsaved now are on disk. */
+  async #saved(): Promise<void> {
+    // A pass that has already begun lacks the latest changes.
+    await this.#saving;
+    await (this.#saving ??= this.#saveUnsaved().finally(() => this.#saving = undefined));
+  }
+
+  async #saveUnsaved(): Promise<void> {
+    for (const [room_id, renewal] of [...this.#renewals]) {
+      await this.#write(RENEW, { room_id, ...renewal, now: IGNORE_EXPIRY });
+      if (this.#renewals.get(room_id) === renewal) this.#renewals.delete(room_id);
+    }
+    const heartbeat = this.#heartbeat;
+    if (heartbeat === undefined) return;
+    await this.#write(
+      "INSERT OR REPLACE INTO heartbeat VALUES (1, :seen_at, :jumped_at)",
+      heartbeat,
+    );
+    if (this.#heartbeat === heartbeat) this.#heartbeat = undefined;
+  }
+
+  async #write(sql: string, values?: SqlValues): Promise<number> {
     try {
-      return await this.#retryWhileLocked(() => {
-        this.#saveUnsaved();
-        return change();
-      });
-    } catch (cause) {
-      if (resultCode(cause) === undefined || !this.#isDiskFull(cause, this.#folder)) throw cause;
-      throw new DiskFull(`The disk of ${this.#folder} is full. Free some space.`, cause);
-    }
-  }
-
-  #saveUnsaved(): void {
-    for (const [room_id, renewal] of this.#renewals) {
-      this.#run(RENEW, { room_id, ...renewal, now: IGNORE_EXPIRY });
-      this.#renewals.delete(room_id);
-    }
-    if (this.#heartbeat === undefined) return;
-    this.#run("INSERT OR REPLACE INTO heartbeat VALUES (1, :seen_at, :jumped_at)", this.#heartbeat);
-    this.#heartbeat = undefined;
-  }
-
-  /** Runs a synchronous query, and retries while another process holds the lock. */
-  async #retryWhileLocked<T>(query: () => T): Promise<T> {
-    const deadline = addMs(instant(performance.now()), LOCKED_MS_MAX);
-    for (;;) {
-      while (this.#pause !== undefined) await this.#pause;
-      try {
-        return query();
-      } catch (cause) {
-        if (resultCode(cause) !== SQLITE.busy) throw cause;
-        if (instant(performance.now()) >= deadline) {
-          const text = `The room database was locked for more than ${LOCKED_MS_MAX} ms`;
-          throw new StoreUnavailable(text, { cause, retryAfterMs: LOCKED_MS_MAX });
-        }
-        this.#pause = new Promise<void>((resolve) => setTimeout(resolve, LOCKED_POLL_MS))
-          .finally(() => this.#pause = undefined);
-      }
+      const rows = await this.#database.query(sql, values);
+      this.#hasWriteFailed = false;
+      return rows.length;
+    } catch (error) {
+      this.#hasWriteFailed = !(error instanceof DiskFull);
+      throw error;
     }
   }
 }

@@ -10,6 +10,9 @@ import { StoreUnavailable } from "../../../signaling/store/store.ts";
 import { Failure } from "../../base/failure.ts";
 import type { Log } from "../../base/log.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { isOnShare } from "../../os/disk/shared_disk.ts";
+import { FolderClaim, keepRenewing, type Rival } from "../../os/folder_claim.ts";
+import { delay } from "../../os/pause.ts";
 import { listeningHost } from "./listening_host.ts";
 
 export async function startServer(options: SignalingOptions, log: Log): Promise<SignalingServer> {
@@ -17,7 +20,7 @@ export async function startServer(options: SignalingOptions, log: Log): Promise<
   const warn = (sentence: string) => log.write("warning", sentence);
   const hostname = await listeningHost(options.hostname, announced, warn);
   try {
-    return await startSignaling({ ...options, hostname }, log);
+    return await startAsOnlyNode({ ...options, hostname }, log);
   } catch (error) {
     if (error instanceof SetupError) throw new UsageError(error.message, { cause: error });
     if (error instanceof StoreUnavailable) {
@@ -25,6 +28,31 @@ export async function startServer(options: SignalingOptions, log: Log): Promise<
     }
     throw explainListenError(error, { ...options, host: options.hostname });
   }
+}
+
+/** Two nodes that do not see each other's locks would damage a SQLite file on a share. */
+async function startAsOnlyNode(options: SignalingOptions, log: Log): Promise<SignalingServer> {
+  const { dataFolder, store, signal = new AbortController().signal } = options;
+  if (store !== "sqlite") return await startSignaling(options, log);
+  await Deno.mkdir(dataFolder, { recursive: true, mode: 0o700 });
+  if (!await isOnShare(dataFolder)) return await startSignaling(options, log);
+  const claim = await FolderClaim.of(dataFolder);
+  const refusal = ({ host }: Rival) =>
+    `A server on ${host} is using ${dataFolder}. Use that server, or stop it first.`;
+  let rival = await claim.acquire({ log, delay: (ms) => delay(ms, signal) });
+  if (rival !== undefined) throw new SetupError(refusal(rival));
+  using starting = new DisposableStack();
+  starting.use(keepRenewing(async () => rival = await claim.renew(), log));
+  const folderFault = () => rival && refusal(rival);
+  const server = await startSignaling({ ...options, folderFault }, log);
+  const renewals = starting.move();
+  return {
+    url: server.url,
+    async stop() {
+      await server.stop().finally(() => renewals.dispose());
+      await claim.release(log);
+    },
+  };
 }
 
 /** Converts a system error at startup to an actionable one. Other errors are returned unchanged. */

@@ -1,15 +1,19 @@
 /** Tests the SQLite store's persistence, migrations and locking. */
 
 import assert from "node:assert/strict";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SqliteStore } from "../../../signaling/store/sqlite.ts";
+import { ANSWER_MS_MAX } from "../../../signaling/store/sqlite_database.ts";
 import { withoutLinks } from "../../../signaling/store/sqlite_file.ts";
 import { DiskFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../support/contract/store_contract.ts";
 import { withFolder } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
+import { waitFor } from "../../suites/system/harness/condition.ts";
 
 const ROOM = {
   room_id: roomIdSchema.parse("aaaaaaaaaaaa"),
@@ -22,21 +26,26 @@ const ROOM = {
   expires_at: 200,
 };
 
-testStore("sqlite", async () => {
-  const folder = await Deno.makeTempDir();
-  return {
-    store: new SqliteStore(folder),
-    dispose: () => Deno.remove(folder, { recursive: true }),
-  };
-});
+const FULL = { isDiskFull: () => Promise.resolve(true) };
+const SHARE = { isOnShare: true };
+
+for (const [name, disk] of [["sqlite", {}], ["sqlite on a share", SHARE]] as const) {
+  testStore(name, async () => {
+    const folder = await Deno.makeTempDir();
+    return {
+      store: await SqliteStore.open(folder, SILENT_LOG, disk),
+      dispose: () => Deno.remove(folder, { recursive: true }),
+    };
+  });
+}
 
 Deno.test("store sqlite, defect n: rooms outlive the process that made them", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    const first = new SqliteStore(folder);
+    const first = await SqliteStore.open(folder);
     await first.createRoom(ROOM, 100);
     await first.close();
-    const second = new SqliteStore(folder);
+    const second = await SqliteStore.open(folder);
     assert.deepEqual(await second.findRoom(ROOM.room_id, 100), ROOM);
     await second.close();
   } finally {
@@ -47,10 +56,10 @@ Deno.test("store sqlite, defect n: rooms outlive the process that made them", as
 Deno.test("store sqlite: a file of another version is left alone", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    await new SqliteStore(folder).close();
+    await (await SqliteStore.open(folder)).close();
     const database = new DatabaseSync(join(folder, "signaling.sqlite"));
     database.exec("PRAGMA user_version = 99");
-    assert.throws(() => new SqliteStore(folder), /version 99/);
+    await assert.rejects(SqliteStore.open(folder), /version 99/);
     database.close();
   } finally {
     await Deno.remove(folder, { recursive: true });
@@ -66,7 +75,7 @@ for (const version of [4, 2]) {
   Deno.test(`store sqlite: version ${version} is migrated, with the time of its last run`, () =>
     withFolder(async (folder) => {
       const path = join(folder, "signaling.sqlite");
-      const first = new SqliteStore(folder);
+      const first = await SqliteStore.open(folder);
       await first.createRoom(ROOM, 100);
       await first.close();
       const database = new DatabaseSync(path);
@@ -74,7 +83,7 @@ for (const version of [4, 2]) {
       database.exec(`PRAGMA user_version = ${version}`);
       database.close();
       await Deno.utime(path, 150, 150);
-      const store = new SqliteStore(folder);
+      const store = await SqliteStore.open(folder);
       assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
       assert.deepEqual(await store.readHeartbeat(), { seen_at: 150, jumped_at: null });
       await store.close();
@@ -84,10 +93,10 @@ for (const version of [4, 2]) {
 Deno.test("store sqlite: on a full disk, rooms are renewed in memory and saved later", () =>
   withFolder(async (folder) => {
     const levels: string[] = [];
-    const store = new SqliteStore(
+    const store = await SqliteStore.open(
       folder,
       { write: (level) => void levels.push(level) },
-      () => true,
+      FULL,
     );
     await store.createRoom(ROOM, 100);
     const other = new DatabaseSync(join(folder, "signaling.sqlite"));
@@ -114,31 +123,29 @@ Deno.test("store sqlite: only a damaged file gets the advice to move it away", (
   withFolder(async (folder) => {
     const path = join(folder, "signaling.sqlite");
     await Deno.mkdir(path);
-    assert.throws(() => new SqliteStore(folder), /Check the permissions[^.]*\.$/);
-    assert.throws(() => new SqliteStore(folder, SILENT_LOG, () => true), /is full\. Free some/);
+    await assert.rejects(SqliteStore.open(folder), /Check the permissions[^.]*\.$/);
+    await assert.rejects(SqliteStore.open(folder, SILENT_LOG, FULL), /is full\. Free some/);
     await Deno.remove(path);
     await Deno.writeTextFile(path, "not a database".repeat(100));
-    assert.throws(() => new SqliteStore(folder), /It is damaged\..*move it away/);
+    await assert.rejects(SqliteStore.open(folder), /It is damaged\..*move it away/);
   }));
 
 Deno.test("store sqlite: another process's write lock delays writes without blocking reads", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    const store = new SqliteStore(folder);
+    const store = await SqliteStore.open(folder);
     const other = new DatabaseSync(join(folder, "signaling.sqlite"));
     other.exec("BEGIN IMMEDIATE");
     const refused = store.createRoom(ROOM, 100);
     // Reads continue. Only a write waits, and then fails as retryable.
     assert.equal(await store.findRoom(ROOM.room_id, 100), undefined);
     await assert.rejects(refused, StoreUnavailable);
-    const writing = [
-      store.createRoom(ROOM, 100),
-      store.extendRoom(ROOM.room_id, { expires_at: 300, ttl_seconds: 200 }, 100),
-    ];
+    const writing = store.createRoom(ROOM, 100);
     // The lock holder can commit here only because the store does not wait synchronously.
     other.exec("COMMIT");
     other.close();
-    await Promise.all(writing);
+    await writing;
+    await store.extendRoom(ROOM.room_id, { expires_at: 300, ttl_seconds: 200 }, 100);
     assert.deepEqual(await store.findRoom(ROOM.room_id, 100), {
       ...ROOM,
       expires_at: 300,
@@ -153,7 +160,7 @@ Deno.test("store sqlite: another process's write lock delays writes without bloc
 Deno.test("store sqlite: a store that cannot answer rejects", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    const store = new SqliteStore(folder);
+    const store = await SqliteStore.open(folder);
     await store.close();
     await assert.rejects(store.findRoom(ROOM.room_id, 100));
   } finally {
@@ -168,11 +175,11 @@ Deno.test("store sqlite: a linked folder or file is opened by its real path", {
     const [real, link] = [join(await Deno.realPath(folder), "real"), join(folder, "link")];
     await Deno.mkdir(real);
     await Deno.symlink(real, link);
-    assert.equal(withoutLinks(join(link, "rooms")), join(real, "rooms"));
+    assert.equal(await withoutLinks(join(link, "rooms")), join(real, "rooms"));
     await Deno.writeTextFile(join(real, "rooms"), "");
     await Deno.symlink(join(link, "rooms"), join(folder, "file"));
-    assert.equal(withoutLinks(join(folder, "file")), join(real, "rooms"));
-    const store = new SqliteStore(link);
+    assert.equal(await withoutLinks(join(folder, "file")), join(real, "rooms"));
+    const store = await SqliteStore.open(link);
     await store.createRoom(ROOM, 100);
     assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
     await store.close();
@@ -184,7 +191,9 @@ Deno.test("store sqlite: a backup under another name is pointed out while there 
   try {
     await Deno.writeTextFile(join(folder, "rooms.sqlite"), "");
     for (const _start of [1, 2]) {
-      const store = new SqliteStore(folder, { write: (_level, text) => warnings.push(text) });
+      const store = await SqliteStore.open(folder, {
+        write: (_level, text) => warnings.push(text),
+      });
       await store.createRoom(ROOM, 100);
       await store.close();
     }
@@ -197,3 +206,64 @@ Deno.test("store sqlite: a backup under another name is pointed out while there 
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("store sqlite: on a share, the write-ahead log of a killed server is merged", () =>
+  withFolder(async (folder) => {
+    const share = join(folder, "share");
+    const killed = await SqliteStore.open(folder);
+    await killed.createRoom(ROOM, 100);
+    for (const name of ["signaling.sqlite", "signaling.sqlite-wal"]) {
+      cpSync(join(folder, name), join(share, name));
+    }
+    await killed.close();
+    const store = await SqliteStore.open(share, SILENT_LOG, SHARE);
+    assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+    assert.deepEqual(readdirSync(share), ["signaling.sqlite"]);
+    const backup = new DatabaseSync(join(share, "signaling.sqlite"), { readOnly: true });
+    assert.equal(backup.prepare("SELECT * FROM rooms").all().length, 1);
+    backup.close();
+    await store.close();
+  }));
+
+Deno.test("store sqlite: a file that has vanished is awaited, and not created anew", {
+  ignore: Deno.build.os === "windows",
+}, () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "signaling.sqlite");
+    const store = await SqliteStore.open(folder, SILENT_LOG, SHARE);
+    await store.createRoom(ROOM, 100);
+    await Deno.rename(path, join(folder, "away"));
+    await assert.rejects(store.makePermanent(ROOM.room_id), StoreUnavailable);
+    await assert.rejects(store.ping(), StoreUnavailable);
+    assert.deepEqual(readdirSync(folder), ["away"]);
+    await Deno.copyFile(join(folder, "away"), path);
+    await store.ping();
+    assert.ok(await store.makePermanent(ROOM.room_id));
+    await store.close();
+  }));
+
+Deno.test("store sqlite: while a call is overdue, others fail at once", () =>
+  withFolder(async (folder) => {
+    const store = await SqliteStore.open(folder);
+    {
+      using deadlines = holdTimers(ANSWER_MS_MAX);
+      const overdue = store.ping();
+      deadlines.fire();
+      const calls = [overdue, store.ping()];
+      await Promise.all(calls.map((call) => assert.rejects(call, /is not responding/)));
+    }
+    await waitFor("an answer", () => store.ping().then(() => true, () => false));
+    await store.close();
+  }));
+
+Deno.test("store sqlite: nothing is written while another node has the folder", () =>
+  withFolder(async (folder) => {
+    const faults: string[] = [];
+    const store = await SqliteStore.open(folder, SILENT_LOG, { folderFault: () => faults[0] });
+    faults.push("taken");
+    await assert.rejects(store.createRoom(ROOM, 100), /taken/);
+    await assert.rejects(store.ping(), /taken/);
+    faults.pop();
+    assert.equal(await store.countRooms(100), 0);
+    await store.close();
+  }));
