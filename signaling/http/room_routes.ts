@@ -10,6 +10,7 @@ import { DELETED_OWNER, markDeleted, wasDeleted } from "../guard/deleted_rooms.t
 import { type Authority, orServerBusy } from "../guard/authority.ts";
 import { Buckets } from "../../lib/base/bucket.ts";
 import { HttpRefusal, retryAfter, tooMany } from "../guard/http_refusal.ts";
+import { type Creation, PendingCreations } from "../guard/pending_creations.ts";
 import { newRoomId, newToken } from "../identity/credential.ts";
 import { extend, isExpiring } from "../store/room_lifetime.ts";
 import type { StoredRoom } from "../store/store.ts";
@@ -29,6 +30,7 @@ const ROOM_ID_ATTEMPTS_MAX = 3;
 export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Authority): void {
   const { rooms, store, identity, clock, randomBytes, log, meter, limits } = ports;
   const creations = new Buckets(limits.creations);
+  const pending = new PendingCreations();
   const extensions = new Buckets(limits.extensions);
   const nowSeconds = () => Math.floor(clock.wallMs() / SECOND_MS);
 
@@ -40,7 +42,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
   app.post("/create-room", async (c) => {
     const owner = await authority.subject(await requestCredentials(c, undefined));
     const wanted = await decodeBody(c, createRoomSchema);
-    const settings = await checkRoomQuota(c, owner, wanted);
+    using creation = pending.begin();
+    const settings = await checkRoomQuota(c, { owner, creation }, wanted);
     // A caller that generates the token keeps it off the network entirely.
     const token = wanted.token_key === undefined ? newToken(randomBytes) : undefined;
     const token_key = wanted.token_key ?? roomKeyOf(token ?? "").publicKey;
@@ -63,7 +66,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     if (!isSignedBy(token_key, restorationBytes(room_id, credentials.bearer ?? ""), signature)) {
       throw new HttpRefusal(400, "BAD_REQUEST", "The request was not signed with the room's key");
     }
-    const settings = await checkRoomQuota(c, owner, wanted);
+    using creation = pending.begin();
+    const settings = await checkRoomQuota(c, { owner, creation }, wanted);
     const now = settings.created_at;
     if (await orServerBusy(wasDeleted({ roomId: room_id, roomKey: token_key }, store, now))) {
       throw new HttpRefusal(410, "ROOM_DELETED", `Room ${room_id} was deleted by its owner`);
@@ -136,7 +140,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
   /** @throws {HttpRefusal} If the limits allow no further room. */
   async function checkRoomQuota(
     c: Context<AppEnv>,
-    owner: string,
+    { owner, creation }: { readonly owner: string; readonly creation: Creation },
     wanted: Pick<z.infer<typeof createRoomSchema>, "ttl_seconds" | "max_workers">,
   ): Promise<Omit<StoredRoom, "room_id" | "name" | "token_key">> {
     const ttlSeconds = wanted.ttl_seconds === undefined
@@ -145,7 +149,7 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     requireTtl("ttl_seconds", ttlSeconds ?? 0);
     limitCreations(c);
     const now = nowSeconds();
-    const stored = await orServerBusy(store.countRooms(now));
+    const stored = await orServerBusy(creation.count(limits.roomsMax, () => store.countRooms(now)));
     const isFull = stored >= limits.roomsMax &&
       stored - await orServerBusy(store.countRooms(now, DELETED_OWNER)) >= limits.roomsMax;
     if (isFull) {
@@ -153,7 +157,8 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
         "administrator to raise --max-rooms";
       throw new HttpRefusal(503, "SERVER_FULL", text, { headers: retryAfter(limits.sweepMs) });
     }
-    if (await orServerBusy(store.countRooms(now, owner)) >= limits.roomsPerOwnerMax) {
+    const owned = creation.count(limits.roomsPerOwnerMax, () => store.countRooms(now, owner));
+    if (await orServerBusy(owned) >= limits.roomsPerOwnerMax) {
       throw tooMany("rooms for one owner (delete unused rooms)", limits.sweepMs);
     }
     const room = { owner, created_at: now, members: "", max_workers: wanted.max_workers };
