@@ -9,7 +9,7 @@ import { advanced, hasExpired } from "../../files/core/clock_gaps.ts";
 import { readClock } from "../../files/jobs/clock_file.ts";
 import { JobFolder } from "../../files/jobs/job_folder.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
-import { readAtSync } from "../../os/file_bytes.ts";
+import { readFully } from "../../os/file_bytes.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { datedEntries, modifiedMs } from "../../os/folder_content.ts";
 import { SEATS } from "../../protocol/worker/pool.ts";
@@ -75,7 +75,9 @@ export class PoolFolder {
     try {
       using file = await Deno.open(path);
       const from = Math.max(0, (await file.stat()).size - LOG_TAIL_BYTES);
-      const tail = new TextDecoder().decode(readAtSync(file, from, LOG_TAIL_BYTES));
+      await file.seek(from, Deno.SeekMode.Start);
+      const bytes = new Uint8Array(LOG_TAIL_BYTES);
+      const tail = new TextDecoder().decode(bytes.subarray(0, await readFully(file, bytes)));
       const lines = tail.split("\n").filter((line) => line.trim() !== "");
       const error = lines.findLast((line) => line.startsWith("Error: "));
       return error?.slice("Error: ".length) ?? lines.at(-1) ?? "its log is empty";
