@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { bundleArguments, DENO_ENV_FILE } from "../lib/base/bundled.ts";
+import { LOCAL_FILE_SYSTEMS } from "../lib/base/local_file_systems.ts";
 import { stage } from "./compile/stage.ts";
 import { TARGETS } from "./compile/target.ts";
 
@@ -11,6 +12,8 @@ const ROOT = join(import.meta.dirname ?? ".", "..");
 
 /** Holds Deno's arguments. The launchers replace `{bundle}` in them with the bundle's folder. */
 const LAUNCH_FILE = "launch.json";
+/** Tells the launchers where Deno may keep its caches. */
+const FILE_SYSTEMS_FILE = "local_file_systems.json";
 
 /**
  * Hides dynamic imports from Deno's analysis. `deno compile` needs to see them, but `deno run` would
@@ -32,6 +35,7 @@ export async function buildBundle(folder: string, { hasSourceMaps = false } = {}
   // Fails if the folder exists, so that nothing but a bundle is ever overwritten.
   await Deno.mkdir(folder);
   await Deno.writeTextFile(join(folder, LAUNCH_FILE), JSON.stringify(bundleArguments("{bundle}")));
+  await Deno.writeTextFile(join(folder, FILE_SYSTEMS_FILE), JSON.stringify(LOCAL_FILE_SYSTEMS));
   await Deno.writeTextFile(join(folder, DENO_ENV_FILE), "DENO_NO_UPDATE_CHECK=1\n");
   // Otherwise a package.json in a parent folder could declare the bundle to be CommonJS.
   await Deno.writeTextFile(join(folder, "package.json"), JSON.stringify({ type: "module" }));

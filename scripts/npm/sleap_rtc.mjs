@@ -3,10 +3,10 @@
 
 // @ts-check
 import { spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statfsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
-import { constants } from "node:os";
-import { basename, join } from "node:path";
+import { constants, homedir } from "node:os";
+import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { isatty } from "node:tty";
 import { fileURLToPath } from "node:url";
@@ -74,6 +74,30 @@ function mayBeUnderNohup() {
   return !isatty(0) || basename(process.env["_"] ?? "") === "nohup";
 }
 
+/** Whether the folder of Deno's caches is certainly on a local disk, or will be. */
+function isCacheLocal() {
+  const types = JSON.parse(readFileSync(join(BUNDLE, "local_file_systems.json"), "utf8"));
+  const { DENO_DIR, XDG_CACHE_HOME } = process.env;
+  try {
+    let path = DENO_DIR || join(XDG_CACHE_HOME || join(homedir(), ".cache"), "deno");
+    while (!statSync(path, { throwIfNoEntry: false })) path = dirname(path);
+    return Object.values(types).includes(statfsSync(path).type);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Keeps Deno's memory-mapped caches off a share. Other nodes may inherit the variable, so it never
+ * names a place that another user could create, such as one in /tmp. Deno keeps its caches in memory
+ * if it cannot create their folder.
+ */
+function placeCache() {
+  if (process.platform !== "linux" || isCacheLocal()) return;
+  const own = `/run/user/${process.getuid?.()}`;
+  process.env["DENO_DIR"] = existsSync(own) ? `${own}/sleap-rtc` : "/dev/null";
+}
+
 /** @param {unknown} error */
 function fail(error) {
   const [reason] = (error instanceof Error ? error.message : String(error)).split("\n");
@@ -93,6 +117,7 @@ try {
   const [, argv0 = "sleap-rtc", ...given] = process.argv;
   const args = [...leading.map((word) => word.replace("{bundle}", () => BUNDLE)), ...given];
   if (mayBeUnderNohup()) process.env["SLEAP_RTC_NOHUP"] = "1";
+  placeCache();
   // Node 22.15 and later can replace their own process.
   if (!IS_WINDOWS && process.execve) process.execve(deno, [argv0, ...args], process.env);
   else runAsChild(deno, argv0, args);

@@ -1,10 +1,11 @@
-/** Runs the npm package's launcher under Node, with a bundle that reports the signals it receives. */
+/** Runs the packages' launchers, with bundles that report their signals or their variables. */
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { dirname, join } from "node:path";
 import process from "node:process";
+import { LOCAL_FILE_SYSTEMS } from "../../lib/base/local_file_systems.ts";
 import { lacks } from "../requirements.ts";
 
 const LAUNCHER = "scripts/npm/sleap_rtc.mjs";
@@ -14,6 +15,7 @@ const FILES = {
     JSON.stringify(Deno.execPath())
   };`,
   "dist/bundle/launch.json": JSON.stringify(["run", "--no-config", "{bundle}/main.js"]),
+  "dist/bundle/local_file_systems.json": JSON.stringify(LOCAL_FILE_SYSTEMS),
   "dist/bundle/main.js": `
     let interrupts = 0;
     Deno.addSignalListener("SIGINT", () => console.log(++interrupts));
@@ -24,7 +26,10 @@ const FILES = {
 };
 
 /** Writes the package to a temporary folder, and returns the launcher's path. */
-async function install(cleanup: AsyncDisposableStack, files = FILES): Promise<string> {
+async function install(
+  cleanup: AsyncDisposableStack,
+  files: Record<string, string> = FILES,
+): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "launcher $& " });
   cleanup.defer(() => Deno.remove(folder, { recursive: true }));
   for (const [path, text] of Object.entries(files)) {
@@ -92,5 +97,38 @@ for (
       stderr: "inherit",
     }).output();
     assert.equal(await Deno.readTextFile(join(cwd, "answer")), String(isIgnored));
+  });
+}
+
+for (const launcher of ["npm", "pip"]) {
+  Deno.test(`the launcher of ${launcher} moves Deno's cache only if it is not on a local disk`, {
+    ignore: Deno.build.os !== "linux" || lacks("python"),
+  }, async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const source = new URL("../../lib/python/sleap_rtc_launcher.py", import.meta.url);
+    const script = await install(cleanup, {
+      ...FILES,
+      "dist/bundle/launch.json": JSON.stringify(["run", "-E", "--no-config", "{bundle}/main.js"]),
+      "dist/bundle/main.js": 'console.log(Deno.env.get("DENO_DIR"))',
+      "launcher.py": await Deno.readTextFile(source),
+      "deno.py": `def find_deno_bin(): return ${JSON.stringify(Deno.execPath())}`,
+    });
+    const cwd = join(script, "../../..");
+    await Deno.symlink("dist", join(cwd, "sleap_rtc_client"));
+    // Any file system that is not listed as local stands in for a share.
+    await Deno.symlink("/proc", join(cwd, "share"));
+    const program = launcher === "npm" ? script : "python3";
+    const args = launcher === "npm" ? [] : ["-c", "import launcher; launcher.main()"];
+    const quiet = { NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1" };
+    const cacheWith = (variables: Record<string, string>) => {
+      const env = { ...quiet, PATH: Deno.env.get("PATH") ?? "", HOME: cwd, ...variables };
+      const { stdout } = new Deno.Command(program, { args, cwd, env, clearEnv: true }).outputSync();
+      return new TextDecoder().decode(stdout).trim();
+    };
+    assert.equal(cacheWith({}), "undefined");
+    assert.equal(cacheWith({ HOME: join(cwd, "share"), DENO_DIR: cwd }), cwd);
+    for (const name of ["HOME", "XDG_CACHE_HOME", "DENO_DIR"]) {
+      assert.match(cacheWith({ [name]: join(cwd, "share") }), /^\/(dev\/null|run\/user\/)/);
+    }
   });
 }

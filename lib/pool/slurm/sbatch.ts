@@ -1,6 +1,7 @@
 /** Validates the user's `sbatch` options and builds the batch script. */
 
 import { SLOTS_MAX } from "../../base/limits.ts";
+import { WITHOUT_RUNTIME_CACHE } from "../../os/runtime_cache.ts";
 
 /** Options that would hide a job from its pool or change what it runs, and what to do instead. */
 const RESERVED: readonly (readonly [RegExp, string])[] = [
@@ -64,9 +65,10 @@ export function batchScript(
   environment: Readonly<Record<string, string>> = {},
 ): string {
   const quote = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
-  const exports = ["SLEAP_RTC_HOME", "SLEAP_RTC_CONFIG"].flatMap((name) => {
-    const value = environment[name];
-    return value === undefined ? [] : [`export ${name}=${quote(value)}\n`];
-  });
+  const { SLEAP_RTC_HOME, SLEAP_RTC_CONFIG } = environment;
+  // The nodes share the home folder even if the pool's own node has it on a local disk.
+  const variables = { SLEAP_RTC_HOME, SLEAP_RTC_CONFIG, ...WITHOUT_RUNTIME_CACHE };
+  const exports = Object.entries(variables)
+    .flatMap(([name, value]) => value === undefined ? [] : [`export ${name}=${quote(value)}\n`]);
   return `#!/bin/sh\n${exports.join("")}exec ${command.map(quote).join(" ")}\n`;
 }

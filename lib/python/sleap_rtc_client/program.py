@@ -13,7 +13,7 @@ import weakref
 from pathlib import Path
 from typing import Any, Dict, Iterator, List, Optional, Sequence, Union
 
-from sleap_rtc_launcher import packaged_command
+from sleap_rtc_launcher import cache_variables, packaged_command
 
 from .error import SleapRtcError
 
@@ -48,6 +48,8 @@ class Program:
     def start(self, arguments: Sequence[str]) -> "subprocess.Popen[str]":
         """Starts it in a session of its own: Ctrl-C in Python is not meant for it."""
         environment = {**os.environ, "NO_COLOR": "1"}
+        if self._words == packaged_command():
+            environment.update(cache_variables())
         options: List[str] = []
         invite = self._invite
         if isinstance(invite, str) and invite.startswith("sleap1."):
