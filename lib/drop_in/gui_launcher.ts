@@ -1,7 +1,9 @@
 /** Finds the Python that has SLEAP's GUI, and runs the program there that connects it to the room. */
 
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { UsageError } from "../base/usage_error.ts";
+import { runtimeCacheVariables } from "../os/runtime_cache.ts";
 import { selfCommand } from "../os/self_command.ts";
 import ENTRY from "../sleap/python/sleap_rtc_gui.py" with { type: "text" };
 import JOBS from "../sleap/python/sleap_rtc_gui_jobs.py" with { type: "text" };
@@ -48,6 +50,8 @@ export async function writeGuiProgram(
     await Deno.writeTextFile(join(folder, name), text);
   }
   const { executable, leading } = selfCommand();
-  const command = JSON.stringify([executable, ...leading]);
+  const variables = Object.entries(await runtimeCacheVariables(homedir()));
+  const prefix = variables.flatMap(([name, value]) => ["/usr/bin/env", `${name}=${value}`]);
+  const command = JSON.stringify([...prefix, executable, ...leading]);
   return [join(folder, ENTRY_NAME), action, command, ...project === undefined ? [] : [project]];
 }

@@ -8,6 +8,7 @@ import { openMounts } from "../../files/mounts/configured_mounts.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { mountPointOf } from "../../os/mount_point.ts";
+import { runtimeCacheVariables } from "../../os/runtime_cache.ts";
 import { selfCommand, selfPlaces } from "../../os/self_command.ts";
 import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import { type Config, ConfigError, installationFolder, loadConfig } from "../../settings/config.ts";
@@ -112,6 +113,7 @@ export async function planService(
     .map(([name, path]) => [name, resolve(host.cwd, path)] as const);
   const environment: Record<string, string> = {
     HOME: home,
+    ...await runtimeCacheVariables(home),
     ...Object.fromEntries(folders),
     ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
   };
