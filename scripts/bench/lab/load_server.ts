@@ -1,6 +1,7 @@
 /**
  * Runs a signaling server whose limits admit a whole load test from one address, until its standard
- * input closes. Arguments: the data folder, and the number of workers.
+ * input closes. Arguments: the data folder, and the number of workers. With V8's `--expose-gc`, each
+ * line of input makes it collect its garbage and print its memory.
  */
 
 import { writeSync } from "node:fs";
@@ -30,5 +31,8 @@ const server = await startSignaling(
   SILENT_LOG,
 );
 writeSync(process.stdout.fd, `${JSON.stringify({ event: "ready", url: server.url })}\n`);
-await Deno.stdin.readable.pipeTo(new WritableStream());
+for await (const _request of Deno.stdin.readable) {
+  Reflect.get(globalThis, "gc")();
+  writeSync(process.stdout.fd, `${JSON.stringify({ event: "memory", ...Deno.memoryUsage() })}\n`);
+}
 await server.stop();
