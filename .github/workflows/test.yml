@@ -36,6 +36,7 @@ jobs:
           - compat
           - release
           - deployment
+          - share
           - slow --shard 1/6
           - slow --shard 2/6
           - slow --shard 3/6

@@ -12,7 +12,7 @@ for word; do
   esac
 done
 echo "$name" >"$JOBS/$$"
-{ sh -c "$script" & echo $! >"$JOBS/pid.$$"; wait; rm "$JOBS/$$"; } >/dev/null 2>&1 &
+{ $NODE sh -c "$script" & echo $! >"$JOBS/pid.$$"; wait; rm "$JOBS/$$"; } >/dev/null 2>&1 &
 echo $$`,
   squeue: `cd "$JOBS"
 for id in [0-9]*; do
@@ -29,14 +29,21 @@ export interface StandInSlurm {
   running(): number[];
 }
 
-/** Writes the commands to `folder`, where they also keep their jobs. */
-export async function standInSlurm(folder: string): Promise<StandInSlurm> {
+/**
+ * Writes the commands to `folder`, where they also keep their jobs.
+ *
+ * @param node The wrapper command that runs each job. Its words must have no spaces.
+ */
+export async function standInSlurm(
+  folder: string,
+  node: readonly string[] = [],
+): Promise<StandInSlurm> {
   await Deno.mkdir(folder, { recursive: true });
   for (const [name, script] of Object.entries(COMMANDS)) {
     await Deno.writeTextFile(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   }
   return {
-    env: { JOBS: folder, PATH: `${folder}:${Deno.env.get("PATH")}` },
+    env: { JOBS: folder, NODE: node.join(" "), PATH: `${folder}:${Deno.env.get("PATH")}` },
     running() {
       const names = new Set([...Deno.readDirSync(folder)].map(({ name }) => name));
       return [...names].filter((id) => names.has(`pid.${id}`))

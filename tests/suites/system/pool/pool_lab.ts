@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { SECOND_MS } from "../../../../lib/base/time.ts";
-import { type Line, Program } from "../../../../lib/demo/lab/program.ts";
+import { type Line, Program, type ProgramOptions } from "../../../../lib/demo/lab/program.ts";
 import { sectionCommands } from "../../docs/markdown.ts";
 import { HANG_MS } from "../harness/condition.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "../harness/slow_trainer.ts";
@@ -22,6 +22,8 @@ export interface PoolLabOptions {
   readonly slurmEnv: Readonly<Record<string, string>>;
   /** The signaling server's address. Default: the stage's server. */
   readonly server?: string;
+  /** Where the commands run. Default: the tested program, on this machine. */
+  readonly login?: Pick<ProgramOptions, "bin" | "within">;
 }
 
 /** A pending or running Slurm job of this lab. */
@@ -38,18 +40,20 @@ export class PoolLab implements AsyncDisposable {
   release: () => Promise<void> = () => Promise.resolve();
   readonly #stage: Stage;
   readonly #slurmEnv: PoolLabOptions["slurmEnv"];
+  readonly #login: PoolLabOptions["login"];
   readonly #programs: Program[] = [];
   #roomId: string | undefined;
 
-  private constructor(stage: Stage, slurmEnv: PoolLabOptions["slurmEnv"]) {
+  private constructor(stage: Stage, { slurmEnv, login }: PoolLabOptions) {
     this.#stage = stage;
     this.#slurmEnv = slurmEnv;
+    this.#login = login;
   }
 
   /** Creates a room of its own, the labels, and a stand-in for sleap-nn. */
-  static async open(stage: Stage, { slurmEnv, server }: PoolLabOptions): Promise<PoolLab> {
-    const lab = new PoolLab(stage, slurmEnv);
-    await lab.#prepare(server ?? stage.lab.room.server);
+  static async open(stage: Stage, options: PoolLabOptions): Promise<PoolLab> {
+    const lab = new PoolLab(stage, options);
+    await lab.#prepare(options.server ?? stage.lab.room.server);
     return lab;
   }
 
@@ -164,6 +168,7 @@ export class PoolLab implements AsyncDisposable {
     // Unlike `Lab.start`, this passes no invite: the manual's commands read it from a file.
     const program = new Program({
       bin: BIN,
+      ...this.#login,
       args,
       env: { ...env, ...this.#slurmEnv },
       cwd: folder,
