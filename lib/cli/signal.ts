@@ -11,6 +11,7 @@ import { path } from "@optique/run/valueparser";
 import { UsageError } from "../base/usage_error.ts";
 import { guardAgainstBrokenConnections } from "../os/broken_connection.ts";
 import { isFullDisk } from "../os/disk_space.ts";
+import { isOnShare } from "../os/disk/shared_disk.ts";
 import { dropPermissions, logPermissions } from "../os/permissions.ts";
 import { warnIfShared } from "../os/private_file.ts";
 import { installationFolder } from "../settings/config.ts";
@@ -115,7 +116,10 @@ export const signalCommand = defineCommand({
       try {
         // Keep the permission on AWS, whose SDK may run a program to refresh expired credentials.
         const isOnAws = flags.store === "dynamodb" || options.identity !== undefined;
-        if (!isOnAws) await dropPermissions();
+        // Without all permissions, Deno resolves each path on the main thread, even for an
+        // asynchronous call, so a share that hangs would freeze the server.
+        const usesShare = options.store === "sqlite" && await isOnShare(dataFolder);
+        if (!isOnAws && !usesShare) await dropPermissions();
         await logPermissions(log);
         io.reportService?.({ phase: { type: "ready" } });
         announce(publicUrl ?? server.url, json, io);
