@@ -15,10 +15,10 @@ export const RENEWAL_MS = 5 * SECOND_MS;
  * How long a claim must stay unchanged to be taken. Higher: a crashed node's successor waits longer.
  * Lower: a node that stalls loses its folder.
  */
-export const LEASE_MS = 30 * SECOND_MS;
+export const CLAIM_LEASE_MS = 30 * SECOND_MS;
 
 /** A node, as its claim describes it. An ID is null if the system has none. */
-export interface Claimant {
+export interface FolderClaimant {
   readonly host: string;
   readonly boot_id: string | null;
   readonly machine_id: string | null;
@@ -29,7 +29,7 @@ export interface Claimant {
 /** What a newcomer has seen of a claim. */
 export interface WatchedClaim {
   /** `undefined` if the claim is damaged, or is still being written. */
-  readonly claimant: Claimant | undefined;
+  readonly claimant: FolderClaimant | undefined;
   readonly hasChanged: boolean;
   /** How long it has watched, without the time in which the share did not answer. */
   readonly watchedMs: number;
@@ -40,15 +40,18 @@ export type ClaimDecision = "resume" | "take_over" | "watch" | "refuse";
 
 export function decideClaim(
   { claimant, hasChanged, watchedMs }: WatchedClaim,
-  self: Claimant,
+  self: FolderClaimant,
 ): ClaimDecision {
   if (!mayBeAnotherNode(claimant, self)) return "resume";
   if (hasChanged) return "refuse";
-  return watchedMs >= LEASE_MS ? "take_over" : "watch";
+  return watchedMs >= CLAIM_LEASE_MS ? "take_over" : "watch";
 }
 
 /** Returns whether the claimant could be running now, on a kernel whose locks `self` does not see. */
-export function mayBeAnotherNode(claimant: Claimant | undefined, self: Claimant): boolean {
+export function mayBeAnotherNode(
+  claimant: FolderClaimant | undefined,
+  self: FolderClaimant,
+): boolean {
   // A local disk with another node's claim has been moved or cloned.
   if (!self.is_on_share && !claimant?.is_on_share) return false;
   if (claimant === undefined) return true;

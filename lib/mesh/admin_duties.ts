@@ -11,7 +11,7 @@ import { workerArgument } from "../protocol/name/peer_name.ts";
 import { gpuMemoryMb } from "../protocol/worker/worker.ts";
 import { AdminSilence } from "./election/admin_silence.ts";
 import type { Candidate } from "./election/candidate.ts";
-import type { Decision } from "./election/decision.ts";
+import type { ElectionDecision } from "./election/decision.ts";
 import type { Election } from "./election/election.ts";
 import type { Heartbeats } from "./heartbeats.ts";
 import type { LinkTable, OpenLink } from "./links/link_table.ts";
@@ -122,7 +122,7 @@ export class AdminDuties {
     if (heardAt !== undefined) this.#silence.onSilent(heardAt, term);
   }
 
-  #carryOut(decision: Decision, now: Instant): void {
+  #carryOut(decision: ElectionDecision, now: Instant): void {
     const { self, heartbeats, links, outbox, roster, sync } = this.#parts;
     switch (decision.type) {
       case "verify":
@@ -154,7 +154,7 @@ export class AdminDuties {
     decision satisfies never;
   }
 
-  #reportQuorum(change: Extract<Decision, { type: "quorum" }>): void {
+  #reportQuorum(change: Extract<ElectionDecision, { type: "quorum" }>): void {
     const { before, quorum, living, agreed, missing } = change;
     const { outbox } = this.#parts;
     // `living` includes newcomers, which do not count toward the majority yet.

@@ -9,9 +9,9 @@
 import { join } from "node:path";
 import { z } from "zod";
 import {
-  type Claimant,
+  CLAIM_LEASE_MS,
   decideClaim,
-  LEASE_MS,
+  type FolderClaimant,
   mayBeAnotherNode,
   RENEWAL_MS,
 } from "../base/claim_decision.ts";
@@ -33,7 +33,7 @@ const POLL_MS = SECOND_MS;
 const RELEASE_MS_MAX = 10 * SECOND_MS;
 const CLAIM_BYTES_MAX = 4096;
 
-const claimantSchema: z.ZodType<Claimant> = z.object({
+const claimantSchema: z.ZodType<FolderClaimant> = z.object({
   host: z.string(),
   boot_id: z.string().nullable(),
   machine_id: z.string().nullable(),
@@ -41,7 +41,7 @@ const claimantSchema: z.ZodType<Claimant> = z.object({
 });
 
 interface StoredClaim {
-  readonly claimant: Claimant | undefined;
+  readonly claimant: FolderClaimant | undefined;
   readonly renewedAtMs: number;
 }
 
@@ -63,9 +63,9 @@ export interface Rival {
 export class FolderClaim {
   readonly #folder: string;
   readonly #path: string;
-  readonly #self: Claimant;
+  readonly #self: FolderClaimant;
 
-  constructor(folder: string, self: Claimant) {
+  constructor(folder: string, self: FolderClaimant) {
     this.#folder = folder;
     this.#path = join(folder, CLAIM_FILE);
     this.#self = self;
@@ -146,7 +146,9 @@ export class FolderClaim {
   #announceWait({ host }: Rival, log: Log): void {
     log.write(
       "info",
-      `Waiting about ${LEASE_MS / SECOND_MS} s to see whether ${host} still uses ${this.#folder}`,
+      `Waiting about ${
+        CLAIM_LEASE_MS / SECOND_MS
+      } s to see whether ${host} still uses ${this.#folder}`,
     );
   }
 

@@ -8,7 +8,7 @@ import { withPictures } from "../sleap/labels/data_set/frame_pictures.ts";
 import { readSavedFrames } from "../sleap/labels/data_set/saved_split.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import type { LocalSearch } from "../sleap/labels/videos/local_videos.ts";
-import type { Tracking } from "../sleap/runner/sleap_nn_job.ts";
+import type { TrackingRequest } from "../sleap/runner/sleap_nn_job.ts";
 import { readLineage } from "./model_start.ts";
 
 const UNKNOWN: SeenFrames = { learnt: 0, validated: 0, is_complete: false };
@@ -22,7 +22,7 @@ const UNKNOWN: SeenFrames = { learnt: 0, validated: 0, is_complete: false };
 export async function countSeenFrames(
   labels: string,
   models: readonly string[] | undefined,
-  { spec, search }: { readonly spec: Tracking; readonly search: LocalSearch },
+  { spec, search }: { readonly spec: TrackingRequest; readonly search: LocalSearch },
 ): Promise<SeenFrames> {
   const labelled = await readSavedFrames(labels);
   if (models === undefined || labelled === undefined) return UNKNOWN;
@@ -56,7 +56,7 @@ export async function countSeenFrames(
 /** Without a video's index, sleap-nn ignores a selection of frames. */
 function isSelected(
   { video, frame }: { readonly video: number; readonly frame: number },
-  { video_index: index, frames }: Tracking,
+  { video_index: index, frames }: TrackingRequest,
 ): boolean {
   if (index === undefined) return true;
   const isListed = frames === undefined ||

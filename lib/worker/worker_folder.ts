@@ -3,7 +3,7 @@
 import { cp } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LEASE_MS } from "../base/claim_decision.ts";
+import { CLAIM_LEASE_MS } from "../base/claim_decision.ts";
 import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
 import { type Log, SILENT_LOG } from "../base/log.ts";
@@ -89,7 +89,7 @@ function refuseIfClaimed(path: string, rival: Rival | undefined): void {
  */
 export async function isWorkerRunning(path: string): Promise<boolean> {
   const rival = await (await FolderClaim.of(path)).rival();
-  if (rival !== undefined && Math.abs(Date.now() - rival.renewedAtMs) < LEASE_MS) return true;
+  if (rival !== undefined && Math.abs(Date.now() - rival.renewedAtMs) < CLAIM_LEASE_MS) return true;
   using lock = await tryLockFile(join(path, "lock"));
   return lock === undefined;
 }

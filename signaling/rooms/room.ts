@@ -9,7 +9,7 @@ import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import {
   COUNTED_MAX,
   type FromServer,
-  type Presence,
+  type MemberPresence,
   type ToServer,
 } from "../../lib/protocol/signal/signal_message.ts";
 import { isCapable } from "../../lib/protocol/worker/capability.ts";
@@ -254,7 +254,7 @@ export class ServerRoom {
   }
 
   /** Describes `member` for other peers. */
-  presence(member: Member): Presence {
+  presence(member: Member): MemberPresence {
     const { peer_id, role, incarnation, metadata, connectedAt: connected_at } = member;
     const is_admin = this.admin === member;
     return { peer_id, role, incarnation, metadata, is_admin, connected_at };

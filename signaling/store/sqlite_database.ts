@@ -17,7 +17,7 @@ const LOCKED_MS_MAX = SECOND_MS;
 /** Delay between attempts on a locked database. Other requests are served in between. */
 const LOCKED_POLL_MS = 20;
 /** Higher: more requests pile up behind a hung disk. Lower: a disk that spins up fails them. */
-export const ANSWER_MS_MAX = 15 * SECOND_MS;
+export const QUERY_MS_MAX = 15 * SECOND_MS;
 const RETRY_AFTER_MS = 2 * SECOND_MS;
 
 export class SqliteDatabase {
@@ -107,7 +107,7 @@ export class SqliteDatabase {
   async #inTime<T>(call: () => Promise<T>): Promise<T> {
     if (this.#overdueCount > 0) throw this.#unresponsive();
     const work = call();
-    return await withDeadline(() => work, ANSWER_MS_MAX, () => {
+    return await withDeadline(() => work, QUERY_MS_MAX, () => {
       this.#overdueCount++;
       void Promise.allSettled([work]).then(() => this.#overdueCount--);
       return this.#unresponsive();

@@ -1,16 +1,16 @@
 /** Tests who may take a claimed folder. */
 
 import { deepEqual } from "node:assert/strict";
-import { type Claimant, decideClaim, LEASE_MS } from "../../lib/base/claim_decision.ts";
+import { CLAIM_LEASE_MS, decideClaim, type FolderClaimant } from "../../lib/base/claim_decision.ts";
 
-const GPU1: Claimant = { host: "gpu1", boot_id: "b1", machine_id: "m1", is_on_share: true };
-const GPU2: Claimant = { host: "gpu2", boot_id: "b2", machine_id: "m2", is_on_share: true };
-const POD: Claimant = { ...GPU1, machine_id: null };
-const WITHOUT_IDS: Claimant = { ...POD, boot_id: null };
+const GPU1: FolderClaimant = { host: "gpu1", boot_id: "b1", machine_id: "m1", is_on_share: true };
+const GPU2: FolderClaimant = { host: "gpu2", boot_id: "b2", machine_id: "m2", is_on_share: true };
+const POD: FolderClaimant = { ...GPU1, machine_id: null };
+const WITHOUT_IDS: FolderClaimant = { ...POD, boot_id: null };
 
-type Row = readonly [name: string, claimant: Claimant | undefined, self: Claimant];
+type Row = readonly [name: string, claimant: FolderClaimant | undefined, self: FolderClaimant];
 
-function local(node: Claimant): Claimant {
+function local(node: FolderClaimant): FolderClaimant {
   return { ...node, machine_id: null, is_on_share: false };
 }
 
@@ -35,9 +35,9 @@ const FOREIGN: readonly Row[] = [
 ];
 const SIGHTS = [
   { hasChanged: false, watchedMs: 0 },
-  { hasChanged: false, watchedMs: LEASE_MS - 1 },
-  { hasChanged: false, watchedMs: LEASE_MS },
-  { hasChanged: true, watchedMs: LEASE_MS },
+  { hasChanged: false, watchedMs: CLAIM_LEASE_MS - 1 },
+  { hasChanged: false, watchedMs: CLAIM_LEASE_MS },
+  { hasChanged: true, watchedMs: CLAIM_LEASE_MS },
 ];
 
 for (const [name, claimant, self] of OWN) {

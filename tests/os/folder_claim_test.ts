@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, fail, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { LEASE_MS, RENEWAL_MS } from "../../lib/base/claim_decision.ts";
+import { CLAIM_LEASE_MS, RENEWAL_MS } from "../../lib/base/claim_decision.ts";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { CLAIM_FILE, type ClaimWait, FolderClaim } from "../../lib/os/folder_claim.ts";
 import { withFolder } from "../support/condition.ts";
@@ -40,7 +40,7 @@ Deno.test("folder claim: a silent node loses its folder, and leaves the new clai
   withOwner(async (owner, folder) => {
     let waitedMs = 0;
     equal(await node("gpu2", folder).acquire(meanwhile((ms) => waitedMs += ms)), undefined);
-    ok(waitedMs >= LEASE_MS);
+    ok(waitedMs >= CLAIM_LEASE_MS);
     const rival = await owner.renew();
     equal(rival?.host, "gpu2");
     await owner.release(SILENT_LOG);

@@ -10,7 +10,7 @@ import { findAppleGpu } from "../../worker/gpu/apple_gpu.ts";
 import { ANSWER_MS_MAX, type Gpu, type GpuReading } from "../../worker/gpu/gpu.ts";
 import { holdGpu } from "../../worker/gpu/gpu_lock.ts";
 import {
-  type Inventory,
+  type GpuInventory,
   type InventoryOptions,
   takeInventory,
 } from "../../worker/gpu/inventory.ts";
@@ -122,7 +122,7 @@ async function findSlots(
  * @throws {UsageError} If they seem to ask for the best card, which we would leave out.
  */
 function checkNumbering(
-  { gpus, visible, by }: Extract<Inventory, { state: "found" }>,
+  { gpus, visible, by }: Extract<GpuInventory, { state: "found" }>,
   { env, log }: Search,
 ): void {
   const numbering = numberingOf(gpus, visible, env);
@@ -136,7 +136,7 @@ function checkNumbering(
 }
 
 /** Takes the inventory, and explains the wait if the driver is slow to start. */
-async function takeAnnouncedInventory(search: Search): Promise<Inventory> {
+async function takeAnnouncedInventory(search: Search): Promise<GpuInventory> {
   const notice = "Waiting for the NVIDIA driver to start; persistence mode makes this faster";
   const timer = setTimeout(
     () => search.log.write("info", notice),
@@ -206,7 +206,7 @@ function unusable(gpu: GpuReading): Error {
 
 function gpuNumbered(
   index: number,
-  { gpus, visible, by }: Extract<Inventory, { state: "found" }>,
+  { gpus, visible, by }: Extract<GpuInventory, { state: "found" }>,
 ): GpuReading {
   const reading = visible.find((gpu) => gpu.index === index);
   if (reading !== undefined) return reading;

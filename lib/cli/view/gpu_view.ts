@@ -2,13 +2,13 @@
 
 import { cleanText } from "../../text/terminal_text.ts";
 import type { GpuReading } from "../../worker/gpu/gpu.ts";
-import type { Inventory } from "../../worker/gpu/inventory.ts";
+import type { GpuInventory } from "../../worker/gpu/inventory.ts";
 
 /** Width of the label column. */
 const NAME_COLUMNS = 10;
 
 /** Describes the GPUs and how they were detected. */
-export function gpuLines(inventory: Inventory): string[] {
+export function gpuLines(inventory: GpuInventory): string[] {
   if (inventory.state === "apple") return [line("GPUs", cleanText(inventory.model))];
   const reasons = inventory.why.map((reason) => line("", cleanText(reason)));
   if (inventory.state === "none") return [line("GPUs", "none"), ...reasons];
@@ -23,7 +23,7 @@ export function gpuLines(inventory: Inventory): string[] {
 }
 
 /** Returns the same information for `--json`. */
-export function gpuJson(inventory: Inventory): Record<string, unknown> {
+export function gpuJson(inventory: GpuInventory): Record<string, unknown> {
   if (inventory.state === "apple") {
     const reason = `${inventory.model} is not an NVIDIA GPU`;
     return { gpus_by: null, gpus_reason: [reason], gpus: [], apple_gpu: inventory.model };

@@ -39,9 +39,9 @@ import type { BatchQuality } from "../view/follow_result.ts";
 import type { BatchVideoView } from "../view/job_event.ts";
 import {
   hasRenewedTable,
+  type QualitySource,
   readTableSource,
   renewQualityTable,
-  type TableSource,
 } from "./renewed_table.ts";
 import { trackedRows } from "./tracked_rows.ts";
 
@@ -188,7 +188,9 @@ export async function appendQualityTable(
   return path;
 }
 
-function tableSource({ place, results, input, isEditedSince = false }: VideoAtPlace): TableSource {
+function tableSource(
+  { place, results, input, isEditedSince = false }: VideoAtPlace,
+): QualitySource {
   const saved = results?.files.find(({ path }) => isQualityFile(path));
   const measured = saved ? join(dirname(place.stem), saved.path) : place.pathOf(QUALITY_NAME);
   return {
@@ -204,7 +206,7 @@ function tableSource({ place, results, input, isEditedSince = false }: VideoAtPl
 async function uneditedRows(
   path: string,
   folders: readonly string[],
-): Promise<TableSource[] | undefined> {
+): Promise<QualitySource[] | undefined> {
   const old = await readTable(path);
   if (old === undefined) return undefined;
   const rows = await trackedRows(old, folders);

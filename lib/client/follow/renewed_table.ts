@@ -31,7 +31,7 @@ const indexSchema = z.object({
 });
 
 /** One file of a table. */
-export interface TableSource {
+export interface QualitySource {
   readonly name: string;
   readonly predictions: string;
   /** The path of its measurements. */
@@ -47,7 +47,7 @@ export interface TableRenewal {
   readonly ignored: readonly QualityFlagKind[];
   readonly state: StudyState;
   /** Returns the files of a table that a batch has written, unless it was edited. */
-  recognize(path: string): Promise<readonly TableSource[] | undefined>;
+  recognize(path: string): Promise<readonly QualitySource[] | undefined>;
 }
 
 /** Returns whether an export has written a table in `folder`. */
@@ -58,7 +58,7 @@ export function hasRenewedTable(folder: string): boolean {
 /** Adds or updates the rows of `sources` in the table of `folder`. Returns its path. */
 export async function renewQualityTable(
   folder: string,
-  sources: readonly TableSource[],
+  sources: readonly QualitySource[],
   { ignored, state, recognize }: TableRenewal,
 ): Promise<string> {
   const usual = join(folder, QUALITY_TABLE);
@@ -86,7 +86,7 @@ export async function renewQualityTable(
 
 /** Returns the input of the quality rules for a file. */
 export async function readTableSource(
-  { name, predictions, measured, input }: TableSource,
+  { name, predictions, measured, input }: QualitySource,
 ): Promise<QualityInput> {
   if (input !== undefined) return { ...input, video: name };
   const files = mayExistSync(measured) ? [{ path: basename(measured) }] : [];
@@ -95,8 +95,8 @@ export async function readTableSource(
 }
 
 /** A file keeps its row's name and position. Measurements from before an edit replace no others. */
-function mergeSources(sources: readonly TableSource[]): TableSource[] {
-  const rows = new Map<string, TableSource>();
+function mergeSources(sources: readonly QualitySource[]): QualitySource[] {
+  const rows = new Map<string, QualitySource>();
   for (const source of sources) {
     const old = rows.get(source.predictions);
     if (old && source.isEditedSince) continue;
@@ -107,10 +107,10 @@ function mergeSources(sources: readonly TableSource[]): TableSource[] {
 
 /** Keeps one row for each recording: that of the file that counts, if it has one. */
 async function oneForEachRecording(
-  rows: readonly TableSource[],
+  rows: readonly QualitySource[],
   state: StudyState,
-): Promise<TableSource[]> {
-  const kept = new Map<string, { row: TableSource; rank: number }>();
+): Promise<QualitySource[]> {
+  const kept = new Map<string, { row: QualitySource; rank: number }>();
   for (const row of rows) {
     const key = await state.recordingKey(row.predictions);
     const { file, files } = await state.video(row.predictions);
@@ -126,7 +126,7 @@ function tableDigest(table: string): string {
 }
 
 /** Without a readable index, the table counts as edited. */
-async function readIndex(folder: string): Promise<{ rows: TableSource[]; unedited?: string }> {
+async function readIndex(folder: string): Promise<{ rows: QualitySource[]; unedited?: string }> {
   if (!hasRenewedTable(folder)) return { rows: [] };
   const index = decodeJson(await Deno.readTextFile(join(folder, INDEX_NAME)), indexSchema);
   if (!index.ok) return { rows: [] };

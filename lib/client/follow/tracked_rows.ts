@@ -6,7 +6,7 @@ import { mapInGroups } from "../../os/in_groups.ts";
 import { withSlashes } from "../../os/platform/paths.ts";
 import { QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import type { TableSource } from "./renewed_table.ts";
+import type { QualitySource } from "./renewed_table.ts";
 
 const RECORD_ENDING = new VideoPlace("").record;
 
@@ -14,7 +14,7 @@ const RECORD_ENDING = new VideoPlace("").record;
 export async function trackedRows(
   table: string,
   folders: readonly string[],
-): Promise<TableSource[]> {
+): Promise<QualitySource[]> {
   const places: VideoPlace[] = [];
   for (const folder of new Set(folders)) {
     for (const name of (await namesIn(folder)).filter((name) => name.endsWith(RECORD_ENDING))) {

@@ -20,8 +20,8 @@ import { oldCopyRecordSchema } from "./compat/old_copies.ts";
 import {
   DAMAGED,
   type FactKind,
-  type Facts,
   type Listing,
+  type PathFacts,
   type Question,
 } from "./core/inventory.ts";
 import { correctionSchema, folderRecordSchema, tablesRecordSchema } from "./core/study_records.ts";
@@ -41,7 +41,7 @@ export class StudyObserver implements AsyncDisposable {
   readonly #disk = new DiskAccess();
   #reader: Promise<ResultReader> | undefined;
 
-  readonly #observers: { [Kind in FactKind]: (subject: string) => Observation<Facts[Kind]> } = {
+  readonly #observers: { [Kind in FactKind]: (subject: string) => Observation<PathFacts[Kind]> } = {
     folder: async (path) => {
       const info = await this.#disk.folderInfo(path);
       if (info.state !== "present") return info;
@@ -87,7 +87,7 @@ export class StudyObserver implements AsyncDisposable {
     this.#known = known;
   }
 
-  observe<Kind extends FactKind>({ kind, subject }: Question<Kind>): Observation<Facts[Kind]> {
+  observe<Kind extends FactKind>({ kind, subject }: Question<Kind>): Observation<PathFacts[Kind]> {
     return this.#observers[kind](subject);
   }
 

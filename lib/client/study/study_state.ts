@@ -10,11 +10,11 @@ import type { KnownPredictions } from "../local/known_predictions.ts";
 import {
   type Decision,
   type FactKind,
-  type Facts,
   Inventory,
+  type PathFacts,
   type StudyHints,
 } from "./core/inventory.ts";
-import type { JobRecord } from "./core/job_record.ts";
+import type { RecordedJob } from "./core/job_record.ts";
 import {
   jobResultOf,
   proofreadingOf,
@@ -62,7 +62,7 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Returns one fact, if it is present. */
-  ifPresent<Kind extends FactKind>(kind: Kind, path: string): Promise<Facts[Kind] | undefined> {
+  ifPresent<Kind extends FactKind>(kind: Kind, path: string): Promise<PathFacts[Kind] | undefined> {
     return this.decide((inventory) => inventory.ifPresent(kind, path));
   }
 
@@ -93,7 +93,7 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Saves a second read of a record that the caller has. */
-  addProvenance(path: string, record: JobRecord): void {
+  addProvenance(path: string, record: RecordedJob): void {
     this.inventory.add({ kind: "provenance", subject: path }, present(record));
   }
 

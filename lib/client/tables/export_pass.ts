@@ -8,13 +8,13 @@ import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
 import { sightingsOf } from "../study/core/record_upkeep.ts";
 import { TABLES_FOLDER, TABLES_RECORD } from "../study/core/study_records.ts";
-import { otherStudiesIn, type Study, surveyStudy } from "../study/core/study_survey.ts";
+import { otherStudiesIn, type SurveyedStudy, surveyStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { type ExportPlan, planExport } from "./core/export_plan.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import { type Draft, draftKey } from "./core/table_sources.ts";
-import { summarize, type Summary, type SummaryContext } from "./export_summary.ts";
+import { type ExportSummary, summarize, type SummaryContext } from "./export_summary.ts";
 import type { ExportOptions } from "./export_types.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
@@ -29,7 +29,7 @@ const ROUNDS_MAX = 3;
 
 /** A study, and the snapshot in which it was listed. */
 export interface ObservedStudy {
-  readonly study: Study;
+  readonly study: SurveyedStudy;
   readonly state: StudyState;
 }
 
@@ -67,7 +67,7 @@ export class ExportPasses implements AsyncDisposable {
   }
 
   /** @throws {UsageError} If the study has no recording, its record is unknown, or `drop` names nothing. */
-  async run(): Promise<Summary> {
+  async run(): Promise<ExportSummary> {
     for (let rounds = 0;;) {
       const { plan, files } = await this.#planAndApply();
       if (plan.toWrite.size === 0 || rounds === ROUNDS_MAX) {

@@ -30,7 +30,7 @@ interface AppliedPlan {
 }
 
 /** What a pass has done, and what it leaves to a worker. */
-export interface Summary {
+export interface ExportSummary {
   readonly report: ExportReport;
   readonly plan: ExportPlan;
   readonly toMeasure: readonly ReadyRecording[];
@@ -46,7 +46,7 @@ export async function summarize(
   applied: AppliedPlan,
   changes: Readonly<Record<"written" | "removed", ReadonlySet<string>>>,
   context: SummaryContext,
-): Promise<Summary> {
+): Promise<ExportSummary> {
   const { plan, files, state } = applied;
   const { record, recordings, study: { home } } = plan;
   const hasChanged = changes.written.size + changes.removed.size > 0;

@@ -22,7 +22,7 @@ import {
 } from "./core/fact_plan.ts";
 import { predictionOf } from "./core/recording_model.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
-import { readClock } from "./video_clock.ts";
+import { readVideoClock } from "./video_clock.ts";
 
 export interface FactContext {
   readonly home: string;
@@ -42,7 +42,7 @@ export async function renewFacts(
     context.signal.throwIfAborted();
     if (toTime.has(recording)) known.clock = undefined;
     const video = toTime.get(recording);
-    const clock = video === undefined ? undefined : await readClock(video, context.home);
+    const clock = video === undefined ? undefined : await readVideoClock(video, context.home);
     if (clock?.state === "present") known.clock = clock.value;
     const sources = toDescribe.get(recording);
     if (sources) known.facts = await readFacts(recording, { known, sources }, context);

@@ -24,7 +24,7 @@ import { waitForLock } from "../submit/batch_lock.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
 import { ExportPasses } from "./export_pass.ts";
-import type { Summary } from "./export_summary.ts";
+import type { ExportSummary } from "./export_summary.ts";
 import type { ExportOptions, StudyExport } from "./export_types.ts";
 import { recordingNames } from "./problem_text.ts";
 import { workFolderOf } from "./work_folder.ts";
@@ -122,7 +122,7 @@ async function runWithWorkers(passes: ExportPasses, context: ExportContext): Pro
 }
 
 /** Tables come before measurements. No version of a file is sent twice. */
-function nextOrder({ plan, toMeasure }: Summary, tried: ReadonlySet<string>): WorkerOrder {
+function nextOrder({ plan, toMeasure }: ExportSummary, tried: ReadonlySet<string>): WorkerOrder {
   const isNew = (recording: ReadyRecording) => !tried.has(workFolderOf(recording));
   const recordings = [...plan.forWorker.keys()].filter(isNew);
   const formats = [...new Set(recordings.flatMap((one) => plan.forWorker.get(one) ?? []))];

@@ -7,13 +7,13 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
 import { taskOf } from "../study/core/job_record.ts";
-import { otherStudiesIn, type Study } from "../study/core/study_survey.ts";
+import { otherStudiesIn, type SurveyedStudy } from "../study/core/study_survey.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 import type { SubmittedVideo } from "./core/untracked_videos.ts";
 
 /** Returns the videos of the latest job first. */
 export async function readSubmittedVideos(
-  { home, recordings, leftOut, unreadable }: Study,
+  { home, recordings, leftOut, unreadable }: SurveyedStudy,
   store: LocalStore,
   warn: (warning: string) => void,
 ): Promise<SubmittedVideo[]> {

@@ -13,8 +13,8 @@ import { ancestorsOf } from "../../os/platform/paths.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { isWorkPlace, TABLES_FOLDER } from "../study/core/study_records.ts";
 import { changedMeanwhile, type StudyState } from "../study/study_state.ts";
-import type { ExportPlan, Placement } from "./core/export_plan.ts";
-import { nameKey } from "./core/recording_names.ts";
+import type { ExportPlan, TablePlacement } from "./core/export_plan.ts";
+import { recordingKey } from "./core/recording_names.ts";
 import type { StudyFiles } from "./study_files.ts";
 import { newDraftPath } from "./work_folder.ts";
 
@@ -29,14 +29,14 @@ export async function applyPlan(
 ): Promise<void> {
   const { placements, removals, study: { home } } = plan;
   const folder = join(home, TABLES_FOLDER);
-  const drafts = new Map<Placement, string>();
+  const drafts = new Map<TablePlacement, string>();
   for (const placement of placements) drafts.set(placement, await draftFor(placement, home));
   const changing = [...placements.map(({ table }) => table), ...removals];
   await state.requireUnchanged(changing.map((table) => join(folder, table)));
   if (placements.length > 0) await files.save(plan.interimRecord);
   // On a disk that ignores case, removing `a.csv` afterwards would remove the new `A.csv`.
-  const placed = new Set(placements.map(({ table }) => nameKey(table)));
-  const isRespelt = (table: string) => placed.has(nameKey(table));
+  const placed = new Set(placements.map(({ table }) => recordingKey(table)));
+  const isRespelt = (table: string) => placed.has(recordingKey(table));
   for (const table of removals.filter(isRespelt)) await removeTable(folder, table);
   const folders = new Set(placements.map(({ table }) => dirname(join(folder, table))));
   for (const one of folders) await Deno.mkdir(one, { recursive: true });
@@ -51,7 +51,7 @@ export async function applyPlan(
 }
 
 /** Returns a flushed file that may be moved. */
-async function draftFor({ from, record }: Placement, home: string): Promise<string> {
+async function draftFor({ from, record }: TablePlacement, home: string): Promise<string> {
   const draft = isWorkPlace(from) ? from : await newDraftPath(home);
   if (draft !== from) {
     await Deno.copyFile(from, draft);

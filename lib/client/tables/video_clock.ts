@@ -19,7 +19,10 @@ import { newDraftPath } from "./work_folder.ts";
 const EVEN_TOLERANCE_S = 1e-9;
 
 /** Returns null for a video without timestamps. */
-export async function readClock(video: string, home: string): Promise<Presence<VideoClock | null>> {
+export async function readVideoClock(
+  video: string,
+  home: string,
+): Promise<Presence<VideoClock | null>> {
   const timeline = await readTimeline(video).then(present, unknownAfter);
   if (timeline.state !== "present") return timeline;
   if (timeline.value === undefined) return present(null);

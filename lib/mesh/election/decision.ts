@@ -18,7 +18,7 @@ export interface Situation {
 }
 
 /** An action for `AdminDuties` to carry out. */
-export type Decision =
+export type ElectionDecision =
   /** Send `admin_verify` to these candidates. */
   | { readonly type: "verify"; readonly peerIds: readonly PeerId[] }
   /** Suspect a candidate that did not answer in time. */

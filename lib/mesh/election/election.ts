@@ -29,7 +29,7 @@ import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "
 import type { ServerRecord } from "../step/server_record.ts";
 import type { MeshTiming } from "../step/timing.ts";
 import { compareCandidates, electAdmin } from "./candidate.ts";
-import type { Decision, Situation } from "./decision.ts";
+import type { ElectionDecision, Situation } from "./decision.ts";
 import { Term } from "./term.ts";
 import { Majority } from "./majority.ts";
 import { hasWitness, type Quorum, YIELD_MS } from "./quorum.ts";
@@ -213,7 +213,7 @@ export class Election {
   }
 
   /** Checks the quorum, then claims or follows. Idempotent. */
-  reconcile(situation: Situation, now: Instant): Decision[] {
+  reconcile(situation: Situation, now: Instant): ElectionDecision[] {
     const { living, best } = this.#ranking(situation.living);
     this.#server = situation.server;
     const quorum = this.#evaluate(living, situation, now);
@@ -281,7 +281,7 @@ export class Election {
     return isWitnessed ? "witness" : "none";
   }
 
-  #setQuorum(quorum: Quorum, living: ReadonlySet<PeerId>, now: Instant): Decision[] {
+  #setQuorum(quorum: Quorum, living: ReadonlySet<PeerId>, now: Instant): ElectionDecision[] {
     const before = this.#quorum;
     if (quorum === before) return [];
     this.#quorum = quorum;
@@ -295,7 +295,7 @@ export class Election {
    * Elects without a majority: the best eligible worker claims the role, and the others follow the
    * admin that the server names. Its grant replaces verification.
    */
-  #electWithWitness(situation: Situation, now: Instant): Decision[] {
+  #electWithWitness(situation: Situation, now: Instant): ElectionDecision[] {
     const { living, linked, server } = situation;
     // A report counts only while its link is open, since no later one could correct it.
     const eligible = living.filter(({ peerId }) =>
@@ -312,7 +312,7 @@ export class Election {
     if (this.#following?.peerId === this.#self) this.#following = { peerId: this.#self, term: -1 };
   }
 
-  #lead({ living, linked }: Situation, now: Instant): Decision[] {
+  #lead({ living, linked }: Situation, now: Instant): ElectionDecision[] {
     if (this.#holdsTerm) return [];
     const successor = this.#successor;
     if (successor !== undefined && living.some(({ peerId }) => peerId === successor.peerId)) {
@@ -330,11 +330,11 @@ export class Election {
     return [{ type: "claim", term, tookMs: this.#elapsedMs(now) }];
   }
 
-  #follow(best: PeerId, { living, linked }: Situation, now: Instant): Decision[] {
+  #follow(best: PeerId, { living, linked }: Situation, now: Instant): ElectionDecision[] {
     if (this.#following?.peerId === best || this.#verification.hasAnswered(best)) {
       return this.#adopt(best, now);
     }
-    const decisions: Decision[] = [];
+    const decisions: ElectionDecision[] = [];
     for (const peerId of this.#verification.takeSilent(now)) {
       decisions.push({ type: "doubt", peerId });
     }
@@ -351,7 +351,7 @@ export class Election {
   }
 
   /** Follows `peerId` in the current term. */
-  #adopt(peerId: PeerId, now: Instant): Decision[] {
+  #adopt(peerId: PeerId, now: Instant): ElectionDecision[] {
     const { admin: before, term } = this;
     this.#following = { peerId, term };
     this.#successor = undefined;

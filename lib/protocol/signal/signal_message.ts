@@ -32,7 +32,7 @@ export const presenceSchema = z.object({
   /** When its socket registered, in seconds since 1970 by the server's clock. */
   connected_at: z.int().min(0).optional(),
 });
-export type Presence = z.infer<typeof presenceSchema>;
+export type MemberPresence = z.infer<typeof presenceSchema>;
 
 const reason = z.string().max(1_000);
 /** Correlates a refusal with its request. */

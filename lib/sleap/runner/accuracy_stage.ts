@@ -5,14 +5,14 @@ import { isMeasured } from "./quality_stage.ts";
 import { ACCURACY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
-import type { Tracking } from "./sleap_nn_job.ts";
+import type { TrackingRequest } from "./sleap_nn_job.ts";
 import { orderArgs } from "./stage_order.ts";
 import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
 /** Returns whether a job predicts on exactly the frames that a person has labelled. */
 export function predictsOnLabels(
-  { package: input, frame_filter, models, exclude_user_labeled }: Tracking,
+  { package: input, frame_filter, models, exclude_user_labeled }: TrackingRequest,
 ): boolean {
   return input.endsWith(".slp") && frame_filter === "user" && models.length > 0 &&
     exclude_user_labeled !== true;
@@ -20,7 +20,7 @@ export function predictsOnLabels(
 
 /** Returns the stage, if the job needs it. It must run while the predictions name the input's videos. */
 export function accuracyStages(
-  spec: Tracking,
+  spec: TrackingRequest,
   { inputOf, output }: RunnerPaths,
   python: string | undefined,
 ): Stage[] {

@@ -4,14 +4,16 @@ import { frameRanges } from "../../base/frames.ts";
 import { QUALITY_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { type InstalledProgram, pythonCommand, type RunnerPaths } from "./runner_command.ts";
-import type { Tracking } from "./sleap_nn_job.ts";
+import type { TrackingRequest } from "./sleap_nn_job.ts";
 import { canShard, omitsEmptyFrames } from "./sleap_nn_version.ts";
 import { orderArgs } from "./stage_order.ts";
 import { QUALITY_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME, TRAINED_FOLDER } from "./training_field.ts";
 
 /** Returns whether a job's results are to be measured. */
-export function isMeasured({ models, shard, next_predictions: next = [] }: Tracking): boolean {
+export function isMeasured(
+  { models, shard, next_predictions: next = [] }: TrackingRequest,
+): boolean {
   // The client of a training would take the record for one of the model's files. Only SLEAP's
   // window asks for several predictions at once, and it shows them itself.
   return models[0] !== `${TRAINED_FOLDER}/1` && shard === undefined && next.length === 0;
@@ -19,7 +21,7 @@ export function isMeasured({ models, shard, next_predictions: next = [] }: Track
 
 /** Returns the stage, if the job is measured and the trainer's Python is known. */
 export function qualityStages(
-  spec: Tracking,
+  spec: TrackingRequest,
   { inputOf, output, names }: RunnerPaths,
   { python, version = "" }: Pick<InstalledProgram, "python" | "version"> = {},
 ): Stage[] {

@@ -6,7 +6,7 @@ import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
 import { DEFAULT_BATCH_SIZE, predictionOptionArgs, predictionRetry } from "./sleap_nn_command.ts";
-import type { Tracking } from "./sleap_nn_job.ts";
+import type { TrackingRequest } from "./sleap_nn_job.ts";
 import { orderArgs } from "./stage_order.ts";
 import { ONE_RUN_NOTICE } from "./stage_title.ts";
 import { flagPreventing, trackingOptionArgs } from "./tracking_option.ts";
@@ -25,7 +25,7 @@ export function shardFolders(count: number): string[] {
 
 /** Returns the stage for the shard that `spec` names, or for the merge if it names none. */
 export function shardStage(
-  spec: Tracking & {
+  spec: TrackingRequest & {
     readonly shards: number;
     readonly isOnCpu?: boolean | undefined;
     /** Whether the trainer can track the frames of a spool. */

@@ -43,7 +43,12 @@ import {
   trainingArgs,
   trainingRetry,
 } from "./sleap_nn_command.ts";
-import { type Tracking, trackingSchema, type Training, trainingSchema } from "./sleap_nn_job.ts";
+import {
+  type TrackingRequest,
+  trackingSchema,
+  type Training,
+  trainingSchema,
+} from "./sleap_nn_job.ts";
 import {
   canShard,
   canSpool,
@@ -99,7 +104,7 @@ model_config:
 trainer_config: { min_train_steps_per_epoch: 1, train_steps_per_epoch: 1 }
 `;
 
-export const sleapNn = defineRunner<Training | Tracking>({
+export const sleapNn = defineRunner<Training | TrackingRequest>({
   name: "sleap-nn",
   purpose: "SLEAP's trainer",
   kinds: ["train", "track"],
@@ -266,7 +271,7 @@ function conversionStages(
   return [{ title: "Converting the configuration of SLEAP 1.4", command }];
 }
 
-function trackingJob(spec: Tracking): RunnerJob {
+function trackingJob(spec: TrackingRequest): RunnerJob {
   const { shards, shard } = spec;
   const merged = shards === undefined || shard !== undefined ? [] : shardFolders(shards);
   return {
@@ -308,7 +313,7 @@ function trackingJob(spec: Tracking): RunnerJob {
 }
 
 /** Its results have no `.slp` file, so no download can take the place of the input. */
-function exportJob(spec: Tracking): RunnerJob {
+function exportJob(spec: TrackingRequest): RunnerJob {
   return {
     inputs: [{ path: spec.package, what: "package", isLabels: true }],
     texts: [],
@@ -327,7 +332,7 @@ function exportJob(spec: Tracking): RunnerJob {
 }
 
 function pinRefusal(
-  { trainer_version: wanted }: Training | Tracking,
+  { trainer_version: wanted }: Training | TrackingRequest,
   executables: Omit<Executables, "self">,
 ): string | undefined {
   const version = versionOf(executables);
@@ -348,7 +353,7 @@ function pipelineRefusal(
 }
 
 function shardRefusal(
-  { shards }: Tracking,
+  { shards }: TrackingRequest,
   executables: Omit<Executables, "self">,
 ): string | undefined {
   const isAble = pythonOf(executables) !== undefined && canShard(versionOf(executables));
@@ -357,7 +362,10 @@ function shardRefusal(
     `${installAdvice(NEWEST_LISTED)}, or add --shards off`;
 }
 
-function filterRefusal(spec: Tracking, executables: Omit<Executables, "self">): string | undefined {
+function filterRefusal(
+  spec: TrackingRequest,
+  executables: Omit<Executables, "self">,
+): string | undefined {
   const isAble = pythonOf(executables) !== undefined;
   if (isAble || !needsOwnFilters(spec, versionOf(executables))) return undefined;
   return "sleap-nn must be installed with uv, pip or conda to filter existing predictions, but " +
@@ -365,7 +373,7 @@ function filterRefusal(spec: Tracking, executables: Omit<Executables, "self">): 
 }
 
 /** Returns the options of each prediction that a job makes. */
-function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
+function predictionsOf(spec: Training | TrackingRequest): PredictionSettings[] {
   const first = spec.kind === "train" ? spec.prediction : spec;
   return [first, ...spec.next_predictions ?? []].map((prediction) => ({
     batch_size: spec.batch_size,
@@ -373,7 +381,7 @@ function predictionsOf(spec: Training | Tracking): PredictionSettings[] {
   }));
 }
 
-function predictionTexts(spec: Training | Tracking): RunnerJob["texts"] {
+function predictionTexts(spec: Training | TrackingRequest): RunnerJob["texts"] {
   return predictionsOf(spec).flatMap(frameTexts);
 }
 
@@ -383,7 +391,7 @@ function frameTexts({ frames }: PredictionSettings, index: number): RunnerJob["t
 }
 
 function predictionRefusal(
-  spec: Training | Tracking,
+  spec: Training | TrackingRequest,
   executables: Omit<Executables, "self">,
 ): string | undefined {
   return predictionsOf(spec).map(({ frames, ...prediction }) =>
@@ -394,7 +402,7 @@ function predictionRefusal(
 
 /** `models` are folders on this worker. */
 function predictionStages(
-  spec: Training | Tracking,
+  spec: Training | TrackingRequest,
   models: string[],
   paths: RunnerPaths,
   executables: Executables,
@@ -421,7 +429,9 @@ function predictionStages(
 }
 
 /** Whether a prediction jumps to frames that `exact_frames.py` would count from the start. */
-function seeksInVideo(job: PredictionSettings & Pick<Tracking, "package" | "models">): boolean {
+function seeksInVideo(
+  job: PredictionSettings & Pick<TrackingRequest, "package" | "models">,
+): boolean {
   const readsVideo = !job.package.endsWith(".slp") ||
     (job.video_index !== undefined && job.frame_filter === undefined &&
       !job.package.endsWith(".pkg.slp"));
@@ -429,7 +439,7 @@ function seeksInVideo(job: PredictionSettings & Pick<Tracking, "package" | "mode
 }
 
 function predictionProgram(
-  job: PredictionSettings & Pick<Tracking, "package" | "models"> & {
+  job: PredictionSettings & Pick<TrackingRequest, "package" | "models"> & {
     readonly index: number;
     readonly isLast: boolean;
   },

@@ -6,7 +6,7 @@ import { readSettings } from "../config/legacy_config.ts";
 import { BATCH_SIZE_SLOT, type BatchRetry } from "./out_of_memory.ts";
 import { convertedName, OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { RunnerPaths } from "./runner_command.ts";
-import type { Tracking, Training } from "./sleap_nn_job.ts";
+import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
 import { framesArgument } from "./frame_selection.ts";
 import { predictionProgramOf } from "./sleap_nn_version.ts";
 import {
@@ -190,7 +190,7 @@ function keepsNoModel({ config: { text }, replaced }: ModelRun): boolean {
 /** The options of one prediction. */
 export type PredictionSettings =
   & PredictionValues<"field">
-  & Pick<Tracking, "batch_size" | "options">;
+  & Pick<TrackingRequest, "batch_size" | "options">;
 
 /**
  * Returns the prediction subcommand for that version, with its options in the original's order. It

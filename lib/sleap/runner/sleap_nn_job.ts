@@ -133,4 +133,4 @@ export const trackingSchema = z.strictObject({
     spec.export !== undefined && spec.models.length === 0 && !spec.options?.["tracking"],
   "`export_only` needs `export`, and takes neither a model nor `tracking`",
 );
-export type Tracking = z.infer<typeof trackingSchema>;
+export type TrackingRequest = z.infer<typeof trackingSchema>;

@@ -16,7 +16,7 @@ const SMI_FOLDERS = [
   "C:\\Program Files\\NVIDIA Corporation\\NVSMI",
 ];
 
-export type Inventory =
+export type GpuInventory =
   | {
     readonly state: "found";
     readonly source: GpuSource;
@@ -54,7 +54,7 @@ export function findNvidiaSmi(
 }
 
 /** Detects GPUs. The caller must close the returned source. */
-export async function takeInventory(options: InventoryOptions): Promise<Inventory> {
+export async function takeInventory(options: InventoryOptions): Promise<GpuInventory> {
   const { env } = options;
   const model = findAppleGpu(env, options.macProcessor);
   if (model !== undefined) return { state: "apple", model };

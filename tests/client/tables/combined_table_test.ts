@@ -7,7 +7,7 @@ import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts
 import { readFrameTimes } from "../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { withFolder } from "../../support/condition.ts";
-import { frameTimesOf, readClock } from "../../../lib/client/tables/video_clock.ts";
+import { frameTimesOf, readVideoClock } from "../../../lib/client/tables/video_clock.ts";
 
 function combine(tables: Record<string, [text: string, fps: number | null, video?: string]>) {
   return withFolder(async (folder) => {
@@ -15,7 +15,7 @@ function combine(tables: Record<string, [text: string, fps: number | null, video
       const table = join(folder, `${at}.csv`);
       Deno.writeTextFileSync(table, text);
       const readTimes = async () => {
-        const found = video === undefined ? undefined : await readClock(video, folder);
+        const found = video === undefined ? undefined : await readVideoClock(video, folder);
         const clock = found?.state === "present" ? found.value ?? undefined : undefined;
         return await frameTimesOf({ clock, fps }, folder);
       };

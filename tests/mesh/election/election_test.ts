@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { instant } from "../../../lib/base/time.ts";
-import type { Decision } from "../../../lib/mesh/election/decision.ts";
+import type { ElectionDecision } from "../../../lib/mesh/election/decision.ts";
 import { Election } from "../../../lib/mesh/election/election.ts";
 import { TERM_JUMP_MAX } from "../../../lib/protocol/signal/signal_message.ts";
 import type { ServerRecord } from "../../../lib/mesh/step/server_record.ts";
@@ -61,7 +61,7 @@ function follower(): Scene {
   return scene;
 }
 
-function brief(decision: Decision): string {
+function brief(decision: ElectionDecision): string {
   switch (decision.type) {
     case "verify":
       return `verify ${decision.peerIds.join(" ")}`;

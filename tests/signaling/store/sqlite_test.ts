@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SqliteStore } from "../../../signaling/store/sqlite.ts";
-import { ANSWER_MS_MAX } from "../../../signaling/store/sqlite_database.ts";
+import { QUERY_MS_MAX } from "../../../signaling/store/sqlite_database.ts";
 import { withoutLinks } from "../../../signaling/store/sqlite_file.ts";
 import { DiskFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../support/contract/store_contract.ts";
@@ -246,7 +246,7 @@ Deno.test("store sqlite: while a call is overdue, others fail at once", () =>
   withFolder(async (folder) => {
     const store = await SqliteStore.open(folder);
     {
-      using deadlines = holdTimers(ANSWER_MS_MAX);
+      using deadlines = holdTimers(QUERY_MS_MAX);
       const overdue = store.ping();
       deadlines.fire();
       const calls = [overdue, store.ping()];

@@ -8,7 +8,7 @@ import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import { likeliestFirst, type VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { qualityStages } from "../../../lib/sleap/runner/quality_stage.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
-import type { Tracking } from "../../../lib/sleap/runner/sleap_nn_job.ts";
+import type { TrackingRequest } from "../../../lib/sleap/runner/sleap_nn_job.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -18,7 +18,7 @@ import SPOILED_VIDEOS from "./spoiled_videos.py" with { type: "text" };
 import SURVEYED_VIDEOS from "./surveyed_videos.py" with { type: "text" };
 import SWAPPED_TRACKS from "./swapped_tracks.py" with { type: "text" };
 
-const JOB: Tracking = {
+const JOB: TrackingRequest = {
   kind: "track",
   runner: "sleap-nn",
   run_name: "run",
@@ -48,7 +48,7 @@ const SCENES = {
 /** The job has been given only the MP4 files that `videos` names. */
 async function measure(
   output: string,
-  change: Partial<Tracking> = {},
+  change: Partial<TrackingRequest> = {},
   videos = ["video"],
 ): Promise<VideoQuality[]> {
   const names = join(output, "names.json");
@@ -130,7 +130,7 @@ Deno.test(
 
       for (const extension of ["mp4", "mkv", "avi"]) {
         await test.step(`a truncated ${extension} file`, async () => {
-          const job: Partial<Tracking> = {
+          const job: Partial<TrackingRequest> = {
             package: `video.${extension}`,
             options: { no_empty_frames: true },
           };
@@ -241,7 +241,7 @@ Deno.test(
 );
 
 Deno.test("shards, a training's prediction and a wrapped trainer are not measured", () => {
-  const count = (change: Partial<Tracking>) =>
+  const count = (change: Partial<TrackingRequest>) =>
     qualityStages({ ...JOB, ...change }, PATHS, TRAINER).length;
   const jobs = [{}, { shards: 2 }, { shards: 2, shard: 0 }, { models: ["trained/1"] }];
   deepEqual(jobs.map(count), [1, 1, 0, 0]);

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { type Inventory, takeInventory } from "../../../lib/worker/gpu/inventory.ts";
+import { type GpuInventory, takeInventory } from "../../../lib/worker/gpu/inventory.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { smiAnswers, stubLibrary, stubSmi, withVariables } from "./stub_driver.ts";
@@ -16,7 +16,7 @@ function environment(folder: string, more: Readonly<Record<string, string>> = {}
 }
 
 /** Summarizes an inventory, and closes its source. */
-async function info(inventory: Inventory) {
+async function info(inventory: GpuInventory) {
   if (inventory.state === "apple") return { why: inventory.model };
   if (inventory.state !== "found") return { why: inventory.why.join("; ") };
   await inventory.source.close();

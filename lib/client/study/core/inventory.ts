@@ -9,7 +9,7 @@
 
 import { type Presence, unknown } from "../../../base/presence.ts";
 import type { PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
-import type { JobRecord } from "./job_record.ts";
+import type { RecordedJob } from "./job_record.ts";
 import type { ExportNames, PathRules } from "./path_rules.ts";
 import type { CorrectionRecord, FolderRecord, TablesRecord } from "./study_records.ts";
 
@@ -26,7 +26,7 @@ export interface SeenResult {
 }
 
 /** What can be observed at an absolute path. */
-export interface Facts {
+export interface PathFacts {
   /** Absent if the path is a file. A public folder is one like `/tmp`. */
   readonly folder: { readonly isPublic: boolean };
   readonly listing: Listing;
@@ -53,7 +53,7 @@ export interface Facts {
   readonly hasLabels: boolean;
 
   // Records. They are unknown if they are damaged, or come from a later release.
-  readonly provenance: JobRecord;
+  readonly provenance: RecordedJob;
   readonly folderRecord: FolderRecord;
   readonly oldCopies: FolderRecord["copies"];
   readonly correction: CorrectionRecord;
@@ -64,7 +64,7 @@ export interface Facts {
   readonly seenResults: Readonly<Record<string, SeenResult>>;
 }
 
-export type FactKind = keyof Facts;
+export type FactKind = keyof PathFacts;
 
 /** A fact that a decision needs. */
 export interface Question<Kind extends FactKind = FactKind> {
@@ -99,7 +99,7 @@ export class Inventory {
   readonly copyFolders: readonly string[];
   /** By the file that is exported. */
   readonly exportPlaces: ReadonlyMap<string, readonly ExportNames[]>;
-  readonly #facts: { [Kind in FactKind]: Map<string, Presence<Facts[Kind]>> } = {
+  readonly #facts: { [Kind in FactKind]: Map<string, Presence<PathFacts[Kind]>> } = {
     folder: new Map(),
     listing: new Map(),
     realPath: new Map(),
@@ -126,7 +126,10 @@ export class Inventory {
   }
 
   /** Adds an answer, unless the question already has one. */
-  add<Kind extends FactKind>({ kind, subject }: Question<Kind>, fact: Presence<Facts[Kind]>): void {
+  add<Kind extends FactKind>(
+    { kind, subject }: Question<Kind>,
+    fact: Presence<PathFacts[Kind]>,
+  ): void {
     if (!this.#facts[kind].has(subject)) this.#facts[kind].set(subject, fact);
   }
 
@@ -145,7 +148,7 @@ export class Inventory {
   *ifPresent<Kind extends FactKind>(
     kind: Kind,
     subject: string,
-  ): Decision<Facts[Kind] | undefined> {
+  ): Decision<PathFacts[Kind] | undefined> {
     const fact = this.#facts[kind].get(subject) ?? (yield* this.fact(kind, subject));
     return fact.state === "present" ? fact.value : undefined;
   }

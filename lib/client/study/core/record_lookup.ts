@@ -2,7 +2,7 @@
 
 import { PROVENANCE_NAME, provenancePathOf } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
-import { downloadedDigest, type JobRecord } from "./job_record.ts";
+import { downloadedDigest, type RecordedJob } from "./job_record.ts";
 import { isPoseFile } from "./pose_files.ts";
 import { isListed, visibleIn } from "./study_folders.ts";
 import {
@@ -58,7 +58,10 @@ export const folderFault = remembered(
   },
 );
 
-export function* provenanceAt(inventory: Inventory, path: string): Decision<JobRecord | undefined> {
+export function* provenanceAt(
+  inventory: Inventory,
+  path: string,
+): Decision<RecordedJob | undefined> {
   if (!(yield* isListed(inventory, path))) return undefined;
   return yield* inventory.ifPresent("provenance", path);
 }
@@ -73,7 +76,7 @@ function* provenanceFileOf(inventory: Inventory, file: string): Decision<string 
 
 /** Returns the record of the job that has made a file. */
 export const provenanceOf = remembered(
-  function* (inventory, file: string): Decision<JobRecord | undefined> {
+  function* (inventory, file: string): Decision<RecordedJob | undefined> {
     const path = yield* provenanceFileOf(inventory, file);
     if (path === undefined) return undefined;
     const record = yield* inventory.ifPresent("provenance", path);

@@ -32,7 +32,7 @@ export interface StudyRecording {
   readonly sharesVideo: boolean;
 }
 
-export interface Study {
+export interface SurveyedStudy {
   /** The folder that has its tables. */
   readonly home: string;
   readonly folders: readonly string[];
@@ -50,7 +50,7 @@ export interface Study {
  *
  * @throws {UsageError} If it has too many folders.
  */
-export function* findStudy(inventory: Inventory, folder: string): Decision<Study> {
+export function* findStudy(inventory: Inventory, folder: string): Decision<SurveyedStudy> {
   const { paths } = inventory;
   const own = yield* surveyStudy(inventory, folder);
   if (own.recordings.length > 0 || own.unreadable.length > 0) return own;
@@ -73,7 +73,7 @@ export function* surveyStudy(
   inventory: Inventory,
   folder: string,
   isHome = false,
-): Decision<Study> {
+): Decision<SurveyedStudy> {
   const { paths } = inventory;
   const isMarked = isHome || (yield* visibleIn(inventory, folder)).folders.has(TABLES_FOLDER);
   const [marked] = isMarked ? [folder] : yield* exportedAround(inventory, folder);
@@ -115,7 +115,7 @@ export function* surveyStudy(
 }
 
 /** Returns the subfolders that have been exported by themselves. */
-export function otherStudiesIn({ leftOut }: Pick<Study, "leftOut">): string[] {
+export function otherStudiesIn({ leftOut }: Pick<SurveyedStudy, "leftOut">): string[] {
   return [...leftOut].flatMap(([path, rule]) => rule === "other_study" ? path : []);
 }
 

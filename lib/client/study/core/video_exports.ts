@@ -8,7 +8,7 @@ import {
   isWarningsFile,
 } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "./inventory.ts";
-import { downloadedDigest, inputOf, type JobRecord, type SavedExport } from "./job_record.ts";
+import { downloadedDigest, inputOf, type RecordedJob, type SavedExport } from "./job_record.ts";
 import type { ExportNames } from "./path_rules.ts";
 import { folderRecordOf, provenanceAt, provenanceOf } from "./record_lookup.ts";
 import type { Version } from "./version_choice.ts";
@@ -37,13 +37,13 @@ export interface InputJudge {
 export function savedExports(
   place: ExportNames,
   { own, tracked, downloaded }: {
-    readonly own: JobRecord | undefined;
+    readonly own: RecordedJob | undefined;
     /** The record of the job that has made the exported file, and that file's first digest. */
-    readonly tracked: JobRecord | undefined;
+    readonly tracked: RecordedJob | undefined;
     readonly downloaded: string | undefined;
   },
 ): SavedExport[] {
-  const resultsOf = (record: JobRecord | undefined, input_sha256: string) => {
+  const resultsOf = (record: RecordedJob | undefined, input_sha256: string) => {
     const { results = [], export_revision } = record ?? {};
     return results.map((file) => ({
       ...file,

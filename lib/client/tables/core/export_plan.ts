@@ -23,14 +23,14 @@ import {
   TABLES_FOLDER,
   type TablesRecord,
 } from "../../study/core/study_records.ts";
-import type { Study } from "../../study/core/study_survey.ts";
+import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isMadeFrom } from "../../study/core/study_tables.ts";
 import { recordedFilesOf } from "../../study/core/trackings.ts";
 import type { PlacedExport } from "../../study/core/video_exports.ts";
 import { withCombinedWish } from "./combined_plan.ts";
 import { dropPaths, dropRecordings } from "./dropped_recordings.ts";
 import { isOtherContent } from "./known_recordings.ts";
-import { nameKey, sortedByName } from "./recording_names.ts";
+import { recordingKey, sortedByName } from "./recording_names.ts";
 import {
   isReady,
   type ListedRecording,
@@ -73,7 +73,7 @@ export interface PlannedRecording extends ListedRecording {
 }
 
 /** A file that becomes a table, in place of one of ours or of nothing. */
-export interface Placement {
+export interface TablePlacement {
   readonly from: string;
   /** Its path in the folder of the tables. */
   readonly table: string;
@@ -81,7 +81,7 @@ export interface Placement {
 }
 
 export interface ExportPlan {
-  readonly study: Study;
+  readonly study: SurveyedStudy;
   /** In the order of their names. */
   readonly recordings: readonly PlannedRecording[];
   readonly dropped: readonly ListedRecording[];
@@ -89,7 +89,7 @@ export interface ExportPlan {
   readonly record: TablesRecord;
   /** The record meanwhile. It recognizes the old tables and the new ones. */
   readonly interimRecord: TablesRecord;
-  readonly placements: readonly Placement[];
+  readonly placements: readonly TablePlacement[];
   /** The tables that are removed after the placements. */
   readonly removals: readonly string[];
   readonly toWrite: ReadonlyMap<ReadyRecording, readonly LocalFormat[]>;
@@ -103,7 +103,7 @@ export interface ExportPlan {
 /** @throws {UsageError} If `drop` names nothing that can be dropped. */
 export function* planExport(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   request: ExportRequest,
 ): Decision<ExportPlan> {
   const { home } = study;
@@ -222,12 +222,12 @@ function workerProblem(
 
 /** Gives each held recording its earlier name, and also holds every recording that wants such a name. */
 function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecording[] {
-  const byName = Map.groupBy(recordings, ({ name }) => nameKey(name));
+  const byName = Map.groupBy(recordings, ({ name }) => recordingKey(name));
   const held = new Set(recordings.filter(({ tables }) => tables === undefined));
   const displaced = new Set<PlannedRecording>();
   // The loop also visits the recordings that it adds.
   for (const holder of held) {
-    const claimants = holder.earlier ? byName.get(nameKey(holder.earlier.name)) ?? [] : [];
+    const claimants = holder.earlier ? byName.get(recordingKey(holder.earlier.name)) ?? [] : [];
     for (const claimant of claimants.filter((one) => one !== holder)) {
       held.add(claimant);
       displaced.add(claimant);
@@ -260,7 +260,7 @@ function* planChanges(
   const { home, record: old } = context;
   const pathOf = (table: string) => inventory.paths.join(home, TABLES_FOLDER, table);
   const tables = new Map<string, TableRecord>();
-  const placements: Placement[] = [];
+  const placements: TablePlacement[] = [];
   const untouched = new Set<string>();
   for (const { name, earlier, tables: own } of recordings) {
     if (own === undefined && earlier !== undefined) {

@@ -4,7 +4,7 @@ import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
-import type { Study, StudyRecording } from "../../study/core/study_survey.ts";
+import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isMadeFrom } from "../../study/core/study_tables.ts";
 
 /** What the last export has recorded about a recording, and under which name. */
@@ -22,7 +22,7 @@ interface Clue {
 /** Matches each recording by its predictions, or after a move by its video. */
 export function* matchEarlier(
   inventory: Inventory,
-  { home, recordings }: Study,
+  { home, recordings }: SurveyedStudy,
   record: TablesRecord,
 ): Decision<{ matched: Map<StudyRecording, EarlierRecording>; vanished: EarlierRecording[] }> {
   const predictionsOf: Clue["keyOf"] = (known) => inventory.paths.resolve(home, known.predictions);

@@ -5,7 +5,7 @@ import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile, RecordingVersions } from "../../study/core/recording_state.ts";
 import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
-import type { Study, StudyRecording } from "../../study/core/study_survey.ts";
+import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import { type EarlierRecording, matchEarlier } from "./known_recordings.ts";
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
@@ -50,7 +50,7 @@ export function isReady<One extends ListedRecording>(one: One): one is One & Rea
 /** Includes the recordings that have vanished since the last export. */
 export function* listRecordings(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   { record, untracked, unreadable, chosen }: ListingInput,
 ): Decision<ListedRecording[]> {
   const { matched, vanished } = yield* matchEarlier(inventory, study, record);
@@ -86,7 +86,7 @@ export function* listRecordings(
 
 function* examine(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   { recording: { video, state, sharesVideo }, earlier, chosen }: {
     readonly recording: StudyRecording;
     readonly earlier: EarlierRecording | undefined;
@@ -150,7 +150,7 @@ function whyNoneCounts(
 /** Returns no problem if the recording now belongs to a study within this one. */
 function* whyVanished(
   inventory: Inventory,
-  { home, leftOut }: Study,
+  { home, leftOut }: SurveyedStudy,
   { earlier, unreadable }: Pick<ListingInput, "unreadable"> & {
     readonly earlier: EarlierRecording;
   },

@@ -3,7 +3,7 @@
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
-import type { Study } from "../../study/core/study_survey.ts";
+import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
 import { isListed } from "../../study/core/study_folders.ts";
 
@@ -15,7 +15,7 @@ export function* mayDecideTable(
   inventory: Inventory,
   { path, kind }: Unreadable,
   { study: { home, recordings }, record, submitted }: {
-    readonly study: Study;
+    readonly study: SurveyedStudy;
     readonly record: TablesRecord;
     readonly submitted: readonly SubmittedVideo[];
   },
@@ -38,7 +38,11 @@ export function* mayDecideTable(
 }
 
 /** Returns the folders that have files of a recording, or had some before they became unknown. */
-export function poseFolders(paths: PathRules, study: Study, record: TablesRecord): string[] {
+export function poseFolders(
+  paths: PathRules,
+  study: SurveyedStudy,
+  record: TablesRecord,
+): string[] {
   const { home, recordings, unreadable } = study;
   const seen = recordings.flatMap(({ state }) => state.judge.members.map(paths.dirname));
   const hidden = (record.pose_folders ?? []).map((folder) => paths.resolve(home, folder))

@@ -8,11 +8,11 @@ import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign
 import { QUALITY_TABLE } from "../../../sleap/runner/result_files.ts";
 import type { LocalState } from "../../local/core/local_state.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
-import { inputOf, type JobRecord } from "../../study/core/job_record.ts";
+import { inputOf, type RecordedJob } from "../../study/core/job_record.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import { isListed } from "../../study/core/study_folders.ts";
-import type { Study, StudyRecording } from "../../study/core/study_survey.ts";
+import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import { locate } from "../../study/core/video_search.ts";
 
 /** A video that this computer has submitted, and whose task has no results in the study. */
@@ -54,7 +54,7 @@ interface TrackedIndex {
   readonly contents: Set<string | undefined>;
   readonly contentAt: Map<string, string>;
   /** The records of their trackings, by their paths without an extension. */
-  readonly recordsAt: Map<string, (JobRecord | undefined)[]>;
+  readonly recordsAt: Map<string, (RecordedJob | undefined)[]>;
 }
 
 /**
@@ -64,7 +64,7 @@ interface TrackedIndex {
  */
 export function* findUntrackedVideos(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   submitted: readonly SubmittedVideo[],
 ): Decision<{ videos: UntrackedVideo[]; unreadable: Unreadable[] }> {
   const fates = submitted.length > 0 ? yield* fatesOf(inventory, study, submitted) : [];
@@ -79,7 +79,7 @@ function isMissed(one: Fate): one is UntrackedVideo {
 
 function* fatesOf(
   inventory: Inventory,
-  { recordings }: Study,
+  { recordings }: SurveyedStudy,
   submitted: readonly SubmittedVideo[],
 ): Decision<Fate[]> {
   const index = indexVideos(recordings);
@@ -171,7 +171,7 @@ function* isAbsent(inventory: Inventory, path: string): Decision<boolean> {
 /** @param submitted The videos that this computer's own jobs account for. */
 function* amongQualityTables(
   inventory: Inventory,
-  { folders, recordings }: Study,
+  { folders, recordings }: SurveyedStudy,
   submitted: readonly string[],
 ): Decision<{ videos: UntrackedVideo[]; unreadable: Unreadable[] }> {
   const { paths } = inventory;

@@ -6,7 +6,7 @@ import { type Decision, type Inventory, remembered } from "../../study/core/inve
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile } from "../../study/core/recording_state.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
-import type { Study } from "../../study/core/study_survey.ts";
+import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isVideoName } from "../../study/core/video_search.ts";
 import { type EarlierRecording, isOtherContent } from "./known_recordings.ts";
 import { fitsFileName, fitsPath, type NamedVideo, namesFor } from "./recording_names.ts";
@@ -34,7 +34,7 @@ export interface Namesake {
  */
 export function* namingOf(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   recording: Unnamed,
 ): Decision<{ naming: NamedVideo; namesake?: Namesake }> {
   const { video, earlier, label } = recording;
@@ -67,7 +67,7 @@ export function* namingOf(
 
 function namedAt(
   { paths }: Inventory,
-  { home }: Study,
+  { home }: SurveyedStudy,
   { path, label }: Pick<NamedVideo, "path" | "label">,
 ): NamedVideo {
   const isInStudy = paths.isWithin(home, path);
@@ -77,7 +77,7 @@ function namedAt(
 /** A camera's card reuses its names, so only a video within the study counts. */
 function* namesakeOf(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   { video, earlier, label, name }: Unnamed & { readonly name: string },
 ): Decision<Namesake | undefined> {
   const own = video.fingerprint ?? earlier?.known.fingerprint;
@@ -95,7 +95,7 @@ function* namesakeOf(
 /** Returns the videos that a reader would take for those of a table with this name. */
 function* videosNamed(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   { name, label }: { readonly name: string; readonly label: string | undefined },
 ): Decision<readonly string[]> {
   const plain = label === undefined ? name : name.replace(` (${label})`, "");
@@ -103,7 +103,7 @@ function* videosNamed(
 }
 
 const videosByName = remembered(
-  function* (inventory, study: Study): Decision<Map<string, string[]>> {
+  function* (inventory, study: SurveyedStudy): Decision<Map<string, string[]>> {
     const videos = new Set(study.videos);
     for (const folder of study.folders) {
       for (const name of (yield* visibleIn(inventory, folder)).files) {
@@ -126,7 +126,7 @@ const videosByName = remembered(
  */
 export function* foreignVideoOf(
   inventory: Inventory,
-  study: Study,
+  study: SurveyedStudy,
   { video, file }: { readonly video: TrackedVideo; readonly file: PoseFile },
 ): Decision<string | undefined> {
   if (!file.isCorrected) return undefined;

@@ -1,7 +1,7 @@
 /** A random study in memory that knows its true poses, and carries out the plans of an export. */
 
 import { below, pick, type Random } from "../../../../lib/base/random.ts";
-import type { JobRecord } from "../../../../lib/client/study/core/job_record.ts";
+import type { RecordedJob } from "../../../../lib/client/study/core/job_record.ts";
 import { emptyFolderRecord } from "../../../../lib/client/study/core/record_lookup.ts";
 import { planUpkeep } from "../../../../lib/client/study/core/record_upkeep.ts";
 import type { FolderRecord } from "../../../../lib/client/study/core/study_records.ts";
@@ -211,7 +211,7 @@ export class GeneratedStudy {
     const isApart = part === "corner" || this.disk.files.has(usual);
     const predictions = isApart ? this.at(`run${id}/${name}`) : usual;
     const truth = { id, fingerprint, trackedAt, part, predictions, latest: predictions, edits: 0 };
-    const provenance: JobRecord = {
+    const provenance: RecordedJob = {
       job_id: `run${id}`,
       request: {
         submitted_at: "",

@@ -6,15 +6,15 @@ import { ABSENT, type Presence, present, unknown } from "../../../../lib/base/pr
 import {
   type Decision,
   type FactKind,
-  type Facts,
   Inventory,
+  type PathFacts,
   type Question,
 } from "../../../../lib/client/study/core/inventory.ts";
 import type { PathRules } from "../../../../lib/client/study/core/path_rules.ts";
 
 export class MemoryDisk {
   /** A file is the facts that can be observed of it. Folders exist while they have files. */
-  readonly files = new Map<string, Partial<Facts>>();
+  readonly files = new Map<string, Partial<PathFacts>>();
   /** The files and folders that cannot be read. */
   hidden: readonly string[] = [];
   readonly paths: PathRules;
@@ -33,10 +33,10 @@ export class MemoryDisk {
     const folders = this.#folders();
     const answer = <Kind extends FactKind>(
       { kind, subject }: Question<Kind>,
-    ): Presence<Facts[Kind]> => {
+    ): Presence<PathFacts[Kind]> => {
       if (this.isHidden(subject)) return unknown("permission denied");
-      const facts: Partial<Facts> | undefined = this.files.get(subject) ?? folders.get(subject);
-      const value: Facts[Kind] | undefined = facts?.[kind];
+      const facts: Partial<PathFacts> | undefined = this.files.get(subject) ?? folders.get(subject);
+      const value: PathFacts[Kind] | undefined = facts?.[kind];
       return value === undefined ? ABSENT : present(value);
     };
     return (decide) => {
