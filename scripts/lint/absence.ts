@@ -7,10 +7,6 @@ const EXEMPT = [
   // These lie below that file, and only choose between two errors.
   "lib/os/platform/process_group.ts",
   "lib/os/platform/renaming.ts",
-  // These do not use it yet.
-  "lib/client/review/",
-  "lib/worker/worker_folder.ts",
-  "signaling/store/sqlite_file.ts",
 ];
 
 /** Reports any use of `existsSync` in the product. */

@@ -1,6 +1,5 @@
 /** Finds out from provenance records how predictions were made, and which labels their model learnt. */
 
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isJobId } from "../../base/id.ts";
 import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
@@ -10,6 +9,7 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "../study/study_state.ts";
 import { locate } from "../study/core/video_search.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
 const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
@@ -66,7 +66,7 @@ export async function trainingLabels(
     }
   }
   const saved: string[] = [];
-  for (const folder of new Set(folders.filter((path) => existsSync(path)))) {
+  for (const folder of new Set(folders.filter((path) => isVisibleSync(path)))) {
     const names = (await namesIn(folder)).filter((name) => SAVED_LABELS.test(name));
     saved.push(...names.map((name) => join(folder, name)));
     const record = await readProvenance(join(folder, PROVENANCE_NAME)) ??

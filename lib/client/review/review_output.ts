@@ -1,19 +1,19 @@
 /** Checks where a review goes, and describes what it lacks. */
 
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { count } from "../../text/amount.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
+import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** @throws {UsageError} If `output` exists, or is not the name of a project. */
 export function newProjectPath(output: string): string {
   if (!/(?<!\.pkg)\.slp$/.test(output)) {
     throw new UsageError(`--output must name a .slp file that is not a .pkg.slp, not ${output}.`);
   }
-  if (existsSync(output)) throw reviewExists(output);
+  if (pathExistsSync(output)) throw reviewExists(output);
   return resolve(output);
 }
 
@@ -36,7 +36,7 @@ export function unpredictedWarnings(rows: readonly VideoQuality[]): string[] {
 
 /** @param folder Where relative paths start. */
 export function absentVideoWarnings(videos: readonly string[], folder: string): string[] {
-  const absent = [...new Set(videos)].filter((path) => !existsSync(resolve(folder, path)));
+  const absent = [...new Set(videos)].filter((path) => !isVisibleSync(resolve(folder, path)));
   return absent.slice(0, 1).map((first) =>
     `SLEAP will ask for ${count(absent.length, "video")} not found here, such as ${first}.`
   );

@@ -1,6 +1,5 @@
 /** Numbers a review's candidates as SLEAP does, and removes those that the model was trained on. */
 
-import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
 import type { RequestInfo } from "../../remote/run/provenance.ts";
@@ -21,6 +20,7 @@ import {
   type SubmittedJobs,
   trainingLabels,
 } from "./prediction_origin.ts";
+import { isVisibleSync } from "../../os/disk/existence.ts";
 
 /** A predictions file, with the quality of each of its videos. */
 export interface ReviewedFile extends ReviewSource {
@@ -50,7 +50,7 @@ export async function reviewableFrames(
       const video = source.videos[index];
       if (video === undefined) continue;
       const local = resolve(dirname(source.file), video.path);
-      const timeline = isCounted && existsSync(local) ? await readTimeline(local) : undefined;
+      const timeline = isCounted && isVisibleSync(local) ? await readTimeline(local) : undefined;
       const translation = timeline && seekNumbers(timeline);
       const numberOf = timeline?.hasErraticSeeks ? undefined : translation;
       const { figures } = source.rows.find(({ videoIndex }) => videoIndex === index) ?? {};

@@ -1,6 +1,6 @@
 /** Copies a study's predictions for proofreading in SLEAP, with the likeliest swaps as suggestions. */
 
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { count } from "../../text/amount.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
@@ -27,6 +27,7 @@ import {
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
 import { sourceOf } from "../study/core/copy_links.ts";
+import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
@@ -180,7 +181,7 @@ function leftOut(error: unknown): CopyOutcome {
 }
 
 function folderPath(output: string): string {
-  if (!existsSync(output) || statSync(output).isDirectory()) return resolve(output);
+  if (!pathExistsSync(output) || statSync(output).isDirectory()) return resolve(output);
   throw new UsageError(`${output} is a file. Name a folder with --output.`);
 }
 
@@ -211,7 +212,7 @@ async function copyWarnings(
   for (const { places, videos } of written) {
     signal?.throwIfAborted();
     for (const video of new Set(places.flatMap((place) => videos[place.video] ?? []))) {
-      const timeline = existsSync(video) ? await readTimeline(video) : undefined;
+      const timeline = isVisibleSync(video) ? await readTimeline(video) : undefined;
       if (timeline && seekNumbers(timeline)) uneven.push(video);
     }
   }
