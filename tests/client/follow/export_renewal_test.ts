@@ -13,7 +13,7 @@ import { parseDescription } from "../../../lib/planning/job_description.ts";
 import { exportStems } from "../../../lib/planning/result_stems.ts";
 import { isRenderedVideo, QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { withFolder } from "../../support/condition.ts";
-import { Laptop, write } from "../study/study_scene.ts";
+import { Laptop, savePoses, write } from "../study/study_scene.ts";
 
 const read = Deno.readTextFileSync;
 
@@ -84,7 +84,7 @@ test("a batch warns of each stale or missing export until it is renewed", async 
   const later = new Date(Date.now() + 60_000);
   Deno.utimeSync(tracked.predictions, later, later);
   equal(await warningsOf(tracked), "");
-  Deno.utimeSync(write(tracked.predictions, "two"), later, later);
+  Deno.utimeSync(savePoses(tracked.predictions, { video: "a", edits: [1] }), later, later);
   match(
     await warningsOf(tracked),
     /are older than .*a\.predictions\.slp.* --format csv --format h5$/,
@@ -94,7 +94,10 @@ test("a batch warns of each stale or missing export until it is renewed", async 
     match(await warningsOf(one), /^a\.predictions\.analysis\.h5 is older/);
   }
   await download(place, ["analysis.h5"]);
-  deepEqual([await warningsOf(tracked), read(at("a.predictions.csv"))], ["", "two"]);
+  deepEqual([await warningsOf(tracked), read(at("a.predictions.csv"))], [
+    "",
+    read(tracked.predictions),
+  ]);
   Deno.removeSync(at("a.predictions.csv"));
   match(await warningsOf(tracked), /^a\.predictions\.csv is missing/);
 });

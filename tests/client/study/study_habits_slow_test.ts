@@ -67,6 +67,7 @@ class Owner {
       // Without any file there is nothing to choose, and the folder may never have been a study.
       if (this.#files(".slp").length === 0) return;
       const { problems } = await this.#laptop.tables(this.#root);
+      for (const path of this.#files(".slp")) this.#exported.add(posesIn(path).video);
       const offered = problems.flatMap((line) => /--use '?(.*?)'?$/.exec(line)?.[1] ?? []);
       for (const path of offered.splice(pick % offered.length, 1).map((one) => resolve(one))) {
         const { recordings } = await this.#laptop.tables(this.#root, { use: [path] });

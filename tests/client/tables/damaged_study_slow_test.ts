@@ -104,7 +104,7 @@ function assertRight(root: string, original: Record<string, string>): void {
   const combined = join(root, "tables-combined.csv");
   if (!existsSync(combined)) return;
   // The manual allows assumed times if the index says so. They are needed only if no source is left.
-  if (index.some((row) => row["video"] === "videos/c" && row["times"] === "assumed")) {
+  if (index.some((row) => row["video"]?.startsWith("videos/c") && row["times"] === "assumed")) {
     equal(videoAt(join(root, "videos/c.mp4")), undefined, "the video has the times");
     const saved = pathsBelow(join(root, ".sleap-rtc-tables"));
     ok(!saved.some((path) => path.endsWith(".times")), "the study has saved the times");
