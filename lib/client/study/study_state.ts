@@ -14,7 +14,7 @@ import {
   type PathFacts,
   type StudyHints,
 } from "./core/inventory.ts";
-import type { RecordedJob } from "./core/job_record.ts";
+import type { StudyJob } from "./core/job_record.ts";
 import {
   jobResultOf,
   proofreadingOf,
@@ -93,7 +93,7 @@ export class StudyState implements AsyncDisposable {
   }
 
   /** Saves a second read of a record that the caller has. */
-  addProvenance(path: string, record: RecordedJob): void {
+  addProvenance(path: string, record: StudyJob): void {
     this.inventory.add({ kind: "provenance", subject: path }, present(record));
   }
 

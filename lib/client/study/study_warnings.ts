@@ -9,7 +9,7 @@ import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { RecordingState } from "./core/recording_state.ts";
 import type { PlacedExport } from "./core/video_exports.ts";
-import type { RecordedJob, RecordedModelFile } from "./core/job_record.ts";
+import type { RecordedModelFile, StudyJob } from "./core/job_record.ts";
 import type { FactKind, Unreadable } from "./core/inventory.ts";
 import { isPoseFile } from "./core/pose_files.ts";
 
@@ -19,7 +19,7 @@ export interface ReportedVideo {
   /** The job's file. Its neighbours are named without their folder. */
   readonly file: string;
   /** The job's record. Only its own formats can be missing. */
-  readonly record: RecordedJob | undefined;
+  readonly record: StudyJob | undefined;
 }
 
 /** Warns if no file of the recording counts, or if an export is out of date and nothing replaces it. */

@@ -14,7 +14,7 @@ import { renamePath } from "../../os/platform/renaming.ts";
 import { isWorkPlace, TABLES_FOLDER } from "../study/core/study_records.ts";
 import { changedMeanwhile, type StudyState } from "../study/study_state.ts";
 import type { ExportPlan, TablePlacement } from "./core/export_plan.ts";
-import { recordingKey } from "./core/recording_names.ts";
+import { tableNameKey } from "./core/recording_names.ts";
 import type { StudyFiles } from "./study_files.ts";
 import { newDraftPath } from "./work_folder.ts";
 
@@ -35,8 +35,8 @@ export async function applyPlan(
   await state.requireUnchanged(changing.map((table) => join(folder, table)));
   if (placements.length > 0) await files.save(plan.interimRecord);
   // On a disk that ignores case, removing `a.csv` afterwards would remove the new `A.csv`.
-  const placed = new Set(placements.map(({ table }) => recordingKey(table)));
-  const isRespelt = (table: string) => placed.has(recordingKey(table));
+  const placed = new Set(placements.map(({ table }) => tableNameKey(table)));
+  const isRespelt = (table: string) => placed.has(tableNameKey(table));
   for (const table of removals.filter(isRespelt)) await removeTable(folder, table);
   const folders = new Set(placements.map(({ table }) => dirname(join(folder, table))));
   for (const one of folders) await Deno.mkdir(one, { recursive: true });

@@ -9,7 +9,7 @@
 
 import { type Presence, unknown } from "../../../base/presence.ts";
 import type { PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
-import type { RecordedJob } from "./job_record.ts";
+import type { StudyJob } from "./job_record.ts";
 import type { ExportNames, PathRules } from "./path_rules.ts";
 import type { CorrectionRecord, FolderRecord, TablesRecord } from "./study_records.ts";
 
@@ -53,7 +53,7 @@ export interface PathFacts {
   readonly hasLabels: boolean;
 
   // Records. They are unknown if they are damaged, or come from a later release.
-  readonly provenance: RecordedJob;
+  readonly provenance: StudyJob;
   readonly folderRecord: FolderRecord;
   readonly oldCopies: FolderRecord["copies"];
   readonly correction: CorrectionRecord;
@@ -133,7 +133,7 @@ export class Inventory {
     if (!this.#facts[kind].has(subject)) this.#facts[kind].set(subject, fact);
   }
 
-  *fact<Kind extends FactKind>(kind: Kind, subject: string): Decision<Presence<Facts[Kind]>> {
+  *fact<Kind extends FactKind>(kind: Kind, subject: string): Decision<Presence<PathFacts[Kind]>> {
     for (;;) {
       const fact = this.#facts[kind].get(subject);
       if (fact !== undefined) return fact;

@@ -33,7 +33,7 @@ export interface SavedExport extends RecordedResult {
   readonly export_revision?: number;
 }
 
-export interface RecordedJob {
+export interface StudyJob {
   readonly job_id: string;
   readonly request: {
     readonly submitted_at: string;
@@ -52,7 +52,7 @@ export interface RecordedJob {
 
 /** Returns the digest that the result of this name had when it was downloaded. */
 export function downloadedDigest(
-  record: RecordedJob | undefined,
+  record: StudyJob | undefined,
   name: string,
 ): string | undefined {
   const wanted = name.normalize();
@@ -60,16 +60,16 @@ export function downloadedDigest(
 }
 
 /** Returns the task that has made a result. */
-export function taskOf(record: RecordedJob | undefined): JobId | undefined {
+export function taskOf(record: StudyJob | undefined): JobId | undefined {
   return record && isJobId(record.job_id) ? jobOfRunId(record.job_id) : undefined;
 }
 
 /** Returns the video or the poses that a job was given. */
-export function inputOf(record: RecordedJob | undefined): RecordedInput | undefined {
+export function inputOf(record: StudyJob | undefined): RecordedInput | undefined {
   return record?.request.inputs.files[0];
 }
 
 /** Identifies the video of predictions, or the poses that were tracked without it. */
-export function videoFingerprint(record: RecordedJob | undefined): string | undefined {
+export function videoFingerprint(record: StudyJob | undefined): string | undefined {
   return (record?.request.videos.files[0] ?? inputOf(record))?.fingerprint;
 }

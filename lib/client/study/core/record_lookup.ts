@@ -2,7 +2,7 @@
 
 import { PROVENANCE_NAME, provenancePathOf } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
-import { downloadedDigest, type RecordedJob } from "./job_record.ts";
+import { downloadedDigest, type StudyJob } from "./job_record.ts";
 import { isPoseFile } from "./pose_files.ts";
 import { isListed, visibleIn } from "./study_folders.ts";
 import {
@@ -61,7 +61,7 @@ export const folderFault = remembered(
 export function* provenanceAt(
   inventory: Inventory,
   path: string,
-): Decision<RecordedJob | undefined> {
+): Decision<StudyJob | undefined> {
   if (!(yield* isListed(inventory, path))) return undefined;
   return yield* inventory.ifPresent("provenance", path);
 }
@@ -76,7 +76,7 @@ function* provenanceFileOf(inventory: Inventory, file: string): Decision<string 
 
 /** Returns the record of the job that has made a file. */
 export const provenanceOf = remembered(
-  function* (inventory, file: string): Decision<RecordedJob | undefined> {
+  function* (inventory, file: string): Decision<StudyJob | undefined> {
     const path = yield* provenanceFileOf(inventory, file);
     if (path === undefined) return undefined;
     const record = yield* inventory.ifPresent("provenance", path);

@@ -9,7 +9,7 @@ import {
   QUALITY_NAME,
 } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
-import { inputOf, type RecordedJob, taskOf } from "./job_record.ts";
+import { inputOf, type StudyJob, taskOf } from "./job_record.ts";
 import { isPoseFile } from "./pose_files.ts";
 import { provenanceOf, recordedIn } from "./record_lookup.ts";
 import { type Groupable, groupByRecording, type TrackedVideo } from "./recording_groups.ts";
@@ -69,7 +69,7 @@ export function* groupResults(
 function* videoOf(
   inventory: Inventory,
   file: string,
-  provenance: RecordedJob | undefined,
+  provenance: StudyJob | undefined,
 ): Decision<TrackedVideo | ResultRule> {
   const { paths } = inventory;
   const folder = paths.dirname(file);

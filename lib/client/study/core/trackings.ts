@@ -2,7 +2,7 @@
 
 import { copiesLyingIn, copiesOf, type RecordedCopy, siblingsOf, sourceOf } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
-import { downloadedDigest, type RecordedJob } from "./job_record.ts";
+import { downloadedDigest, type StudyJob } from "./job_record.ts";
 import { bodyPartsIn } from "./pose_files.ts";
 import { provenanceOf } from "./record_lookup.ts";
 import { separateSubjects } from "./recording_groups.ts";
@@ -14,7 +14,7 @@ export interface Tracking {
   /** Where its predictions belong. Absent if only copies were found. */
   readonly predictions: string | undefined;
   /** Absent if another computer has submitted the job. */
-  readonly provenance: RecordedJob | undefined;
+  readonly provenance: StudyJob | undefined;
   /** The digest of the predictions as they were downloaded. */
   readonly downloaded: string | undefined;
   readonly copies: readonly RecordedCopy[];

@@ -8,7 +8,7 @@ import {
   isWarningsFile,
 } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "./inventory.ts";
-import { downloadedDigest, inputOf, type RecordedJob, type SavedExport } from "./job_record.ts";
+import { downloadedDigest, inputOf, type SavedExport, type StudyJob } from "./job_record.ts";
 import type { ExportNames } from "./path_rules.ts";
 import { folderRecordOf, provenanceAt, provenanceOf } from "./record_lookup.ts";
 import type { Version } from "./version_choice.ts";
@@ -37,13 +37,13 @@ export interface InputJudge {
 export function savedExports(
   place: ExportNames,
   { own, tracked, downloaded }: {
-    readonly own: RecordedJob | undefined;
+    readonly own: StudyJob | undefined;
     /** The record of the job that has made the exported file, and that file's first digest. */
-    readonly tracked: RecordedJob | undefined;
+    readonly tracked: StudyJob | undefined;
     readonly downloaded: string | undefined;
   },
 ): SavedExport[] {
-  const resultsOf = (record: RecordedJob | undefined, input_sha256: string) => {
+  const resultsOf = (record: StudyJob | undefined, input_sha256: string) => {
     const { results = [], export_revision } = record ?? {};
     return results.map((file) => ({
       ...file,

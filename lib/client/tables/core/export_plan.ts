@@ -30,7 +30,7 @@ import type { PlacedExport } from "../../study/core/video_exports.ts";
 import { withCombinedWish } from "./combined_plan.ts";
 import { dropPaths, dropRecordings } from "./dropped_recordings.ts";
 import { isOtherContent } from "./known_recordings.ts";
-import { recordingKey, sortedByName } from "./recording_names.ts";
+import { sortedByName, tableNameKey } from "./recording_names.ts";
 import {
   isReady,
   type ListedRecording,
@@ -222,12 +222,12 @@ function workerProblem(
 
 /** Gives each held recording its earlier name, and also holds every recording that wants such a name. */
 function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecording[] {
-  const byName = Map.groupBy(recordings, ({ name }) => recordingKey(name));
+  const byName = Map.groupBy(recordings, ({ name }) => tableNameKey(name));
   const held = new Set(recordings.filter(({ tables }) => tables === undefined));
   const displaced = new Set<PlannedRecording>();
   // The loop also visits the recordings that it adds.
   for (const holder of held) {
-    const claimants = holder.earlier ? byName.get(recordingKey(holder.earlier.name)) ?? [] : [];
+    const claimants = holder.earlier ? byName.get(tableNameKey(holder.earlier.name)) ?? [] : [];
     for (const claimant of claimants.filter((one) => one !== holder)) {
       held.add(claimant);
       displaced.add(claimant);

@@ -2,7 +2,7 @@
 
 import { isQualityFile, isWarningsFile, QUALITY_NAME } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
-import { inputOf, type RecordedJob } from "../../study/core/job_record.ts";
+import { inputOf, type StudyJob } from "../../study/core/job_record.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
 import { provenanceAt } from "../../study/core/record_lookup.ts";
@@ -111,7 +111,7 @@ function* sourcesOf(
 function resultFinder(
   paths: PathRules,
   neighbour: string,
-  job: RecordedJob | undefined,
+  job: StudyJob | undefined,
 ): (matches: (name: string) => boolean) => string | undefined {
   return (matches) => {
     const result = job?.results.find(({ path }) => matches(path));
@@ -131,7 +131,7 @@ export function measurementsOf(
 
 /** Returns how many of a video's frames a job has tracked. */
 export function frameCoverage(
-  job: RecordedJob | undefined,
+  job: StudyJob | undefined,
   measures: {
     readonly frames_read: number;
     readonly frames_expected: number;
@@ -157,6 +157,6 @@ export function frameCoverage(
 }
 
 /** Returns whether a job was limited with `--frames`. */
-export function asksForPart(job: RecordedJob | undefined): boolean {
+export function asksForPart(job: StudyJob | undefined): boolean {
   return job?.request.options["frames"] !== undefined;
 }

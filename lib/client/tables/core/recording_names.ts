@@ -25,16 +25,16 @@ export function nameRecordings(videos: readonly NamedVideo[]): string[] {
   const names: (string | undefined)[] = videos.map(() => undefined);
   const taken = new Set<string>();
   const claim = (at: number, name: string | undefined) => {
-    if (names[at] !== undefined || name === undefined || taken.has(recordingKey(name))) return;
+    if (names[at] !== undefined || name === undefined || taken.has(tableNameKey(name))) return;
     names[at] = name;
-    taken.add(recordingKey(name));
+    taken.add(tableNameKey(name));
   };
   videos.forEach(({ earlier }, at) => claim(at, earlier));
   const choices = videos.map((video, at) => names[at] === undefined ? namesFor(video) : []);
   // If two new recordings want one name, neither gets it.
   for (let round = 0; choices.some(({ length }) => round < length); round++) {
     const open = [...choices.keys()].filter((at) => names[at] === undefined);
-    const wanted = Map.groupBy(open, (at) => recordingKey(choices[at]?.[round] ?? ""));
+    const wanted = Map.groupBy(open, (at) => tableNameKey(choices[at]?.[round] ?? ""));
     for (const [at, ...rivals] of wanted.values()) {
       if (at !== undefined && rivals.length === 0) claim(at, choices[at]?.[round]);
     }
@@ -96,6 +96,6 @@ function safeName(name: string): string {
 }
 
 /** Returns the form in which a disk that ignores case compares names. */
-export function recordingKey(name: string): string {
+export function tableNameKey(name: string): string {
   return name.normalize().toLowerCase();
 }

@@ -8,7 +8,7 @@ import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign
 import { QUALITY_TABLE } from "../../../sleap/runner/result_files.ts";
 import type { LocalState } from "../../local/core/local_state.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
-import { inputOf, type RecordedJob } from "../../study/core/job_record.ts";
+import { inputOf, type StudyJob } from "../../study/core/job_record.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import { isListed } from "../../study/core/study_folders.ts";
@@ -54,7 +54,7 @@ interface TrackedIndex {
   readonly contents: Set<string | undefined>;
   readonly contentAt: Map<string, string>;
   /** The records of their trackings, by their paths without an extension. */
-  readonly recordsAt: Map<string, (RecordedJob | undefined)[]>;
+  readonly recordsAt: Map<string, (StudyJob | undefined)[]>;
 }
 
 /**

@@ -1,14 +1,17 @@
 /** A random study in memory that knows its true poses, and carries out the plans of an export. */
 
 import { below, pick, type Random } from "../../../../lib/base/random.ts";
-import type { RecordedJob } from "../../../../lib/client/study/core/job_record.ts";
+import type { StudyJob } from "../../../../lib/client/study/core/job_record.ts";
 import { emptyFolderRecord } from "../../../../lib/client/study/core/record_lookup.ts";
 import { planUpkeep } from "../../../../lib/client/study/core/record_upkeep.ts";
 import type { FolderRecord } from "../../../../lib/client/study/core/study_records.ts";
 import { surveyStudy } from "../../../../lib/client/study/core/study_survey.ts";
 import { planCombined } from "../../../../lib/client/tables/core/combined_plan.ts";
 import { type ExportPlan, planExport } from "../../../../lib/client/tables/core/export_plan.ts";
-import { accountForFiles } from "../../../../lib/client/tables/core/file_accounts.ts";
+import {
+  accountForFiles,
+  type FileAccount,
+} from "../../../../lib/client/tables/core/file_accounts.ts";
 import { type Draft, draftKey } from "../../../../lib/client/tables/core/table_sources.ts";
 import type { ExportFormat } from "../../../../lib/sleap/runner/prediction_export.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
@@ -85,7 +88,9 @@ export class GeneratedStudy {
   };
 
   /** Plans once, and carries that out. It may stop midway, or write only some of the next drafts. */
-  export({ isInterrupted, isHurried }: { isInterrupted: boolean; isHurried: boolean }) {
+  export(
+    { isInterrupted, isHurried }: { isInterrupted: boolean; isHurried: boolean },
+  ): { plan: ExportPlan; accounts: readonly FileAccount[] } {
     const { disk: { files, paths }, home } = this;
     const decide = this.disk.observe();
     const recordPath = this.at(".sleap-rtc-tables.json");
@@ -211,7 +216,7 @@ export class GeneratedStudy {
     const isApart = part === "corner" || this.disk.files.has(usual);
     const predictions = isApart ? this.at(`run${id}/${name}`) : usual;
     const truth = { id, fingerprint, trackedAt, part, predictions, latest: predictions, edits: 0 };
-    const provenance: RecordedJob = {
+    const provenance: StudyJob = {
       job_id: `run${id}`,
       request: {
         submitted_at: "",
