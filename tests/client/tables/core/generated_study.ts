@@ -10,7 +10,7 @@ import { planCombined } from "../../../../lib/client/tables/core/combined_plan.t
 import { type ExportPlan, planExport } from "../../../../lib/client/tables/core/export_plan.ts";
 import {
   accountForFiles,
-  type FileAccount,
+  type StudyFile,
 } from "../../../../lib/client/tables/core/file_accounts.ts";
 import { type Draft, draftKey } from "../../../../lib/client/tables/core/table_sources.ts";
 import type { ExportFormat } from "../../../../lib/sleap/runner/prediction_export.ts";
@@ -90,7 +90,7 @@ export class GeneratedStudy {
   /** Plans once, and carries that out. It may stop midway, or write only some of the next drafts. */
   export(
     { isInterrupted, isHurried }: { isInterrupted: boolean; isHurried: boolean },
-  ): { plan: ExportPlan; accounts: readonly FileAccount[] } {
+  ): { plan: ExportPlan; accounts: readonly StudyFile[] } {
     const { disk: { files, paths }, home } = this;
     const decide = this.disk.observe();
     const recordPath = this.at(".sleap-rtc-tables.json");
