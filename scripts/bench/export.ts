@@ -8,16 +8,18 @@ import { Program } from "../../lib/demo/lab/program.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import { resultStages } from "../../lib/sleap/runner/result_stages.ts";
 import { Laptop, write } from "../../tests/client/study/study_scene.ts";
-import { rounded } from "../../tests/support/statistics.ts";
+import { median, rounded } from "../../tests/support/statistics.ts";
 import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
 import { endsWith } from "../../tests/suites/system/harness/stage.ts";
-import type { Bench } from "./bench.ts";
+import type { Bench, Measurement } from "./bench.ts";
 import { installBundle } from "./lab/bundles.ts";
 import { ProcessMeter } from "./lab/process_meter.ts";
 import { peakMbOf } from "./lab/python_peak.ts";
 import WRITE_POSES from "./write_poses.py" with { type: "text" };
 
 const FRAMES_PER_HOUR = 108_000;
+const CURRENT_VIDEOS = 200;
+const CURRENT_ROUNDS = 7;
 /** sleap-io would also write the prediction that a correction hides. */
 const BASELINE = `
 import sys, sleap_io as sio
@@ -55,6 +57,7 @@ export const bench: Bench = {
     const output = await Deno.makeTempDir({ prefix: "sleap-rtc-bench-" });
     stack.defer(() => Deno.remove(output, { recursive: true }));
     const at = (name: string) => join(output, name);
+    yield await exportCurrentStudy(bin, at("current"));
     const frames = Math.ceil(hours * FRAMES_PER_HOUR);
     const source = await writeStudy(output, { python, frames, isCorrected: isOn("corrected") });
     const local = await exportWithoutRoom(bin, at("study"), at("home"));
@@ -130,4 +133,40 @@ async function exportWithoutRoom(
   using meter = new ProcessMeter(program);
   await endsWith(program, 0, HOUR_MS);
   return { ms: rounded(performance.now() - since), peak_mb: rounded(meter.peakMb) };
+}
+
+/** Alternates `version` with an export that has nothing to do, and compares their medians. */
+async function exportCurrentStudy(bin: string, folder: string): Promise<Measurement> {
+  const study = join(folder, "study");
+  const home = join(folder, "home");
+  const laptop = new Laptop(home);
+  for (let index = 0; index < CURRENT_VIDEOS; index++) {
+    const name = `cage${index}`;
+    const videoPath = join(study, "videos", `${name}.mp4`);
+    await laptop.track(join(study, "predictions", name), name, { videoPath });
+  }
+  const time = async (command: string): Promise<number> => {
+    const since = performance.now();
+    const program = new Program({
+      bin,
+      args: [command],
+      cwd: study,
+      env: { SLEAP_RTC_HOME: home },
+    });
+    await endsWith(program, 0, HOUR_MS);
+    return performance.now() - since;
+  };
+  await time("export");
+  const versionMs: number[] = [];
+  const exportMs: number[] = [];
+  for (let round = 0; round < CURRENT_ROUNDS; round++) {
+    versionMs.push(await time("version"));
+    exportMs.push(await time("export"));
+  }
+  return {
+    work: "nothing to export",
+    videos: CURRENT_VIDEOS,
+    ms: rounded(median(exportMs)),
+    version_ms: rounded(median(versionMs)),
+  };
 }
