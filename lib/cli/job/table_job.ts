@@ -18,18 +18,18 @@ export async function followTableJob(
   flags: ExportFlags,
   io: Io,
 ): Promise<readonly TableOutcome[]> {
-  const settings = await planContext({ ...flags, dryRun: false }, io);
+  // A measurement's notes, such as that a file has failed, would seem to be about the tables.
+  const isQuiet = job.onlyMeasures && !flags.verbose;
+  const context = await planContext({ ...flags, dryRun: false }, io);
+  const settings = isQuiet ? { ...context, tell: () => {} } : context;
   keepPermissionsFor([job.output, ...job.files]);
   // Keep the job's events off standard output, which carries only the export's outcome.
-  const screens = new JobScreens(flags.json ? [] : [io], flags, undefined);
+  const screens = new JobScreens(flags.json || isQuiet ? [] : [io], flags, undefined);
   try {
     return await withRoom(flags, io, (room) => {
       if (job.onlyMeasures && !flags.json) {
-        io.err(
-          `The tables are written. Asking a worker for the flags of ${
-            count(job.files.length, "corrected file")
-          }`,
-        );
+        const files = count(job.files.length, "corrected file");
+        io.err(`Asking a worker for the flags of ${files}, whose tables are already written`);
       }
       return room.runTableJob(job, screens);
     }, settings);
