@@ -12,17 +12,19 @@ import { configFor } from "./harness/models.ts";
 import { trackerScene } from "./harness/slow_tracker.ts";
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { BIN } from "./harness/tested_program.ts";
+import { withFolder } from "../../support/condition.ts";
 
-/** Asserts that during `work` the main thread of `program` uses no folder but `folder`. */
+/** Asserts that during `work` the main thread of `program` uses no folder but `folder`. Returns its calls there. */
 async function staysWithin(
   program: Program,
   folder: string,
   work: () => Promise<void>,
-): Promise<void> {
+): Promise<string[]> {
   await using watch = await MainThreadWatch.attach(program.pid);
   await work();
   deepEqual(await watch.callsOutside(folder), []);
   ok(await watch.hasSeenCalls(), "The watch has seen no call at all");
+  return await watch.callsOutside();
 }
 
 /** Watches a worker that has a log file and a library path, as under Slurm, while another joins and `work` runs. */
@@ -57,11 +59,12 @@ async function watchWorker(
   });
   try {
     await said(worker, "ready");
-    await staysWithin(worker, folder, async () => {
+    const ownCalls = await staysWithin(worker, folder, async () => {
       await stage.lab.addWorkers([{ name: "late", gpuMemoryMb: 0 }]);
       await work();
       await waitFor("a job in the log", () => Deno.readTextFileSync(log).includes("job_ended"));
     });
+    ok(ownCalls.length > 0, "The watch has seen no call in the worker's folder");
   } finally {
     await worker.end();
   }
@@ -123,8 +126,8 @@ Deno.test(
   () =>
     onStage(
       "auto",
-      (stage) =>
-        staysWithin(stage.lab.server, join(stage.folder, "server"), async () => {
+      async (stage) => {
+        await staysWithin(stage.lab.server, join(stage.folder, "server"), async () => {
           const { server } = stage.lab.room;
           await stage.workers([{ name: "first" }, { name: "second" }]);
           await succeeds(stage, "status");
@@ -132,6 +135,38 @@ Deno.test(
           for (const path of ["/", "/health", "/ready", "/metrics"]) {
             await (await fetch(server + path)).bytes();
           }
-        }),
+        });
+      },
     ),
+);
+
+Deno.test(
+  needsRoot("main thread: the watch reports a synchronous call, and no asynchronous one", "strace"),
+  () =>
+    withFolder(async (folder) => {
+      const code = `
+        Deno.addSignalListener("SIGUSR2", async () => {
+          Deno.mkdirSync("${folder}/blocking");
+          await Deno.mkdir("${folder}/pooled");
+          console.log('{"event":"done"}');
+        });
+        console.log('{"event":"ready"}');
+        setInterval(() => {}, 1000);`;
+      const program = new Program({
+        bin: Deno.execPath(),
+        args: ["eval", code],
+        env: {},
+        cwd: folder,
+      });
+      try {
+        await said(program, "ready");
+        await using watch = await MainThreadWatch.attach(program.pid);
+        program.signal("SIGUSR2");
+        await said(program, "done");
+        const paths = (await watch.callsOutside()).map((call) => call.split(" ")[1]);
+        deepEqual(paths, [join(folder, "blocking")]);
+      } finally {
+        await program.end();
+      }
+    }),
 );
