@@ -18,7 +18,7 @@ import { type ExportSummary, summarize, type SummaryContext } from "./export_sum
 import type { ExportOptions } from "./export_types.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
-import { writeDrafts } from "./table_drafts.ts";
+import { writeDraft } from "./table_drafts.ts";
 import { applyPlan } from "./table_folder.ts";
 import { workPlaceOf } from "./work_folder.ts";
 
@@ -130,15 +130,21 @@ export class ExportPasses implements AsyncDisposable {
 
   /** Returns the number of recordings that it has had no time for. */
   async #writeDrafts({ toWrite, study: { home } }: ExportPlan): Promise<number> {
-    const labels = await this.#observed.state.observer.labels();
+    const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
+    const first = await this.#observed.state.observer.labels();
+    // Its thread starts only if a recording needs both formats.
+    await using second = borrowResultReader("second format");
     const { signal } = this.#context;
     const endMs = performance.now() + WRITING_MS;
     let left = toWrite.size;
     for (const [recording, formats] of toWrite) {
-      const drafts = await writeDrafts(recording, formats, { home, labels, signal });
-      for (const [format, draft] of drafts) {
+      const outcomes = await Promise.allSettled(formats.map(async (format, at) => {
+        const labels = at === 0 ? first : second.labels;
+        const draft = await writeDraft(recording, format, { home, labels, signal });
         this.#drafts.set(draftKey(recording.file, format), draft);
-      }
+      }));
+      const failure = outcomes.find((outcome) => outcome.status === "rejected");
+      if (failure !== undefined) throw failure.reason;
       left--;
       if (performance.now() > endMs) break;
     }

@@ -35,7 +35,7 @@ import {
 import {
   type TableResult,
   tableResultSchema,
-  type TableTargets,
+  type TableTarget,
   TableUnwritable,
 } from "./tables/table_result.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
@@ -95,7 +95,7 @@ export class ReaderCrashed extends Error {
  */
 export class ForeignLabels implements AsyncDisposable {
   readonly #readMs: number;
-  /** The stop flag of each unfinished {@linkcode writeTables}. */
+  /** The stop flag of each unfinished {@linkcode writeTable}. */
   readonly #stops = new Set<Int32Array>();
   #lastShapes: Promise<VideoShape[]> = Promise.resolve([]);
   #lastAnswer: Promise<unknown> = Promise.resolve();
@@ -170,19 +170,19 @@ export class ForeignLabels implements AsyncDisposable {
   }
 
   /**
-   * Writes the tables that a worker would export from `file`. It times out only if it stalls. After
-   * an error or disposal the targets may be incomplete, and the caller must remove them.
+   * Writes a table as a worker would export it from `file`. It times out only if it stalls. After
+   * an error or disposal the target may be incomplete, and the caller must remove it.
    *
-   * @throws {TableUnwritable} If a target cannot be written.
+   * @throws {TableUnwritable} If the target cannot be written.
    * @throws {DOMException} An `AbortError`, on disposal.
    */
-  async writeTables(file: string, targets: TableTargets): Promise<TableResult> {
+  async writeTable(file: string, target: TableTarget): Promise<TableResult> {
     const stop = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
     this.#stops.add(stop);
     try {
-      return await this.#ask({ type: "write_tables", file, targets, stop }, tableResultSchema);
+      return await this.#ask({ type: "write_table", file, target, stop }, tableResultSchema);
     } catch (error) {
-      // After a timeout, the thread must not go on when its disk answers again.
+      // After a timeout, the thread must not continue when its disk answers again.
       const wasStopped = Atomics.exchange(stop, 0, 1) === 1;
       throw wasStopped ? new DOMException("The export was stopped", "AbortError") : error;
     } finally {

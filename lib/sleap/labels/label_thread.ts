@@ -8,7 +8,7 @@ import { readOutline } from "./pose_outline.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
-import { type TableTargets, TableUnwritable } from "./tables/table_result.ts";
+import { type TableTarget, TableUnwritable } from "./tables/table_result.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
@@ -29,11 +29,11 @@ export type LabelQuery =
   | { readonly type: "videos"; readonly files: readonly string[] }
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
-  /** Write the tables of `file`. */
+  /** Write a table of `file`. */
   | {
-    readonly type: "write_tables";
+    readonly type: "write_table";
     readonly file: string;
-    readonly targets: TableTargets;
+    readonly target: TableTarget;
     /** Shared memory, in which 1 stops the writing. Deno lets a terminated thread finish its call. */
     readonly stop: Int32Array;
   }
@@ -89,10 +89,10 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, listVideos);
     case "outline":
       return await readOutline(query.file);
-    case "write_tables": {
-      const { writeTables } = await import("./tables/table_writer.ts");
+    case "write_table": {
+      const { writeTable } = await import("./tables/table_writer.ts");
       let steps = 0;
-      return await writeTables(query.file, query.targets, () => {
+      return await writeTable(query.file, query.target, () => {
         if (Atomics.load(query.stop, 0) === 1) throw new LabelsRefused("Stopped");
         if (++steps % PROGRESS_STEPS === 0) parentPort?.postMessage("progress");
       });

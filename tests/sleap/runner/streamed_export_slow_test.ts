@@ -1,6 +1,6 @@
 /** Tests that the tables and analysis files of the worker and of the laptop equal sleap-io's. */
 
-import { deepEqual } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
@@ -36,12 +36,14 @@ async function compareWriters(folder: string): Promise<Reasons> {
   for (const name of names) {
     const local = join(folder, name, "local");
     await Deno.mkdir(local);
-    const result = await labels.writeTables(join(folder, name, PREDICTIONS), {
-      csv: join(local, "cage.predictions.csv"),
-      h5: join(local, "cage.predictions.analysis.h5"),
-    });
-    if (result.type === "written") {
-      const lines = result.warnings.map((line) => `${line}\n`);
+    const write = (format: "csv" | "h5", file: string) =>
+      labels.writeTable(join(folder, name, PREDICTIONS), { format, path: join(local, file) });
+    // Whatever is unusual for a CSV file is also unusual for an analysis file.
+    const result = await write("h5", "cage.predictions.analysis.h5");
+    if (result.type !== "unusual") {
+      const csv = await write("csv", "cage.predictions.csv");
+      ok(csv.type === "written");
+      const lines = [...csv.warnings, ...result.warnings].map((line) => `${line}\n`);
       await Deno.writeTextFile(join(local, "warnings"), lines.join(""));
     } else {
       reasons.laptop[name] = result.reason;

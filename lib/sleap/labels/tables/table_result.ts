@@ -2,23 +2,21 @@
 
 import { z } from "zod";
 
-export const TABLE_FORMATS = ["csv", "h5"] as const;
-export type TableFormat = typeof TABLE_FORMATS[number];
-
-/** The path of each table to write. An existing file is overwritten. */
-export interface TableTargets extends Readonly<Partial<Record<TableFormat, string>>> {
+/** A table to write. An existing file is overwritten. */
+export interface TableTarget {
+  readonly format: "csv" | "h5";
+  readonly path: string;
   /** Where the video's file is now, for the analysis file. Default: the path in the pose file. */
   readonly video?: string | undefined;
 }
 
+/** The lines that a worker's export puts in its warnings file. */
+const warningsSchema = z.array(z.string());
+
 export const tableResultSchema = z.discriminatedUnion("type", [
-  z.object({
-    type: z.literal("written"),
-    /** The formats that had nothing to write, and have no file. */
-    skipped: z.array(z.enum(TABLE_FORMATS)),
-    /** The lines that a worker's export puts in its warnings file. */
-    warnings: z.array(z.string()),
-  }),
+  z.object({ type: z.literal("written"), warnings: warningsSchema }),
+  /** There was nothing to write, and there is no file. */
+  z.object({ type: z.literal("empty"), warnings: warningsSchema }),
   /** Only a worker's sleap-io can export the file. `reason` is a clause that can follow "because". */
   z.object({ type: z.literal("unusual"), reason: z.string() }),
 ]);

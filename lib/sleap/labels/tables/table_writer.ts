@@ -14,10 +14,8 @@ import { CsvFile } from "./csv_file.ts";
 import { type PoseHeader, readPoseHeader } from "./pose_header.ts";
 import { PoseReader } from "./pose_reader.ts";
 import {
-  TABLE_FORMATS,
-  type TableFormat,
   type TableResult,
-  type TableTargets,
+  type TableTarget,
   TableUnwritable,
   UnusualPoses,
 } from "./table_result.ts";
@@ -27,22 +25,22 @@ const FILE_TYPES = { csv: CsvFile, h5: AnalysisFile } as const;
 const ANNOTATIONS = ["masks", "bboxes", "centroids", "rois", "label_images"];
 
 /**
- * Writes each of `targets`. After an error they may be incomplete, and HDF5 in any state.
+ * Writes one table. After an error it may be incomplete, and HDF5 in any state.
  *
  * @param onProgress Called for each frame and each pose.
  * @throws {LabelsRefused} If the file at `path` is damaged.
- * @throws {TableUnwritable} If a target cannot be written.
+ * @throws {TableUnwritable} If the target cannot be written.
  */
-export async function writeTables(
+export async function writeTable(
   path: string,
-  targets: TableTargets,
+  target: TableTarget,
   onProgress: () => void,
 ): Promise<TableResult> {
   try {
     return await withLabelsFile(path, "r", (file) => {
-      const header = readPoseHeader(file, portable(path), targets.video && portable(targets.video));
-      requireUsual(file, header, targets);
-      return writePoses(new PoseReader(file, header), header, { targets, onProgress });
+      const header = readPoseHeader(file, portable(path), target.video && portable(target.video));
+      requireUsual(file, header, target);
+      return writePoses(new PoseReader(file, header), header, { target, onProgress });
     });
   } catch (thrown) {
     let error = thrown;
@@ -57,11 +55,15 @@ function portable(path: string): string {
   return withSlashes(resolve(path));
 }
 
-function requireUsual(file: File, { skeleton: { parts } }: PoseHeader, { h5 }: TableTargets): void {
+function requireUsual(
+  file: File,
+  { skeleton: { parts } }: PoseHeader,
+  { format }: TableTarget,
+): void {
   if (new Set(["instance", ...parts]).size <= parts.length) {
     throw new UnusualPoses("two of its columns would have one name");
   }
-  if (h5 === undefined) return;
+  if (format !== "h5") return;
   const names = file.keys();
   if (names.includes("video_crops")) throw new UnusualPoses("its video is cropped");
   const hasOthers = names.filter((name) => ANNOTATIONS.includes(name)).some((name) => {
@@ -74,7 +76,7 @@ function requireUsual(file: File, { skeleton: { parts } }: PoseHeader, { h5 }: T
 function writePoses(
   reader: PoseReader,
   header: PoseHeader,
-  { targets, onProgress }: { readonly targets: TableTargets; readonly onProgress: () => void },
+  { target, onProgress }: { readonly target: TableTarget; readonly onProgress: () => void },
 ): TableResult {
   // This pass also finds whatever is unusual, before any file is made.
   const survey = new TrackSurvey(header.tracks);
@@ -82,28 +84,18 @@ function writePoses(
     survey.add(frame, poses.map(({ track }) => track));
     onProgress();
   }
+  const { format, path } = target;
+  const warnings = survey.warnings(format);
+  if (format === "h5" && survey.lastFrame === undefined) return { type: "empty", warnings };
+  const file = writing(path, () => new FILE_TYPES[format](path, header, survey));
   using stack = new DisposableStack();
-  const tables: { readonly path: string; readonly file: CsvFile | AnalysisFile }[] = [];
-  const skipped: TableFormat[] = [];
-  const warnings: string[] = [];
-  for (const format of TABLE_FORMATS) {
-    const path = targets[format];
-    if (path === undefined) continue;
-    warnings.push(...survey.warnings(format));
-    if (format === "h5" && survey.lastFrame === undefined) {
-      skipped.push(format);
-      continue;
-    }
-    const file = writing(path, () => new FILE_TYPES[format](path, header, survey));
-    stack.defer(() => writing(path, () => file[Symbol.dispose]()));
-    tables.push({ path, file });
-  }
+  stack.defer(() => writing(path, () => file[Symbol.dispose]()));
   for (const pose of reader.poses()) {
-    for (const { path, file } of tables) writing(path, () => file.add(pose));
+    writing(path, () => file.add(pose));
     onProgress();
   }
-  for (const { path, file } of tables) writing(path, () => file.flush());
-  return { type: "written", skipped, warnings };
+  writing(path, () => file.flush());
+  return { type: "written", warnings };
 }
 
 /** Runs `work` on the table at `path`, so that its failure is not blamed on the pose file. */

@@ -10,6 +10,7 @@ const PAGE_ROWS = 4_096;
 const JUMP_ROWS = 128;
 /** Higher: more memory; lower: a file that was merged from more parts is read repeatedly. */
 const PAGES_MAX = 4;
+const NO_VALUES = new Float64Array();
 
 interface Page {
   readonly start: number;
@@ -38,7 +39,9 @@ export class RowCursor {
 
   /** Returns the current row's value in the column at this position of the constructor's list. */
   value(column: number): number {
-    return this.#page.columns[column]?.[this.#offset] ?? NaN;
+    // With optional chaining, V8 would allocate each number.
+    const values = this.#page.columns[column] ?? NO_VALUES;
+    return values[this.#offset] ?? NaN;
   }
 
   #turnTo(row: number): void {

@@ -8,7 +8,7 @@ import { Dataset } from "h5wasm/node";
 import { withSlashes } from "../../../../lib/os/platform/paths.ts";
 import { ForeignLabels } from "../../../../lib/sleap/labels/foreign_labels.ts";
 import { TableUnwritable } from "../../../../lib/sleap/labels/tables/table_result.ts";
-import { writeTables } from "../../../../lib/sleap/labels/tables/table_writer.ts";
+import { writeTable } from "../../../../lib/sleap/labels/tables/table_writer.ts";
 import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_table.ts";
 import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
 import { LabelsRefused } from "../../../../lib/sleap/labels/training_package/refusal.ts";
@@ -16,8 +16,11 @@ import { withFolder } from "../../../support/condition.ts";
 
 const PREDICTIONS = fileURLToPath(new URL("../../../fixtures/predictions.slp", import.meta.url));
 
-function targetsIn(folder: string): { csv: string; h5: string } {
-  return { csv: join(folder, "a.csv"), h5: join(folder, "a.h5") };
+function targetsIn(folder: string) {
+  return {
+    csv: { format: "csv", path: join(folder, "a.csv") },
+    h5: { format: "h5", path: join(folder, "a.h5") },
+  } as const;
 }
 
 /** Writes the tables of predictions that have `value` in the first row of a column, such as `frames.video`. */
@@ -32,27 +35,28 @@ async function writeChanged(folder: string, place: string, value: number): Promi
       (_, row) => row === 0 ? value : undefined,
     );
   });
-  return await writeTables(path, targetsIn(folder), () => {});
+  const { csv, h5 } = targetsIn(folder);
+  await writeTable(path, csv, () => {});
+  return await writeTable(path, h5, () => {});
 }
 
 Deno.test("a pose without a track is in the CSV file, and is reported as missing from the other", () =>
   withFolder(async (folder) => {
     deepEqual(await writeChanged(folder, "instances.track", -1), {
       type: "written",
-      skipped: [],
       warnings: [
         "The h5 file lacks 1 pose without a track, in frame 0 (counted from 0). In SLEAP, give " +
         "each pose its own track or delete it, and export again.",
       ],
     });
     const { csv, h5 } = targetsIn(folder);
-    deepEqual(Deno.readTextFileSync(csv).split("\n", 3), [
+    deepEqual(Deno.readTextFileSync(csv.path).split("\n", 3), [
       "track,frame_idx,instance.score,head.score,head.x,head.y,tail.score,tail.x,tail.y",
       ",0,0.8999999761581421,1.0,20.5,16.0,1.0,11.5,20.0",
       "track_1,0,0.8999999761581421,1.0,20.5,44.0,1.0,11.5,48.0",
     ]);
     const firstFrame = await withLabelsFile(
-      h5,
+      h5.path,
       "r",
       (file) => new Dataset(file.file_id, "/tracks").slice([[0, 2], [], [], [0, 1]]),
     );
@@ -62,22 +66,22 @@ Deno.test("a pose without a track is in the CSV file, and is reported as missing
 Deno.test("an analysis file has the same bytes on another day", () =>
   withFolder(async (folder) => {
     const { h5 } = targetsIn(folder);
-    await writeTables(PREDICTIONS, { h5 }, () => {});
-    const first = Deno.readFileSync(h5);
+    await writeTable(PREDICTIONS, h5, () => {});
+    const first = Deno.readFileSync(h5.path);
     using stack = new DisposableStack();
     stack.adopt(Date.now, (now) => Date.now = now);
     Date.now = () => Date.UTC(2020, 0);
-    await writeTables(PREDICTIONS, { h5 }, () => {});
-    deepEqual(Deno.readFileSync(h5), first);
+    await writeTable(PREDICTIONS, h5, () => {});
+    deepEqual(Deno.readFileSync(h5.path), first);
   }));
 
 Deno.test("an analysis file names the video where it is now, if that is known", () =>
   withFolder(async (folder) => {
     const { h5 } = targetsIn(folder);
     for (const video of [undefined, join(folder, "käfig.mp4")]) {
-      await writeTables(PREDICTIONS, { h5, video }, () => {});
+      await writeTable(PREDICTIONS, { ...h5, video }, () => {});
       const named = await withLabelsFile(
-        h5,
+        h5.path,
         "r",
         (file) => new Dataset(file.file_id, "/video_path").value,
       );
@@ -103,16 +107,16 @@ Deno.test("a fault is blamed on the right file, and spares the queued queries", 
     await Deno.writeFile(cut, Deno.readFileSync(PREDICTIONS).subarray(0, -100));
     await using labels = new ForeignLabels();
     const [, , written] = await Promise.all([
-      rejects(labels.writeTables(cut, targetsIn(folder)), LabelsRefused),
-      rejects(labels.writeTables(PREDICTIONS, targetsIn(join(folder, "gone"))), TableUnwritable),
-      labels.writeTables(PREDICTIONS, targetsIn(folder)),
+      rejects(labels.writeTable(cut, targetsIn(folder).h5), LabelsRefused),
+      rejects(labels.writeTable(PREDICTIONS, targetsIn(join(folder, "gone")).csv), TableUnwritable),
+      labels.writeTable(PREDICTIONS, targetsIn(folder).h5),
     ]);
     equal(written.type, "written");
   }));
 
 Deno.test("a full disk fails either table", { ignore: Deno.build.os !== "linux" }, async () => {
-  for (const targets of [{ csv: "/dev/full" }, { h5: "/dev/full" }]) {
-    await rejects(writeTables(PREDICTIONS, targets, () => {}), {
+  for (const format of ["csv", "h5"] as const) {
+    await rejects(writeTable(PREDICTIONS, { format, path: "/dev/full" }, () => {}), {
       name: "TableUnwritable",
       message: /no space left/i,
     });
@@ -122,7 +126,7 @@ Deno.test("a full disk fails either table", { ignore: Deno.build.os !== "linux" 
 Deno.test("disposal stops the writing", () =>
   withFolder(async (folder) => {
     const labels = new ForeignLabels();
-    const stopped = rejects(labels.writeTables(PREDICTIONS, targetsIn(folder)), {
+    const stopped = rejects(labels.writeTable(PREDICTIONS, targetsIn(folder).h5), {
       name: "AbortError",
     });
     await labels[Symbol.asyncDispose]();
