@@ -53,7 +53,7 @@ export class Detachment {
   /** Prints the next steps for a job whose command is exiting with `error`. */
   printAdvice(error: unknown, isJson: boolean, io: Writers): void {
     const jobId = this.#jobId;
-    // A silent worker may be dead, or only frozen by its disk while its trainer goes on.
+    // A silent worker may be dead, or only frozen by its disk while its trainer continues.
     const isSilent = error instanceof Failure && error.kind === "worker_lost";
     if (this.#isStranded && !isFinal(error) && !hasFailed(error)) {
       const advice = isSilent

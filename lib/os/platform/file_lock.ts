@@ -25,7 +25,7 @@ export interface FileLock extends Disposable {
 /** How to lock. */
 export interface LockOptions {
   readonly isShared?: boolean;
-  /** Whether to go on unprotected if no file can be locked, because the lock only avoids double work. */
+  /** Whether to continue unprotected if no file can be locked, because the lock only avoids double work. */
   readonly isOptional?: boolean;
   readonly platform?: Platform;
   /** Tests pass one whose files cannot be locked. */

@@ -154,7 +154,7 @@ export const tablesRecordSchema = z.object({
     z.string(),
     z.object({ job: z.string().optional(), fingerprint: z.string().optional() }),
   ).optional(),
-  /** The paths that the user goes on without, for as long as they cannot be read. */
+  /** The paths that the user has dropped, for as long as they cannot be read. */
   dropped_paths: z.array(z.string()).optional(),
   /** The folders that have had files of a recording. They matter even while they cannot be read. */
   pose_folders: z.array(z.string()).optional(),

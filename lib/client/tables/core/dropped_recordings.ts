@@ -14,7 +14,7 @@ function isNamedBy(typed: string, name: string): boolean {
     found.startsWith(`${wanted}/`);
 }
 
-/** Returns those of the unreadable paths that the study goes on without. */
+/** Returns those of the unreadable paths that the user has dropped. */
 export function dropPaths(
   unreadable: readonly string[],
   record: TablesRecord,
