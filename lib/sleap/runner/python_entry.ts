@@ -1,6 +1,6 @@
 /** Builds the arguments with which Python starts a program of the worker's package. */
 
-import type { WORKER_MODULES } from "../python/worker_modules.ts";
+import type { WORKER_FILES } from "../python/worker_modules.ts";
 
 /** The variable that names the file whose appearance asks a trainer to stop. */
 export const STOP_REQUEST_VARIABLE = "SLEAP_RTC_STOP_REQUEST";
@@ -10,8 +10,9 @@ export const PACKAGE_NAME = "sleap_rtc_worker";
 /** The variable that names the folder that contains the package. */
 export const PACKAGE_VARIABLE = "SLEAP_RTC_PYTHON_PACKAGE";
 
-/** The name of one of the package's modules. */
-export type WorkerModule = keyof typeof WORKER_MODULES;
+type ProgramIn<Path> = Path extends `programs/${infer Name}.py` ? Name : never;
+/** The name of a module in the package's folder of programs. */
+type WorkerProgram = ProgramIn<keyof typeof WORKER_FILES>;
 
 /**
  * Returns Python's arguments for calling a module's `main` with the arguments that follow them.
@@ -19,11 +20,11 @@ export type WorkerModule = keyof typeof WORKER_MODULES;
  * `python -m` would import from the working directory first, where a job's files could shadow modules.
  * Here the package takes that directory's place in the import path.
  */
-export function programArgs(program: WorkerModule): string[] {
+export function programArgs(program: WorkerProgram): string[] {
   const lines = [
     "import os, sys",
     `sys.path = [os.environ["${PACKAGE_VARIABLE}"], *filter(None, sys.path)]`,
-    `from ${PACKAGE_NAME}.${program} import main`,
+    `from ${PACKAGE_NAME}.programs.${program} import main`,
     "main(*sys.argv[1:])",
   ];
   return ["-c", `${lines.join("\n")}\n`];

@@ -10,7 +10,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
 import { MINUTE_MS } from "../../base/time.ts";
@@ -19,7 +19,7 @@ import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { writeWholeSync } from "../../os/disk/whole_file.ts";
 import { namesIn, removeTree } from "../../os/folder_content.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
-import { WORKER_MODULES } from "../../sleap/python/worker_modules.ts";
+import { WORKER_FILES } from "../../sleap/python/worker_modules.ts";
 import { PACKAGE_NAME, PACKAGE_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { pythonCommand } from "../../sleap/runner/runner_command.ts";
 import { runPlanOf } from "./job_process.ts";
@@ -28,6 +28,7 @@ import type { Sandbox } from "./sandbox.ts";
 
 /** Timeout for compiling. Higher: a Python that hangs delays its first job for longer. */
 const COMPILE_MS = MINUTE_MS;
+const FOLDERS = [...new Set(Object.keys(WORKER_FILES).map((path) => dirname(path)))];
 const VERSION_LENGTH = 16;
 const VERSION_NAME = new RegExp(`^[0-9a-f]{${VERSION_LENGTH}}$`);
 
@@ -46,11 +47,11 @@ export class PythonPackage {
   /** This version's entry in Python's import path. */
   readonly #root: string;
   readonly #compilations = new Map<string, Promise<void>>();
-  /** The job of the last comparison, and the stamp of the package's folder after it. */
+  /** The job of the last comparison, and the stamp of the package's folders after it. */
   #compared: string | undefined;
 
   constructor(options: PythonPackageOptions) {
-    const digest = createHash("sha256").update(JSON.stringify(WORKER_MODULES)).digest("hex");
+    const digest = createHash("sha256").update(JSON.stringify(WORKER_FILES)).digest("hex");
     this.#options = options;
     this.#versions = join(options.folder, "python-package");
     this.#root = join(this.#versions, digest.slice(0, VERSION_LENGTH));
@@ -65,10 +66,10 @@ export class PythonPackage {
    */
   async addTo(plan: RunPlan, python: string | undefined, job?: string): Promise<RunPlan> {
     if (python === undefined) return plan;
-    const stamp = job && fileStampSync(join(this.#root, PACKAGE_NAME));
+    const stamp = job && this.#stamp();
     if (stamp === undefined || this.#compared !== `${job} ${stamp}`) {
       this.unpack();
-      this.#compared = `${job} ${fileStampSync(join(this.#root, PACKAGE_NAME))}`;
+      this.#compared = `${job} ${this.#stamp()}`;
     }
     await this.#compile(python);
     return {
@@ -85,9 +86,11 @@ export class PythonPackage {
    */
   unpack(): void {
     const folder = join(this.#root, PACKAGE_NAME);
-    Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    for (const [name, source] of Object.entries(WORKER_MODULES)) {
-      const path = join(folder, `${name}.py`);
+    for (const name of FOLDERS) {
+      Deno.mkdirSync(join(folder, name), { recursive: true, mode: 0o700 });
+    }
+    for (const [name, source] of Object.entries(WORKER_FILES)) {
+      const path = join(folder, name);
       if (hasText(path, source)) continue;
       this.#compilations.clear();
       writeWholeSync(path, source, { isFlushed: false });
@@ -108,12 +111,17 @@ export class PythonPackage {
     }
   }
 
+  #stamp(): string | undefined {
+    const stamps = FOLDERS.map((name) => fileStampSync(join(this.#root, PACKAGE_NAME, name)));
+    return stamps.includes(undefined) ? undefined : stamps.join();
+  }
+
   /** Runs outside the sandbox, in which the package is read-only. Jobs also work without bytecode. */
   #compile(python: string): Promise<void> {
     const { sandbox, log } = this.#options;
     const variables = sandbox?.bytecodeVariables(python) ?? {};
     const compile = async () => {
-      const script = join(this.#root, PACKAGE_NAME, "compile_package.py");
+      const script = join(this.#root, PACKAGE_NAME, "programs", "compile_package.py");
       const plan = await runPlanOf(pythonCommand(python, [script]), this.#root, 0);
       const environment = { ...plan.environment, ...variables };
       const fault = await pythonFault({ ...plan, environment }, COMPILE_MS).catch(errorMessage);

@@ -5,8 +5,8 @@ import os
 import sys
 from pathlib import Path
 
-from sleap_rtc_worker import export_predictions, measure_quality
-from sleap_rtc_worker.program_state import undo_patches
+from sleap_rtc_worker.programs import export_predictions, measure_quality
+from sleap_rtc_worker.stage.program_state import undo_patches
 
 PREDICTIONS = "cage.predictions.slp"
 FILES = {"source": PREDICTIONS, "predictions": PREDICTIONS, "names": "names.json"}

@@ -13,7 +13,7 @@ const TRAINING = `
 import io, json, sys
 from types import SimpleNamespace
 from omegaconf import OmegaConf
-from sleap_rtc_worker.frame_cache import cache_frames_by_default
+from sleap_rtc_worker.shortcuts.frame_cache import cache_frames_by_default
 class ModelTrainer:
     @classmethod
     def get_model_trainer_from_config(cls, config):

@@ -30,10 +30,10 @@ from sleap_nn.inference.ops import paf
 from sleap_nn.inference.ops.crops import crop_bboxes, make_centered_bboxes
 from sleap_nn.training.lightning_modules import LightningModel
 from sleap_nn.training.model_trainer import ModelTrainer
-from sleap_rtc_worker import fast_feeding, fast_grouping, fast_pictures, frame_preparation
-from sleap_rtc_worker.checked_calls import is_identical
-from sleap_rtc_worker.exact_prediction import predict_exactly
-from sleap_rtc_worker.program_state import patch, undo_patches
+from sleap_rtc_worker.programs.exact_prediction import predict_exactly
+from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
+from sleap_rtc_worker.shortcuts.checked_calls import is_identical
+from sleap_rtc_worker.stage.program_state import patch, undo_patches
 
 RANDOM = np.random.default_rng(1)
 PAIR = ("centroid", "centered_instance")

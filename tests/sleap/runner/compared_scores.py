@@ -13,7 +13,7 @@ import numpy as np
 import sleap_io as sio
 import sleap_nn
 from sleap_nn.tracking.tracker import Tracker
-from sleap_rtc_worker.frame_scores import score_frames_at_once
+from sleap_rtc_worker.shortcuts.frame_scores import score_frames_at_once
 
 # Animals, body parts and frames.
 SCENES = {"pair": (2, 13, 60), "crowd": (7, 5, 30), "points": (3, 1, 40)}

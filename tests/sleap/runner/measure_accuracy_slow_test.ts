@@ -9,7 +9,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 /** Two videos of one name have two labelled frames each. Predictions lie `shift` pixels to the right. */
 const PROGRAM = `import json, os, sys
 import numpy as np, sleap_io as sio
-from sleap_rtc_worker.measure_accuracy import main
+from sleap_rtc_worker.programs.measure_accuracy import main
 os.chdir(sys.argv[1])
 POINTS = {"head": (100, 100), "tail": (900, 700), "nose": (1, 1)}
 

@@ -8,7 +8,7 @@ import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 const PREDICTED = `import errno, os, resource
 from pathlib import Path
 from unittest import mock
-from sleap_rtc_worker.output_transit import collect_results, show_results
+from sleap_rtc_worker.warm.output_transit import collect_results, show_results
 os.mkdir("output")
 show_results("transit", "output")
 written, saved = Path("transit/a.slp"), Path("output/a.slp")

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import numpy as np
 import sleap_io as sio
-from sleap_rtc_worker import ordered_videos, restore_videos
+from sleap_rtc_worker.fixes import ordered_videos
+from sleap_rtc_worker.programs import restore_videos
 
 folder = Path(sys.argv[1])
 os.chdir(folder)

@@ -1,20 +1,23 @@
 /** Tests that the self-test recognizes the lines of patches that no longer fit. */
 
 import { deepEqual } from "node:assert/strict";
-import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { patchNoticeIn } from "../../../lib/sleap/runner/patch_notice.ts";
 
 Deno.test("the programs mark each skipped patch, and no other line", () => {
-  const strings = Object.values(WORKER_MODULES).join("").matchAll(/"([^"\n]*)"/g);
+  const strings = Object.values(WORKER_FILES).join("").matchAll(/"([^"\n]*)"/g);
   const notices = [...strings].flatMap(([, text = ""]) => patchNoticeIn(text) ?? []);
-  deepEqual(notices.map((notice) => notice.split(/[:.]/)[0]), [
-    "Leaving the frames to sleap-nn",
-    "Not caching the frames, because their size is unknown",
-    "This sleap-nn may drop labels that get no track",
-    "The job keeps its GPU while it tracks",
-    "Dropped detections are not counted with this sleap-nn",
-    "The job keeps its GPU while it tracks",
-    "Tracking in blocks has failed",
-    "The self-test cannot check the network's input",
-  ]);
+  deepEqual(
+    notices.map((notice) => notice.split(/[:.]/)[0]).sort(),
+    [
+      "Leaving the frames to sleap-nn",
+      "Not caching the frames, because their size is unknown",
+      "This sleap-nn may drop labels that get no track",
+      "The job keeps its GPU while it tracks",
+      "Dropped detections are not counted with this sleap-nn",
+      "The job keeps its GPU while it tracks",
+      "Tracking in blocks has failed",
+      "The self-test cannot check the network's input",
+    ].sort(),
+  );
 });

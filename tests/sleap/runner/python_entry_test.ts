@@ -3,7 +3,7 @@
 import { deepEqual, ok } from "node:assert/strict";
 import { CHECKPOINTS_VARIABLE, RESUME_VARIABLE } from "../../../lib/protocol/job/checkpoint.ts";
 import { LIVE_VARIABLE } from "../../../lib/protocol/job/live_folder.ts";
-import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import {
   GPUS_VARIABLE,
@@ -15,8 +15,9 @@ import { SHORTCUTS_OFF_VARIABLE } from "../../../lib/sleap/runner/shortcut.ts";
 
 /** Returns the source of a module and of those that it imports from the package. */
 function withImports(name: string): string {
-  const source = new Map(Object.entries(WORKER_MODULES)).get(name) ?? "";
-  return [source, ...source.match(/(?<=^from \.)\w+/gm)?.map(withImports) ?? []].join("");
+  const [, source = ""] =
+    Object.entries(WORKER_FILES).find(([path]) => path.endsWith(`/${name}.py`)) ?? [];
+  return [source, ...source.match(/(?<=^from (\.\.\w+)?\.)\w+/gm)?.map(withImports) ?? []].join("");
 }
 
 Deno.test("the entry programs read exactly the variables that the worker sets", () => {

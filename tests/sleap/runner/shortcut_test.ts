@@ -1,7 +1,7 @@
 /** Tests that the worker agrees with `shortcuts.py`, and passes on which shortcuts are off. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
 import {
@@ -15,16 +15,19 @@ import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
 import { serverCommand, standbyCommand } from "../../../lib/sleap/runner/warm_command.ts";
 
 Deno.test("shortcuts: the worker has the names and versions of the Python list", () => {
-  const rows = WORKER_MODULES.shortcuts.matchAll(/^ +"(\w+)": \((.*)\),/gm);
+  const rows = WORKER_FILES["upstream/availability.py"].matchAll(/^ +"(\w+)": \((.*)\),/gm);
   const listed = new Map(rows.map(([, name, versions]) => [name, versions?.match(/[\d.]+/g)]));
   deepEqual(new Set(listed.keys()), new Set(SHORTCUTS));
   deepEqual(listed.get("parallel_tracking"), SPOOLING_VERSIONS);
-  ok(WORKER_MODULES.shortcuts.includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
+  ok(WORKER_FILES["upstream/availability.py"].includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
 });
 
 Deno.test("shortcuts: the worker recognizes the crashes that the programs survive", () => {
-  const printing = Object.entries(WORKER_MODULES).filter(([, source]) => survivedCrashIn(source));
-  deepEqual(printing.map(([name]) => name), ["tracking_forks", "warm_client"]);
+  const printing = Object.entries(WORKER_FILES).filter(([, source]) => survivedCrashIn(source));
+  deepEqual(printing.map(([name]) => name), [
+    "programs/warm_client.py",
+    "shortcuts/tracking_forks.py",
+  ]);
 });
 
 Deno.test("shortcuts: all stages and the standby learn which are off, and their cores", () => {

@@ -4,7 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { stageInSentence } from "../../../lib/protocol/compat/sentences.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { announcement, decodeLine } from "../../../lib/protocol/job/stage_outcome.ts";
-import { WORKER_MODULES } from "../../../lib/sleap/python/worker_modules.ts";
+import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import {
   EXPORT_FORMATS,
   EXPORT_TYPES,
@@ -39,14 +39,15 @@ const programs = { "sleap-nn": { path: "sleap-nn", python: "python", version: "0
 const stagesOf = (spec: JobSpec) => runnerJobOf(spec).stages(PATHS, { ...EXECUTABLES, programs });
 
 const PRINT_FIELDS = `import json, sys
-from sleap_rtc_worker import stage_order
+from sleap_rtc_worker.stage import stage_order
 print(json.dumps([sorted(getattr(stage_order, name).__annotations__) for name in sys.argv[1:]]))`;
 
 Deno.test("each program of a stage has a test in the real sandbox", () => {
   deepEqual(
-    Object.entries(WORKER_MODULES).flatMap(([name, text]) => /^def main\(/m.test(text) ? name : [])
+    Object.entries(WORKER_FILES).flatMap(([name, text]) => /^def main\(/m.test(text) ? name : [])
       .sort(),
-    [...SANDBOXED_STAGES, ...Object.keys(OTHER_PROGRAMS)].sort(),
+    [...SANDBOXED_STAGES, ...Object.keys(OTHER_PROGRAMS)].map((name) => `programs/${name}.py`)
+      .sort(),
   );
 });
 
@@ -78,7 +79,7 @@ Deno.test("Python declares the fields of each order", { ignore: lacks("python") 
 Deno.test("Python has the ending of each export format, and a writer for it", () => {
   const entriesOf = (name: string) => {
     const dictionary = new RegExp(`^ *${name}\\b.* = \\{([^}]*)`, "m");
-    const [, body = ""] = dictionary.exec(WORKER_MODULES.export_predictions) ?? [];
+    const [, body = ""] = dictionary.exec(WORKER_FILES["programs/export_predictions.py"]) ?? [];
     return [...body.matchAll(/"(\w+)": "?([\w.]+)/g)].map(([, key, value]) => [key, value]);
   };
   deepEqual(entriesOf("ENDINGS"), EXPORT_FORMATS.map((one) => [one, EXPORT_TYPES[one].ending]));

@@ -21,7 +21,7 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import TRACKED_POSES from "./tracked_poses.py" with { type: "text" };
 
 const FILTERS =
-  "from sleap_rtc_worker.prediction_filters import apply_filters, filter_before_tracking\n";
+  "from sleap_rtc_worker.programs.prediction_filters import apply_filters, filter_before_tracking\n";
 const BODY_PARTS = 5;
 
 interface Case {
@@ -167,7 +167,7 @@ test("no filter removes a label", async () => {
 /** The argument is a folder. One correction overlaps a prediction with a higher score. */
 const TRACK_CORRECTION = `
 import contextlib, os, sys, numpy as np, sleap_io as sio
-from sleap_rtc_worker.prediction_entry import predict_here
+from sleap_rtc_worker.programs.prediction_entry import predict_here
 os.chdir(sys.argv[1])
 sio.save_video(np.zeros((2, 32, 32, 3), np.uint8), "a.mp4")
 points, skeleton = np.array([[0.0, 0], [9, 9]]), sio.Skeleton(["a", "b"])
@@ -188,7 +188,7 @@ test("the older track command keeps a label too", async () => {
 const TRACK_LABELS = `
 import contextlib, os, sys, numpy as np, sleap_io as sio
 import sleap_nn.cli, sleap_nn.inference.run, sleap_nn.legacy_predict
-from sleap_rtc_worker.prediction_entry import predict_here
+from sleap_rtc_worker.programs.prediction_entry import predict_here
 os.chdir(sys.argv[1])
 sio.save_video(np.zeros((4, 32, 32, 3), np.uint8), "a.mp4")
 video, skeleton = sio.load_video("a.mp4"), sio.Skeleton(["a", "b"])

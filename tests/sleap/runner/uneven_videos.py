@@ -22,14 +22,14 @@ import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
 from sleap_io.io.video_reading import MediaVideo
-from sleap_rtc_worker.exact_frames import (
+from sleap_rtc_worker.fixes.exact_frames import (
     LAST_FRAME,
     OpenCvDecoder,
     open_exactly,
     parse_frames,
     value_of,
 )
-from sleap_rtc_worker.exact_prediction import predict_exactly
+from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 
 LENGTH = 120
 B_FRAMES = {"g": "25", "bf": "2"}

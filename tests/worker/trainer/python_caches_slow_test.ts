@@ -27,8 +27,8 @@ def cli():
     fonts = os.environ["MPLCONFIGDIR"]
     assert os.listdir(fonts) == ["fontlist-v390.json"], "fonts"
     assert os.access(fonts, os.W_OK), "Matplotlib ignores a read-only folder"
-    from sleap_rtc_worker import quick_exit as ours
-    for path in __cached__, ours.__cached__, ours.__file__, fonts + "/fontlist-v390.json":
+    from sleap_rtc_worker.stage import quick_exit
+    for path in __cached__, quick_exit.__cached__, quick_exit.__file__, fonts + "/fontlist-v390.json":
         assert os.path.exists(path) and not os.access(path, os.W_OK), path
 `,
 };

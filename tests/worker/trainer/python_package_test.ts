@@ -1,7 +1,7 @@
 /** Tests how a worker unpacks, compiles, repairs and removes its Python package. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { RunPlan } from "../../../lib/files/jobs/run_folder.ts";
 import { namesIn, removeTree } from "../../../lib/os/folder_content.ts";
@@ -62,13 +62,10 @@ test(
     const [one, other] = [startWorker(folder, python), startWorker(folder, python)];
     const [plan] = await Promise.all([one.plan(), other.plan()]);
     const modules = modulesOf(plan);
-    const sourcesIn = async (path: string) =>
-      (await namesIn(path)).filter((name) => name.endsWith(".py")).toSorted();
-    const sources = await sourcesIn(join(PYTHON_SOURCES[PACKAGE_VARIABLE], PACKAGE_NAME));
-    deepEqual(await sourcesIn(modules), sources);
-    const bytecode = (await namesIn(join(modules, "__pycache__"))).map((name) =>
-      `__pycache__/${name}`
-    );
+    const sourcesIn = (cwd: string) => globSync("**/*.py", { cwd }).toSorted();
+    const sources = sourcesIn(join(PYTHON_SOURCES[PACKAGE_VARIABLE], PACKAGE_NAME));
+    deepEqual(sourcesIn(modules), sources);
+    const bytecode = globSync("**/*.pyc", { cwd: modules });
     deepEqual([bytecode.length, one.warnings, other.warnings], [sources.length, [], []]);
     const times = () =>
       [...sources, ...bytecode].map((name) => Deno.statSync(join(modules, name)).mtime);
@@ -90,13 +87,13 @@ test(
   async (folder, python) => {
     const worker = startWorker(folder, python);
     const modules = modulesOf(await worker.plan());
-    await Deno.truncate(join(modules, "quick_exit.py"));
-    await Deno.remove(join(modules, "frame_cache.py"));
+    await Deno.truncate(join(modules, "stage", "quick_exit.py"));
+    await Deno.remove(join(modules, "shortcuts", "frame_cache.py"));
     match(await errorsOf(await worker.plan()), TRACEBACK);
     await removeTree(join(folder, "python-package"));
     await worker.plan();
-    for await (const { name } of Deno.readDir(join(modules, "__pycache__"))) {
-      await Deno.truncate(join(modules, "__pycache__", name), 40);
+    for (const name of globSync("**/*.pyc", { cwd: modules })) {
+      await Deno.truncate(join(modules, name), 40);
     }
     match(await errorsOf(await startWorker(folder, python).plan()), TRACEBACK);
   },

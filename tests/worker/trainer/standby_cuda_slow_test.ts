@@ -13,8 +13,8 @@ import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 /** The arguments are the modules to import. */
 const IMPORTS = `
 import contextlib, importlib, os, sys
-from sleap_rtc_worker.fork_safety import postpone_cuda
-from sleap_rtc_worker.tracking_forks import import_for_forks
+from sleap_rtc_worker.warm.fork_safety import postpone_cuda
+from sleap_rtc_worker.shortcuts.tracking_forks import import_for_forks
 
 postpone_cuda()
 import torch

@@ -13,15 +13,19 @@ from uuid import uuid4
 SWAPS = {"count": 1, "frames": 2, "places": [{"kind": "contact", "range": [1, 2], "frame": 2}]}
 
 
+def is_running(program: str) -> bool:
+    return any(name.endswith(f".{program}") for name in sys.modules)
+
+
 def ordered_file(name: str, position: int) -> Path:
     """Earlier releases pass the file as an argument of its own."""
     return Path(json.loads(sys.argv[1])[name] if len(sys.argv) == 2 else sys.argv[position])
 
 
-if "sleap_rtc_worker.export_predictions" in sys.modules:
+if is_running("export_predictions"):
     ordered_file("predictions", 1).with_suffix(".csv").write_text(f"export\n{uuid4()}\n")
     sys.exit()
-if "sleap_rtc_worker.measure_quality" in sys.modules:
+if is_running("measure_quality"):
     with suppress(SystemExit):
         runpy.run_module("quality")
     record = ordered_file("record", -1)

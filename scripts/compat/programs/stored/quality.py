@@ -35,7 +35,8 @@ MEASURES = {
 }
 
 # In earlier releases, the program is a file of the job.
-if "sleap_rtc_worker.measure_quality" in sys.modules or sys.argv[0].endswith("measure_quality.py"):
+is_imported = any(name.endswith(".measure_quality") for name in sys.modules)
+if is_imported or sys.argv[0].endswith("measure_quality.py"):
     # Earlier releases name the files after the order.
     order = {**dict(zip(("source", "predictions", "names", "record"), sys.argv[2:])), **json.loads(sys.argv[1])}
     video, record = order["source"], order["record"]

@@ -24,10 +24,10 @@ from typing import Any
 import numpy as np
 import sleap_io as sio
 from sleap_nn.cli import cli
-from sleap_rtc_worker import tracking_entry, warm_server
-from sleap_rtc_worker.quick_exit import run_and_exit
-from sleap_rtc_worker.tracking_forks import exit_code_of, import_for_forks, start_fork
-from sleap_rtc_worker.warm_link import connect, run_in_fork
+from sleap_rtc_worker.programs import tracking_entry, warm_server
+from sleap_rtc_worker.shortcuts.tracking_forks import exit_code_of, import_for_forks, start_fork
+from sleap_rtc_worker.stage.quick_exit import run_and_exit
+from sleap_rtc_worker.warm.warm_link import connect, run_in_fork
 
 LONG_FRAMES = 80
 OPTIONS = [
@@ -114,7 +114,7 @@ def server() -> Iterator[str]:
 
 
 def run_warm(folder: str, module: str, args: list[str]) -> tuple[int, str]:
-    program = f"import sys\nfrom sleap_rtc_worker.{module} import main\nmain(*sys.argv[1:])"
+    program = f"import sys\nfrom sleap_rtc_worker.programs.{module} import main\nmain(*sys.argv[1:])"
     reuse = {"role": "model" if "--model_paths" in args else "results"}
     if module == "tracking_entry":
         # Only the long video is tracked in blocks, and it has no further option.
@@ -177,7 +177,7 @@ def compare_stages(folder: str, video: str, predictions: str) -> None:
     for module, order in stages:
         args = [json.dumps(order)]
         before = set(output.iterdir())
-        program = importlib.import_module(f"sleap_rtc_worker.{module}").main
+        program = importlib.import_module(f"sleap_rtc_worker.programs.{module}").main
         succeeded(logged(functools.partial(program, *args)))
         (path,) = set(output.iterdir()) - before
         wanted = result_of(path)

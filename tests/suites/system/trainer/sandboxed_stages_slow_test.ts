@@ -72,7 +72,7 @@ Deno.test("e2e: every kind of stage runs in the sandbox, and a model is as accur
       ok(!stdout.includes("because that step"), stdout);
       for (const plan of globSync("gpu/jobs/*/stages.json", { cwd: folder })) {
         const text = await Deno.readTextFile(join(folder, plan));
-        for (const [, name] of text.matchAll(/sleap_rtc_worker\.(\w+) import main/g)) {
+        for (const [, name] of text.matchAll(/sleap_rtc_worker\.programs\.(\w+) import main/g)) {
           if (name !== undefined && name !== "warm_client") programs.add(name);
         }
       }

@@ -14,11 +14,11 @@ const CRASH = "raise RuntimeError('planted')";
 /** The module and the function before which a fault runs. */
 const PLACES = {
   // Any earlier, and the fork would not yet have the task's streams for its error.
-  warm_fork: ["warm_fork", "set_variables"],
-  kept_model: ["kept_model", "KeptModel._load"],
-  fast_feeding: ["fast_feeding", "Pipeline._prepare"],
-  streamed_saving: ["streamed_saving", "FrameTables.add"],
-  parallel_tracking: ["spool_tracker", "unpack_frames"],
+  warm_fork: ["warm.warm_fork", "set_variables"],
+  kept_model: ["shortcuts.kept_model", "KeptModel._load"],
+  fast_feeding: ["shortcuts.fast_feeding", "Pipeline._prepare"],
+  streamed_saving: ["shortcuts.streamed_saving", "FrameTables.add"],
+  parallel_tracking: ["shortcuts.spool_tracker", "unpack_frames"],
 } satisfies Partial<Record<Shortcut, [string, string]>>;
 
 type Fault = readonly [shortcut: keyof typeof PLACES, what: string, code: string, reason: RegExp];

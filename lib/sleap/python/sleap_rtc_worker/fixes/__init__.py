@@ -1,0 +1,1 @@
+"""Corrects faults of sleap-nn, sleap-io and Lightning."""

@@ -1,0 +1,27 @@
+"""Keeps the axes of an HDF5 recording that labels describe as `channels_first`.
+
+sleap-io forgets them whenever it opens a video again, as sleap-nn does to cache frames and to
+predict. It would then take the channels for rows, and the rows for channels.
+"""
+
+from typing import Any
+
+from ..stage.program_state import patch
+
+
+def keep_hdf5_axes() -> None:
+    try:
+        from sleap_io import Video
+    except ImportError:
+        return
+    plain_open = Video.open
+
+    def open_with_axes(video: Any, *args: Any, **options: Any) -> None:
+        plain_open(video, *args, **options)
+        # A cropped video reads through another backend.
+        backend = getattr(video.backend, "inner", video.backend)
+        is_transposed = video.backend_metadata.get("input_format") == "channels_first"
+        if is_transposed and hasattr(backend, "input_format"):
+            backend.input_format = "channels_first"
+
+    patch(Video, open=open_with_axes)

@@ -1,0 +1,1 @@
+"""Lets the worker follow, stop and resume sleap-nn, without changing its results."""

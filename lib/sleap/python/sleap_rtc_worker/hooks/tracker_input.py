@@ -1,0 +1,65 @@
+"""Records how many detections of each frame the tracker is given, so that dropped ones can be counted.
+
+Every way of tracking ends in one function of sleap-nn, which is wrapped here. What the saved file
+lacks of this record was dropped, by whichever tracker or cleanup. `measure_quality.py` reads it.
+"""
+
+import array
+import os
+import sys
+from collections.abc import Iterable
+from typing import Any
+
+from ..stage.program_state import patch
+
+# Beside the predictions. `result_files.ts` has the same name.
+TRACKER_INPUT_NAME = ".tracker-input"
+# A row has these counts, after its video and frame. All are 32-bit integers.
+DETECTION_KINDS = ("poses", "masks", "bboxes", "centroids")
+# The video of a row, if the tracker is not told.
+UNKNOWN_VIDEO = -1
+
+
+def frame_rows(labels: Any) -> Iterable[int]:
+    videos = {id(video): index for index, video in enumerate(labels.videos)}
+    for frame in labels.labeled_frames:
+        yield from (videos.get(id(frame.video), UNKNOWN_VIDEO), frame.frame_idx)
+        # A frame's labels are tracked in place of its predictions.
+        yield len(frame.user_instances or frame.predicted_instances)
+        yield from (len(getattr(frame, kind, ())) for kind in DETECTION_KINDS[1:])
+
+
+def record_tracker_input(command: str, beside: str) -> None:
+    """Patches this process and its later forks. `command` is sleap-nn's `predict` or `track`."""
+    path, writer = os.path.join(os.path.dirname(beside), TRACKER_INPUT_NAME), None
+
+    def record(rows: Iterable[int]) -> None:
+        nonlocal writer
+        # Another process is another attempt, which starts at the first frame again.
+        with open(path, "ab" if writer == os.getpid() else "wb") as file:
+            array.array("i", rows).tofile(file)
+        writer = os.getpid()
+
+    def apply_tracking(labels: Any, *rest: Any, **options: Any) -> Any:
+        record(frame_rows(labels))
+        return plain(labels, *rest, **options)
+
+    def track(tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None) -> Any:
+        record((UNKNOWN_VIDEO, frame_idx, len(untracked_instances), 0, 0, 0))
+        return plain(tracker, untracked_instances, frame_idx, image)
+
+    try:
+        if command == "predict":
+            from sleap_nn.inference import predictor
+
+            plain = predictor.apply_tracking
+            # An embedding model calls it in the module that defines it.
+            for module in (predictor, sys.modules[plain.__module__]):
+                patch(module, apply_tracking=apply_tracking)
+        else:
+            from sleap_nn.tracking.tracker import Tracker
+
+            plain = Tracker.track
+            patch(Tracker, track=track)
+    except (ImportError, AttributeError):
+        print("[patch_skipped] Dropped detections are not counted with this sleap-nn", flush=True)

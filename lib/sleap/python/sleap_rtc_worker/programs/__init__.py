@@ -1,0 +1,1 @@
+"""The programs that the worker starts, and the two ways in which they run sleap-nn."""

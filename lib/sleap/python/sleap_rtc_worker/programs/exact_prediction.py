@@ -1,0 +1,129 @@
+"""Runs a prediction of sleap-nn with the reader of `exact_frames.py`, and with the shortcuts."""
+
+import bisect
+import contextlib
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from ..fixes.exact_frames import (
+    DAMAGED,
+    LAST_FRAME,
+    ExactVideo,
+    note_length,
+    open_exactly,
+    parse_frames,
+    replace_reader,
+    run_sleap_nn,
+    value_of,
+    with_frames,
+)
+from ..fixes.heap_trimming import trimming_heap
+from ..shortcuts.checked_calls import turn_off
+from ..stage.program_state import retire_process
+from ..upstream.availability import is_on
+
+# The quality check samples most frames of a shorter video, and should do so after the GPU is free.
+SURVEYED_FRAMES_MIN = 64
+
+
+@contextlib.contextmanager
+def installing(shortcut: str) -> Iterator[None]:
+    try:
+        yield
+    except (ImportError, AttributeError) as error:
+        turn_off(shortcut, f"it does not fit the installed packages: {error}")
+
+
+@contextlib.contextmanager
+def using_shortcuts(args: Sequence[str]) -> Iterator[None]:
+    with contextlib.ExitStack() as stack:
+        if "--model_paths" in args:
+            stack.enter_context(trimming_heap())
+            if is_on("fast_feeding"):
+                with installing("fast_feeding"):
+                    from ..shortcuts.fast_feeding import feed_ahead
+
+                    feed_ahead()
+            if is_on("streamed_saving"):
+                with installing("streamed_saving"):
+                    from ..shortcuts.streamed_saving import stream_frames
+
+                    stream_frames(args, stack)
+        yield
+
+
+def start_survey(video: ExactVideo, frames: Sequence[int]) -> "dict[str, Any] | None":
+    """Returns a survey that fills as the video is read."""
+    if len(frames) < SURVEYED_FRAMES_MIN:
+        return None
+    from ..quality.picture_survey import Surveyor
+
+    surveyor = Surveyor(frames)
+    video.on_decoded = surveyor.see
+    return surveyor.survey
+
+
+def follows_labels(args: Sequence[str], frames: "Sequence[int] | None") -> bool:
+    """Returns whether the frames of a labels file must be the pictures that SLEAP shows for them.
+
+    SLEAP's window seeks as sleap-io does, so labels were drawn on those pictures, and predictions
+    that the window asks for are drawn on them.
+    """
+    is_from_start = frames is None or (isinstance(frames, range) and frames[0] == 0)
+    is_selected = any(arg.startswith("--only_") for arg in args) or "--video_index" not in args
+    return is_selected or ("--gui" in args and not is_from_start)
+
+
+def predict_exactly(
+    args: Sequence[str],
+    on_attempt: Callable[[ExactVideo], None] = lambda _video: None,
+    opened: "ExactVideo | None" = None,
+) -> None:
+    """Runs a prediction of sleap-nn, whose frames are in ascending order. `opened` is its video."""
+    path, text = value_of(args, "--data_path") or "", value_of(args, "--frames")
+    frames = None if text is None else parse_frames(text)
+    is_labels = path.endswith(".slp")
+    video = None
+    if not is_labels:
+        video = opened or open_exactly(path)
+    elif "--model_paths" in args and not follows_labels(args, frames):
+        video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
+    if video is None:
+        with using_shortcuts(args):
+            run_sleap_nn(args)
+        return
+    wanted = range(LAST_FRAME + 1) if frames is None else frames
+    # SLEAP takes a video of another length for another video, so labels keep the header's.
+    stop = min(wanted[-1] + 1, video.claimed) if is_labels else wanted[-1] + 1
+    video.limit(stop)
+    replace_reader(video, compares=True)
+    survey = start_survey(video, wanted[: bisect.bisect_left(wanted, video.stop)])
+    with using_shortcuts(args):
+        predict_readable(args, video, wanted, stop, on_attempt)
+    if survey is not None:
+        from ..quality.picture_survey import save_surveys
+
+        save_surveys([survey], video.path, value_of(args, "-o") or "")
+
+
+def predict_readable(
+    args: Sequence[str], video: ExactVideo, wanted: Sequence[int], stop: int, on_attempt: Callable[[ExactVideo], None]
+) -> None:
+    while True:
+        note_length(video, stop)
+        video.ended_early = False
+        if video.stop < min(stop, video.claimed):
+            if wanted[0] >= video.stop:
+                sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
+            args = with_frames(args, wanted[: bisect.bisect_left(wanted, video.stop)])
+        on_attempt(video)
+        try:
+            run_sleap_nn(args)
+        except IndexError:
+            if not video.ended_early:
+                raise
+        else:
+            return
+        retire_process(DAMAGED)
+        video.note("Some frames are damaged and do not decode. Predicting again without them.")

@@ -1,0 +1,84 @@
+"""Predicts one of several equal ranges of a video. Arguments: ORDER OPTION...
+
+The record of the shard identifies its first frame and the one after its last, so that the merge can
+check that the shards join.
+"""
+
+import hashlib
+import json
+import os
+from typing import Any
+
+from ..fixes.exact_frames import (
+    LAST_FRAME,
+    ExactVideo,
+    note_length,
+    open_exactly,
+    replace_reader,
+    run_sleap_nn,
+)
+from ..stage.quick_exit import run_and_exit
+from ..stage.required_gpus import require_gpus
+from ..stage.stage_order import ShardOrder
+from .exact_prediction import start_survey, using_shortcuts
+
+
+def frame_range(order: ShardOrder, claimed: int) -> tuple[int, int]:
+    """Returns the shard's frames. It gets whole batches, so that they equal those of one run."""
+    first, last = order.frames or (0, LAST_FRAME)
+    batches = max(0, -((first - min(last + 1, claimed)) // order.batch_size))
+    start, stop = (
+        min(last + 1, first + batches * index // order.count * order.batch_size)
+        for index in (order.index, order.index + 1)
+    )
+    # The last shard also takes the frames that the header does not count.
+    return start, last + 1 if order.index + 1 == order.count else stop
+
+
+def marks_of(video: ExactVideo, frame: int) -> list[str]:
+    if video.kept[frame] is None:
+        return []
+    # The time tells the frames of a motionless scene apart. Other releases hash OpenCV's BGR order.
+    time, image = video.kept[frame]
+    return [f"{time:.3f} {hashlib.sha256(image[..., ::-1].tobytes()).hexdigest()}"]
+
+
+def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, Any]:
+    """Returns the shard's record."""
+    start, planned = frame_range(order, video.claimed)
+    video.limit(planned)
+    stop = max(start, video.stop)
+    video.kept.update({start: None, stop: None})
+    note_length(video, planned)
+    first, last = order.frames or (0, LAST_FRAME)
+    survey = start_survey(video, range(first, max(stop, min(last + 1, video.claimed))))
+    if start < stop:
+        # A single run would jump only to the first shard.
+        replace_reader(video, compares=start == first)
+        video.read(start)
+        try:
+            with using_shortcuts(args):
+                run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
+        except IndexError:
+            # The merge finds no predictions of this shard, and predicts in one run.
+            if not video.ended_early:
+                raise
+        video.read(stop)
+    marks = {"first": marks_of(video, start), "next": marks_of(video, stop)}
+    return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes, "survey": survey}
+
+
+def predict_shard(text: str, *options: str) -> None:
+    order = ShardOrder(**json.loads(text))
+    path, output = order.video, order.predictions
+    require_gpus()
+    video = open_exactly(path)
+    record = {"length": 0, "start": 0, "stop": 0, "first": [], "next": []}
+    if video is not None:
+        record = predict(video, order, ["predict", "--data_path", path, "-o", output, *options])
+    with open(os.path.join(os.path.dirname(output), order.record), "w") as file:
+        json.dump(record, file)
+
+
+def main(*args: str) -> None:
+    run_and_exit(lambda: predict_shard(*args))

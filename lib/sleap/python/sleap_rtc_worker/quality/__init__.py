@@ -1,0 +1,1 @@
+"""Measures predictions and their videos."""

@@ -1,0 +1,1 @@
+"""Gives the results of sleap-nn in less time or memory."""

@@ -1,0 +1,1 @@
+"""Handles a stage's order, memory, GPU and exit."""

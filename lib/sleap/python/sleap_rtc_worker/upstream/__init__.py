@@ -1,0 +1,1 @@
+"""The boundary with other packages: what we patch and use, and in which versions."""

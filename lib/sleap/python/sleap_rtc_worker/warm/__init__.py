@@ -1,0 +1,1 @@
+"""Runs programs in forks of a process that has imported sleap-nn."""
