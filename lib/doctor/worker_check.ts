@@ -9,6 +9,7 @@ import { appleGpuModel, isLockedByOthers } from "../protocol/worker/gpu_fit.ts";
 import { propertyOf } from "../protocol/worker/property.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
 import type { Finding } from "./finding.ts";
+import { shortcutCosts } from "../sleap/runner/shortcut.ts";
 
 /** Less free space causes a warning. Higher: false alarms on small disks. */
 const FREE_BYTES_MIN = 5e9;
@@ -60,14 +61,28 @@ export function healthOf(
   return { part: "worker", result: "ok", message: `${name} is ${status}: ${has}${of}` };
 }
 
-/** Reports the shortcuts that the worker's self-test has turned off. */
-export function shortcutsOf({ peer_id, metadata }: WorkerView): Finding[] {
-  return (propertyOf(metadata, "failed_shortcuts") ?? []).map((fault) => ({
+/** Reports the shortcuts that the worker's self-test has turned off, or that its trainer does not get. */
+export function* shortcutsOf({ peer_id, metadata }: WorkerView): Generator<Finding> {
+  const name = workerName(peer_id);
+  for (const fault of propertyOf(metadata, "failed_shortcuts") ?? []) {
+    yield {
+      part: "worker",
+      result: "warning",
+      message: `${name} has turned off the shortcut ${fault}`,
+      next: "jobs still run, but may need more time or memory; restart the worker to test it again",
+    };
+  }
+  const untested = propertyOf(metadata, "untested_shortcuts");
+  if (untested === undefined) return;
+  yield {
     part: "worker",
     result: "warning",
-    message: `${workerName(peer_id)} has turned off the shortcut ${fault}`,
-    next: "jobs still run, but may need more time or memory; restart the worker to test it again",
-  }));
+    message:
+      `${name} runs without the shortcuts that are untested with its sleap-nn or sleap-io: ` +
+      shortcutCosts(untested),
+    next:
+      "the results are the same; `sleap-rtc trainer install` there installs the tested versions",
+  };
 }
 
 /** Checks the worker's free space and mounts. */

@@ -21,10 +21,9 @@ import av
 import cv2
 import numpy as np
 import sleap_io as sio
-from sleap_rtc_worker.fixes.exact_frames import run_sleap_nn
 from sleap_rtc_worker.programs import measure_quality
-from sleap_rtc_worker.programs.exact_prediction import predict_exactly
-from sleap_rtc_worker.stage.program_state import undo_patches
+from sleap_rtc_worker.programs.exact_prediction import predict_exactly, run_sleap_nn
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 CLEAN, SPOILED = 5, 3
 SIZE, FRAMES = 96, 120

@@ -1,10 +1,11 @@
 /** Tests what `doctor` concludes from a worker's properties and disk report. */
 
 import { deepEqual, match } from "node:assert/strict";
-import { disksOf, healthOf } from "../../lib/doctor/worker_check.ts";
+import { disksOf, healthOf, shortcutsOf } from "../../lib/doctor/worker_check.ts";
 import { mountLabelSchema } from "../../lib/protocol/job/mount.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 import { view } from "../remote/run/waiting_room.ts";
+import { trainerProperties } from "../../lib/sleap/runner/trainer_info.ts";
 
 const having = (properties: Metadata["properties"]) => ({ metadata: { tags: [], properties } });
 
@@ -42,4 +43,16 @@ Deno.test("doctor: a worker's free disk space and unreadable mounts", () => {
     "ok mounts: gpu can read videos in videos",
   ]);
   deepEqual(found(8e11, "is gone").slice(1), ["warning mounts: The mount `videos` on gpu is gone"]);
+});
+
+Deno.test("doctor: the shortcuts that a worker's sleap-nn does not get", () => {
+  const found = (version: string) => {
+    const properties = trainerProperties([{ path: "sleap-nn", python: "python", version }]);
+    return [...shortcutsOf(view("gpu", having(properties)))].map(({ message }) => message);
+  };
+  deepEqual(found("0.3.5"), []);
+  match(
+    found("9.0.0").join(),
+    /^gpu runs without .*kept_model \(the model is loaded for each video/,
+  );
 });

@@ -99,9 +99,11 @@ async function findTrainers(
 
 async function describeProgram(path: string, program: RunnerProgram): Promise<InstalledProgram> {
   const { version, isFromSource } = await installedPackage(path, program.name) ?? {};
+  const io = await installedPackage(path, "sleap-io");
   const python = await pythonOf(path);
   return {
     path,
+    ...(io && { ioVersion: io.version }),
     ...(version === undefined ? {} : { version }),
     ...(isFromSource === true && { isFromSource }),
     ...(python === undefined ? {} : { python }),

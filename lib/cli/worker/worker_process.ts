@@ -21,7 +21,7 @@ import { isSavedUser, type RoomAccess, roomAccessOf } from "../../settings/room_
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import { type AtExit, ShutdownWaits } from "../../worker/shutdown_waits.ts";
-import { trainerLimitWarning } from "../../worker/trainer/trainer_limits.ts";
+import { lostShortcutWarning, trainerLimitWarning } from "../../worker/trainer/trainer_limits.ts";
 import { withReportedVersion } from "../../worker/trainer/version_query.ts";
 import { runWorker, type WorkerReady } from "../../worker/worker.ts";
 import { printError } from "../command/command.ts";
@@ -37,6 +37,7 @@ import { runnerSetup } from "../setup/worker_setup.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { shutdownPolicyOf, type WorkerFlags } from "./worker_option.ts";
+import { trainersOf } from "../../sleap/runner/trainer_choice.ts";
 
 /** Runs a worker in the room that the flags or settings name. */
 export async function serveConfiguredRoom(
@@ -112,7 +113,9 @@ export async function serveRoom(
       const query = { log, signal, spareFolder: home };
       const executables = await withReportedVersion(setup.executables, query);
       const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
-      if (limits !== undefined) log.write("warning", limits);
+      for (const warning of [limits, ...trainersOf(executables).map(lostShortcutWarning)]) {
+        if (warning !== undefined) log.write("warning", warning);
+      }
       const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
       const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name), atExit);
       // A hung driver must not keep the process alive. Disposing of the GPUs again does nothing.

@@ -65,6 +65,7 @@ const PROGRAMS = {
     "list",
     "The shortcuts that the self-test has turned off, each with the reason",
   ],
+  untested_shortcuts: ["list", "The shortcuts that the versions of its default trainer do not get"],
   needs_restart: ["boolean", "sleap-rtc or a trainer was replaced while the worker ran"],
 } as const satisfies Declarations;
 

@@ -14,11 +14,15 @@ import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
+import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
+import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
-import BATCH_DIVERSION from "./sleap_rtc_worker/hooks/batch_diversion.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/hooks/live_progress.py" with { type: "text" };
+import PREDICTION_HOOK from "./sleap_rtc_worker/hooks/prediction_hook.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/hooks/resumable_fit.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/hooks/tracker_input.py" with { type: "text" };
+import TRACKING_HOOK from "./sleap_rtc_worker/hooks/tracking_hook.py" with { type: "text" };
+import TRAINING_HOOK from "./sleap_rtc_worker/hooks/training_hook.py" with { type: "text" };
 import TRIAL_NETWORK from "./sleap_rtc_worker/hooks/trial_network.py" with { type: "text" };
 import POSES_INIT from "./sleap_rtc_worker/poses/__init__.py" with { type: "text" };
 import FLAT_TABLES from "./sleap_rtc_worker/poses/flat_tables.py" with { type: "text" };
@@ -86,6 +90,7 @@ import STREAMED_SAVING from "./sleap_rtc_worker/shortcuts/streamed_saving.py" wi
 import THREADED_MAP from "./sleap_rtc_worker/shortcuts/threaded_map.py" with { type: "text" };
 import TRACKING_FORKS from "./sleap_rtc_worker/shortcuts/tracking_forks.py" with { type: "text" };
 import STAGE_INIT from "./sleap_rtc_worker/stage/__init__.py" with { type: "text" };
+import ARGUMENTS from "./sleap_rtc_worker/stage/arguments.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/stage/gpu_unneeded.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/stage/memory_request.py" with { type: "text" };
 import MISSING_WEIGHTS from "./sleap_rtc_worker/stage/missing_weights.py" with { type: "text" };
@@ -96,6 +101,8 @@ import STAGE_ORDER from "./sleap_rtc_worker/stage/stage_order.py" with { type: "
 import STAGE_OUTCOME from "./sleap_rtc_worker/stage/stage_outcome.py" with { type: "text" };
 import UPSTREAM_INIT from "./sleap_rtc_worker/upstream/__init__.py" with { type: "text" };
 import AVAILABILITY from "./sleap_rtc_worker/upstream/availability.py" with { type: "text" };
+import INVENTORY from "./sleap_rtc_worker/upstream/inventory.py" with { type: "text" };
+import PATCHING from "./sleap_rtc_worker/upstream/patching.py" with { type: "text" };
 import WARM_INIT from "./sleap_rtc_worker/warm/__init__.py" with { type: "text" };
 import FORK_GROWTH from "./sleap_rtc_worker/warm/fork_growth.py" with { type: "text" };
 import FORK_POOL from "./sleap_rtc_worker/warm/fork_pool.py" with { type: "text" };
@@ -104,6 +111,7 @@ import FORK_SAFETY from "./sleap_rtc_worker/warm/fork_safety.py" with { type: "t
 import OUTPUT_TRANSIT from "./sleap_rtc_worker/warm/output_transit.py" with { type: "text" };
 import WARM_FORK from "./sleap_rtc_worker/warm/warm_fork.py" with { type: "text" };
 import WARM_LINK from "./sleap_rtc_worker/warm/warm_link.py" with { type: "text" };
+import FEATURES from "./sleap_rtc_worker/upstream/inventory.json" with { type: "json" };
 
 /** The text of each file, by its path in the package. */
 export const WORKER_FILES = {
@@ -121,11 +129,15 @@ export const WORKER_FILES = {
   "fixes/heap_trimming.py": HEAP_TRIMMING,
   "fixes/kept_labels.py": KEPT_LABELS,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
+  "fixes/video_decoders.py": VIDEO_DECODERS,
+  "fixes/video_description.py": VIDEO_DESCRIPTION,
   "hooks/__init__.py": HOOKS_INIT,
-  "hooks/batch_diversion.py": BATCH_DIVERSION,
   "hooks/live_progress.py": LIVE_PROGRESS,
+  "hooks/prediction_hook.py": PREDICTION_HOOK,
   "hooks/resumable_fit.py": RESUMABLE_FIT,
   "hooks/tracker_input.py": TRACKER_INPUT,
+  "hooks/tracking_hook.py": TRACKING_HOOK,
+  "hooks/training_hook.py": TRAINING_HOOK,
   "hooks/trial_network.py": TRIAL_NETWORK,
   "poses/__init__.py": POSES_INIT,
   "poses/flat_tables.py": FLAT_TABLES,
@@ -175,6 +187,7 @@ export const WORKER_FILES = {
   "shortcuts/threaded_map.py": THREADED_MAP,
   "shortcuts/tracking_forks.py": TRACKING_FORKS,
   "stage/__init__.py": STAGE_INIT,
+  "stage/arguments.py": ARGUMENTS,
   "stage/gpu_unneeded.py": GPU_UNNEEDED,
   "stage/memory_request.py": MEMORY_REQUEST,
   "stage/missing_weights.py": MISSING_WEIGHTS,
@@ -185,6 +198,8 @@ export const WORKER_FILES = {
   "stage/stage_outcome.py": STAGE_OUTCOME,
   "upstream/__init__.py": UPSTREAM_INIT,
   "upstream/availability.py": AVAILABILITY,
+  "upstream/inventory.py": INVENTORY,
+  "upstream/patching.py": PATCHING,
   "warm/__init__.py": WARM_INIT,
   "warm/fork_growth.py": FORK_GROWTH,
   "warm/fork_pool.py": FORK_POOL,
@@ -193,4 +208,5 @@ export const WORKER_FILES = {
   "warm/output_transit.py": OUTPUT_TRANSIT,
   "warm/warm_fork.py": WARM_FORK,
   "warm/warm_link.py": WARM_LINK,
+  "upstream/inventory.json": JSON.stringify(FEATURES),
 };

@@ -26,6 +26,8 @@ export interface InstalledProgram {
   readonly isVersionReported?: boolean;
   /** Whether it was installed from a repository or folder, and so may differ from that release. */
   readonly isFromSource?: boolean;
+  /** The version of the sleap-io in its environment. */
+  readonly ioVersion?: string;
   /** Whether `sleap-rtc trainer install` installed it. */
   readonly isManaged?: boolean;
   /** The Python that runs it, if it is an installer's unmodified script. */

@@ -1,4 +1,6 @@
-/** Names the shortcuts of `shortcuts.py` for the worker, which turns them off. */
+/** Says which shortcuts of the Python package a worker may use, and reads their failures. */
+
+import FEATURES from "../python/sleap_rtc_worker/upstream/inventory.json" with { type: "json" };
 
 /** The shortcuts that the self-test's predictions use. Each comes after those that it needs. */
 export const PREDICTION_SHORTCUTS = [
@@ -25,6 +27,33 @@ export const SHORTCUTS_OFF_VARIABLE = "SLEAP_RTC_SHORTCUTS_OFF";
 export interface ShortcutFault {
   readonly shortcut: Shortcut;
   readonly reason: string;
+}
+
+/** The packages of one installation. */
+interface Releases {
+  readonly version?: string;
+  readonly isFromSource?: boolean;
+  readonly ioVersion?: string;
+}
+
+/** Returns the shortcuts whose results were never compared with those of an installation. */
+export function uncomparedShortcuts(
+  { version = "", isFromSource, ioVersion }: Releases,
+): Shortcut[] {
+  return SHORTCUTS.filter((shortcut) => {
+    const { package: name, versions } = FEATURES[shortcut];
+    if (typeof versions === "string") return false;
+    if (name === "sleap-io") return ioVersion !== undefined && !versions.includes(ioVersion);
+    return isFromSource === true || !versions.includes(version);
+  });
+}
+
+/** Lists shortcuts with what their absence costs. A later release may name others than ours. */
+export function shortcutCosts(names: readonly string[]): string {
+  return names.map((name) => {
+    const shortcut = SHORTCUTS.find((known) => known === name);
+    return shortcut === undefined ? name : `${name} (${FEATURES[shortcut].without})`;
+  }).join(", ");
 }
 
 /** Returns whether the worker has turned a shortcut off. */

@@ -8,6 +8,7 @@
 import { LISTED_VERSIONS, NEWEST_LISTED } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
 import type { InstalledProgram } from "./runner_command.ts";
+import { uncomparedShortcuts } from "./shortcut.ts";
 
 export type PredictionProgram = "track" | "predict";
 
@@ -104,14 +105,11 @@ export function canShard(version: string | undefined): boolean {
   return predictionProgramOf(version) === "predict";
 }
 
-/** The versions of `parallel_tracking` in `shortcuts.py`. */
-export const SPOOLING_VERSIONS: readonly string[] = ["0.3.3", "0.3.4", "0.3.5"];
-
 /** Returns whether a trainer predicts, tracks and saves with the calls that `spool_writer.py` diverts. */
 export function canSpool(
-  { version = "", isFromSource }: Pick<InstalledProgram, "version" | "isFromSource"> = {},
+  trainer: Pick<InstalledProgram, "version" | "isFromSource"> = {},
 ): boolean {
-  return SPOOLING_VERSIONS.includes(version) && !isFromSource;
+  return !uncomparedShortcuts(trainer).includes("parallel_tracking");
 }
 
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from sleap_rtc_worker.programs import export_predictions, measure_quality
-from sleap_rtc_worker.stage.program_state import undo_patches
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 PREDICTIONS = "cage.predictions.slp"
 FILES = {"source": PREDICTIONS, "predictions": PREDICTIONS, "names": "names.json"}

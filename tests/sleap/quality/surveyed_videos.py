@@ -13,7 +13,8 @@ import av
 import cv2
 import numpy as np
 import sleap_io as sio
-from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, OpenCvDecoder, open_exactly
+from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
+from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import start_survey
 from sleap_rtc_worker.quality.picture_survey import SURVEY_NAME, save_surveys

@@ -21,6 +21,7 @@ class ModelTrainer:
         config = OmegaConf.merge({"data_config": {"data_pipeline_fw": "torch_dataset"}}, config)
         return SimpleNamespace(config=config, train_labels=[frames], val_labels=[frames])
 sys.modules["sleap_nn.training.model_trainer"] = SimpleNamespace(ModelTrainer=ModelTrainer)
+sys.modules["sleap_nn.data.custom_datasets"] = SimpleNamespace(BaseDataset=SimpleNamespace(_fill_cache=None))
 cache_frames_by_default()
 trainer = ModelTrainer.get_model_trainer_from_config(OmegaConf.create(sys.argv[1]))
 OmegaConf.save(trainer.config, saved := io.StringIO())

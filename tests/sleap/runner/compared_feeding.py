@@ -5,7 +5,6 @@ The networks are real but untrained, so they find animals anywhere, also at the 
 
 import contextlib
 import functools
-import gc
 import hashlib
 import io
 import json
@@ -33,7 +32,7 @@ from sleap_nn.training.model_trainer import ModelTrainer
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
-from sleap_rtc_worker.stage.program_state import patch, undo_patches
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 RANDOM = np.random.default_rng(1)
 PAIR = ("centroid", "centered_instance")
@@ -115,14 +114,16 @@ def predict(args, off="", fails_after=None):
         held.append(len(predicted))
         return plain_save(predicted, *given, **options)
 
-    patch(TorchBackend, __call__=call)
-    patch(run, save_predictions=save)
+    TorchBackend.__call__ = call
+    run.save_predictions = save
     os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off, SLEAP_RTC_CORES="6")
     try:
         with contextlib.redirect_stdout(log := io.StringIO()), contextlib.redirect_stderr(log):
             predict_exactly(["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args])
     finally:
         undo_patches()
+        TorchBackend.__call__ = plain_call
+        run.save_predictions = plain_save
     saved = sio.load_slp("out.slp")
     assert any(frame.instances for frame in saved), args
     with h5py.File("out.slp") as file:
@@ -185,14 +186,14 @@ def steps_that_differ():
 
 
 def threads_after_lack_of_memory():
-    try:
-        predict(arguments(["bottomup"], 1, 1.0, video(1)), fails_after=3)
-    except torch.OutOfMemoryError:
-        pass
-    else:
-        return None
-    gc.collect()
-    return sum(not thread.daemon for thread in threading.enumerate())
+    """Counts the new threads while the error still has its traceback, as at Python's exit."""
+    counts, before = [], set(threading.enumerate())
+    for heads in (["bottomup"], PAIR):
+        try:
+            predict(arguments(heads, 1, 1.0, video(1, count=1_001)), fails_after=3)
+        except torch.OutOfMemoryError:
+            counts.append(len(set(threading.enumerate()) - before))
+    return counts
 
 
 os.chdir(sys.argv[1])

@@ -14,7 +14,7 @@ from sleap_nn.data.confidence_maps import generate_confmaps, generate_multiconfm
 from sleap_nn.data.edge_maps import generate_pafs
 from sleap_rtc_worker.shortcuts import sparse_targets
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
-from sleap_rtc_worker.stage.program_state import undo_patches
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 CASES = 1000
 ODDITIES = [np.nan, np.nan, np.inf, -np.inf, -0.0, 1e-30, 1e-42, -700, 5e3, 3e8, -1e19, 3e38]

@@ -21,7 +21,7 @@ const answerSchema = z.object({
   streamed: casesSchema,
   faults: casesSchema,
   steps: z.array(z.string()),
-  threads: z.int().nullable(),
+  threads: z.array(z.int()),
 });
 
 function assertSame(cases: z.infer<typeof casesSchema>, count: number, isStreamed: boolean): void {
@@ -55,7 +55,7 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
       }
     });
 
-    await test.step("a lack of GPU memory is raised, and leaves no thread to wait for", () => {
-      equal(answer.threads, 1);
+    await test.step("a lack of GPU memory is raised, and leaves no thread running", () => {
+      deepEqual(answer.threads, [0, 0]);
     });
   }));

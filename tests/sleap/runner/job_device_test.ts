@@ -35,8 +35,6 @@ def init():
 backends = Module(mps=Module(is_available=lambda: machine == "mps"))
 cuda = Module(init=init, is_available=lambda: True, device_count=lambda: int(machine))
 `,
-  "lightning/pytorch/__init__.py": "class Callback: pass\nclass Trainer: fit = None",
-  "lightning/pytorch/callbacks.py": "class ModelCheckpoint: on_fit_end = None",
   "sleap_nn/cli.py": "def cli(): print('computed')",
 };
 const TRACK = { kind: "track", run_name: "a", runner: "sleap-nn", package: "a.h5", models: ["m"] };
@@ -44,7 +42,7 @@ const TRACKED = { ...TRACK, options: { tracking: true } };
 const ONE = { gpuUuids: ["GPU-a"] };
 const NO_DRIVER = /\nRuntimeError: PyTorch cannot use the job's GPU: Found no NVIDIA driver on/;
 const COMPUTED =
-  /^(Scoring pose by pose: .*\n\[patch_skipped\] Dropped detections .*\n\[patch_skipped\] .* drop labels .*\n)?computed\n$/;
+  /^(Scoring pose by pose: .*\n\[patch_skipped\] .*:apply_tracking, .*\n)?computed\n$/;
 
 const runs: [string, JobSpec, Partial<Executables>, machine: string, RegExp][] = [
   ["a training without a driver", SLEAP_NN, ONE, "0", NO_DRIVER],
@@ -64,9 +62,7 @@ for (const [what, spec, given, machine, wanted] of runs) {
     { ignore: lacks("python") },
     () =>
       withFolder(async (folder) => {
-        for (const name of ["lightning/pytorch", "sleap_nn"]) {
-          await Deno.mkdir(join(folder, name), { recursive: true });
-        }
+        await Deno.mkdir(join(folder, "sleap_nn"));
         const job = runnerJobOf(spec);
         const texts = job.texts.map(({ name, text }) => [name, text] as const);
         for (const [name, text] of [...Object.entries(PACKAGES), ...texts]) {

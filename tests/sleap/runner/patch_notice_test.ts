@@ -12,12 +12,9 @@ Deno.test("the programs mark each skipped patch, and no other line", () => {
     [
       "Leaving the frames to sleap-nn",
       "Not caching the frames, because their size is unknown",
-      "This sleap-nn may drop labels that get no track",
-      "The job keeps its GPU while it tracks",
-      "Dropped detections are not counted with this sleap-nn",
       "The job keeps its GPU while it tracks",
       "Tracking in blocks has failed",
-      "The self-test cannot check the network's input",
-    ].sort(),
+      "{describe_lack(feature, name)}",
+    ],
   );
 });

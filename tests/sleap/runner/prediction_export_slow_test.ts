@@ -212,7 +212,7 @@ test("one video's failed export leaves no partial file, and does not affect the 
  */
 const WRITE_FORMATS = `
 import av, os, struct, sys, numpy as np, sleap_io as sio
-from sleap_rtc_worker.fixes.exact_frames import describe_every_video
+from sleap_rtc_worker.fixes.video_description import describe_every_video
 folder, skeleton = os.path.dirname(sys.argv[1]) + "/../", sio.Skeleton(["head"])
 ticks = [index + 20 * (index > 9) for index in range(20)]
 with av.open(folder + "a.mkv", "w") as file:

@@ -1,6 +1,9 @@
-/** Tests that the worker agrees with `shortcuts.py`, and passes on which shortcuts are off. */
+/** Tests that the worker agrees with its Python package, and passes on which shortcuts are off. */
 
 import { deepEqual, equal, ok } from "node:assert/strict";
+import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/inventory.json" with {
+  type: "json",
+};
 import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
@@ -10,15 +13,12 @@ import {
   survivedCrashIn,
 } from "../../../lib/sleap/runner/shortcut.ts";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
-import { SPOOLING_VERSIONS } from "../../../lib/sleap/runner/sleap_nn_version.ts";
 import { stagesOf } from "../../../lib/sleap/runner/stage_command.ts";
 import { serverCommand, standbyCommand } from "../../../lib/sleap/runner/warm_command.ts";
 
-Deno.test("shortcuts: the worker has the names and versions of the Python list", () => {
-  const rows = WORKER_FILES["upstream/availability.py"].matchAll(/^ +"(\w+)": \((.*)\),/gm);
-  const listed = new Map(rows.map(([, name, versions]) => [name, versions?.match(/[\d.]+/g)]));
-  deepEqual(new Set(listed.keys()), new Set(SHORTCUTS));
-  deepEqual(listed.get("parallel_tracking"), SPOOLING_VERSIONS);
+Deno.test("shortcuts: the worker knows each one in the inventory", () => {
+  const listed = Object.entries(FEATURES).filter(([, { kind }]) => kind === "shortcut");
+  deepEqual(listed.map(([name]) => name), SHORTCUTS);
   ok(WORKER_FILES["upstream/availability.py"].includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
 });
 

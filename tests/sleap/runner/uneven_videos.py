@@ -21,15 +21,11 @@ import av
 import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
-from sleap_io.io.video_reading import MediaVideo
-from sleap_rtc_worker.fixes.exact_frames import (
-    LAST_FRAME,
-    OpenCvDecoder,
-    open_exactly,
-    parse_frames,
-    value_of,
-)
+from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
+from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
+from sleap_rtc_worker.stage.arguments import parse_frames, value_of
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 LENGTH = 120
 B_FRAMES = {"g": "25", "bf": "2"}
@@ -128,16 +124,12 @@ def predict(line):
         shown[:] = [number_of(video[frame]) for frame in frames if frame < len(video)]
 
     sys.modules["sleap_nn.cli"] = types.SimpleNamespace(cli=cli)
-    replaced = {
-        name: vars(MediaVideo)[name] for name in ("_read_frame", "_read_frames", "num_frames")
-    }
     with contextlib.redirect_stderr(io.StringIO()) as notes:
         try:
             predict_exactly(["predict", "--model_paths", "m", "--data_path", *line.split()])
         except SystemExit as end:
             print(end.code, file=sys.stderr)
-    for name, original in replaced.items():
-        setattr(MediaVideo, name, original)
+    undo_patches()
     return {"shown": shown, "notes": notes.getvalue()}
 
 

@@ -23,6 +23,8 @@ export const EXAMPLES = [
 export const GATE_TESTS = [
   // `deno compile` with the pinned Deno.
   "scripts/compile/placeholder_runtime",
+  // The names that we patch, in the real sleap-nn.
+  "sleap/upstream/installed_names",
   // The installed program, with an election after a kill.
   "suites/system/binary",
   "suites/system/conformance",

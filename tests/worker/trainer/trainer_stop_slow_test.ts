@@ -15,6 +15,7 @@ const PYTHON = await findExecutable("python3", (name) => Deno.env.get(name));
  */
 const LIGHTNING = `
 class Trainer:
+    fit = None
     def __init__(self):
         self.should_stop = False
 `;
@@ -35,7 +36,8 @@ def cli():
 
 const WITH_LIGHTNING = {
   "lightning/pytorch/__init__.py": LIGHTNING,
-  "lightning/pytorch/callbacks.py": "class ModelCheckpoint:\n    def on_fit_end(self): pass\n",
+  "lightning/pytorch/callbacks.py":
+    "class ModelCheckpoint:\n    on_fit_end = load_state_dict = None\n",
   "sleap_nn/cli.py": SLEAP_NN,
 };
 

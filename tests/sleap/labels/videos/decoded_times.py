@@ -10,7 +10,7 @@ from pathlib import Path
 import av
 import cv2
 import imageio_ffmpeg
-from sleap_rtc_worker.fixes.exact_frames import OpenCvDecoder
+from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 
 SOURCE = "-f lavfi -i testsrc2=s=64x64:r=30:d=7,select='not(between(n,70,99))' -fps_mode passthrough"
 SOUND = "-f lavfi -i anullsrc=r=8000:cl=mono:d=7"

@@ -136,8 +136,8 @@ def execute(link: socket.socket, folder: Path) -> int:
 def save_as_workers_do() -> None:
     """The differences "Packed videos" and "Norpix videos", which `packed_splits.py` tests in part."""
     sys.path.append(str(WORKER_PYTHON))
-    from sleap_rtc_worker.fixes.exact_frames import describe_every_video
     from sleap_rtc_worker.fixes.ordered_videos import save_videos_in_order
+    from sleap_rtc_worker.fixes.video_description import describe_every_video
 
     save_videos_in_order()
     describe_every_video()

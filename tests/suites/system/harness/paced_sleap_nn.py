@@ -114,6 +114,10 @@ def _run_guarded(work, gui):
     return work()
 
 
+def _gui_progress_callback():
+    return lambda _done, _total: None
+
+
 def _make_rich_progress():
     return types.SimpleNamespace(stop=lambda: None)
 

@@ -34,6 +34,7 @@ export async function installPacedSleapNn(
     "sleap_nn/inference/predictor.py": "from sleap_nn.cli import Predictor, apply_tracking\n",
     "sleap_nn/inference/provenance.py": "",
     "sleap_nn/inference/run.py": "from sleap_nn.cli import save_predictions\n",
+    "sleap_nn/inference/tracking.py": "from sleap_nn.cli import apply_tracking\n",
     "sleap_nn/tracking/__init__.py": "",
     "sleap_nn/tracking/tracker.py": "from sleap_nn.cli import Tracker\n",
     [`sleap_nn-${version}.dist-info/METADATA`]: "",

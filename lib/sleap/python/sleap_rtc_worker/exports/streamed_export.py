@@ -10,7 +10,6 @@ import io
 import os
 from collections.abc import Iterator
 from typing import Any, NamedTuple
-from unittest import mock
 
 import h5py
 import numpy as np
@@ -18,7 +17,8 @@ import sleap_io as sio
 
 from ..poses.flat_tables import read_rows
 from ..poses.shown_poses import LABELLED, shown_rows
-from ..upstream.availability import COMPARED_IO_VERSIONS, is_turned_off
+from ..upstream.availability import is_on, is_turned_off
+from ..upstream.patching import patched
 from .track_conflicts import TrackConflicts
 
 SURVEYED_FRAMES, BLOCK_POINTS = 20_000, 100_000
@@ -112,8 +112,7 @@ class StreamedPredictions:
 
     def __init__(self, path: str) -> None:
         require(not is_turned_off("streamed_export"), "the worker's shortcuts are turned off")
-        is_compared = sio.__version__ in COMPARED_IO_VERSIONS["streamed_export"]
-        require(is_compared, "other versions may write other files")
+        require(is_on("streamed_export"), "other versions may write other files")
         require(formats_like_repr(), "pydantic-core is missing, or formats numbers differently")
         from sleap_io.io import slp
 
@@ -235,12 +234,10 @@ class StreamedPredictions:
 
     def _save_first_frame(self, path: str, names: list[str]) -> None:
         """Has sleap-io write everything but the poses, for which it gets one empty frame."""
-        from sleap_io.io import analysis_h5
-
         tracks, parts = (1, len(names)), len(self._parts)
         shapes = ((*tracks, parts, 2), (*tracks, parts), tracks, tracks)
         arrays = (np.zeros(tracks, np.uint8), *map(np.zeros, shapes), names, 0)
-        with mock.patch.object(analysis_h5, "to_analysis_arrays", return_value=arrays):
+        with patched("sleap_io.io.analysis_h5:to_analysis_arrays", lambda *_args, **_options: arrays):
             sio.save_analysis_h5(self.labels, path)
 
     def _stretches(self, chunk: int) -> Iterator[tuple[int, Any, Any, Any]]:

@@ -8,15 +8,18 @@ last epoch, because a resumed training finds them by the names in its state.
 from pathlib import Path
 from typing import Any
 
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
+
 
 def name_best_checkpoint() -> None:
-    from lightning.pytorch.callbacks import ModelCheckpoint
+    if not fits("best_checkpoint"):
+        return
 
-    plain_end = ModelCheckpoint.on_fit_end
-
-    def on_fit_end(self: Any, trainer: Any, module: Any) -> None:
-        plain_end(self, trainer, module)
-        best, wanted = Path(self.best_model_path), Path(self.dirpath, "best.ckpt")
+    @intercept("lightning.pytorch.callbacks:ModelCheckpoint.on_fit_end")
+    def on_fit_end(plain: Function, callback: Any, trainer: Any, module: Any) -> None:
+        plain(callback, trainer, module)
+        best, wanted = Path(callback.best_model_path), Path(callback.dirpath, "best.ckpt")
         # The state of a checkpoint from another training names a file of that training.
         is_misnamed = best.parent == wanted.parent and best.name.startswith("best-v")
         if not (is_misnamed and trainer.is_global_zero):
@@ -28,5 +31,3 @@ def name_best_checkpoint() -> None:
         if aside.exists():
             aside.replace(best)
         print(f"Exchanged the names of best.ckpt and {best.name}, which had the best epoch")
-
-    ModelCheckpoint.on_fit_end = on_fit_end

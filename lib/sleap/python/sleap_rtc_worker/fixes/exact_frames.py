@@ -11,12 +11,13 @@ import itertools
 import os
 import sys
 import threading
-from collections.abc import Callable, Iterator, Sequence
-from importlib.util import find_spec
+from collections.abc import Callable, Sequence
 from typing import Any
 
-from ..stage.program_state import PROCESS, patch, retire_process
-from .hdf5_axes import keep_hdf5_axes
+from ..stage.program_state import PROCESS
+from ..upstream.availability import fits, require_names
+from ..upstream.patching import Function, intercept, once_per_program, patch
+from .video_decoders import OpenCvDecoder, PyAvDecoder, shows_every_packet
 
 # Clients print the lines that begin with this.
 FRAME_NOTE = "Note on frames:"
@@ -28,117 +29,17 @@ EXTRA_PACKETS = 1_000
 NEAR_FRAMES = 16
 # How many frames before the wanted one a seek aims, in each attempt.
 SEEK_MARGINS = (2, 64, 1_024)
-# OpenCV reports a damaged packet as it does the end. So many in a row count as the end.
-DAMAGED_MAX = 256
 # Jumps that are repeated with sleap-io, to see whether it would have read another frame.
 COMPARED_JUMPS = 8
 # The end of a longer video is always decoded in advance, which takes a few seconds. Higher: damage
 # in the last frames causes a longer second prediction.
 TRUSTED_FRAMES_MAX = 10_000
-# A decoder may have corrupted the memory of its process.
-DAMAGED = "the video is damaged"
 
 
-class OpenCvDecoder:
-    """Times are in milliseconds, here and in `PyAvDecoder`."""
-
-    def __init__(self, path: str) -> None:
-        import cv2
-
-        self._cv2, self._path, self._capture = cv2, path, cv2.VideoCapture(path)
-
-    def claimed_frames(self) -> int:
-        return int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT))
-
-    def packet_times(self, key_times: list[float]) -> Iterator[float]:
-        """Adds the times of key frames to `key_times`."""
-        cv2 = self._cv2
-        packets = cv2.VideoCapture(self._path, cv2.CAP_FFMPEG, [cv2.CAP_PROP_FORMAT, -1])
-        while self._advance(packets):
-            time = packets.get(cv2.CAP_PROP_POS_MSEC)
-            if packets.get(cv2.CAP_PROP_LRF_HAS_KEY_FRAME):
-                key_times.append(time)
-            yield time
-
-    def grab(self) -> "float | None":
-        """Decodes the next frame and returns its time, or None at the end."""
-        is_read = self._advance(self._capture)
-        return self._capture.get(self._cv2.CAP_PROP_POS_MSEC) if is_read else None
-
-    def image(self) -> Any:
-        return self._capture.retrieve()[1][..., ::-1]
-
-    def seek(self, time: float, margin: int) -> None:
-        estimate = round(time / 1000 * self._capture.get(self._cv2.CAP_PROP_FPS))
-        self._capture.set(self._cv2.CAP_PROP_POS_FRAMES, max(0, estimate - margin))
-
-    @staticmethod
-    def _advance(capture: Any) -> bool:
-        for failures in range(DAMAGED_MAX):
-            if capture.grab():
-                if failures > 0:
-                    retire_process(DAMAGED)
-                return True
-        return False
 
 
-class PyAvDecoder:
-    """Decodes what OpenCV cannot, such as AV1."""
-
-    def __init__(self, path: str) -> None:
-        import av
-
-        self._av, self._path, self._container = av, path, av.open(path)
-        self._stream = self._container.streams.video[0]
-        self._stream.thread_type = "AUTO"
-        self._tick = float(self._stream.time_base * 1000)
-        self._frames = self._decode()
-        self._frame: Any = None
-
-    def packet_times(self, key_times: list[float]) -> Iterator[float]:
-        with self._av.open(self._path) as container:
-            for packet in container.demux(video=0):
-                if packet.size > 0:
-                    time = (packet.pts or 0) * self._tick
-                    if packet.is_keyframe:
-                        key_times.append(time)
-                    yield time
-
-    def grab(self) -> "float | None":
-        self._frame = next(self._frames, None)
-        return None if self._frame is None else float(self._frame.pts or 0) * self._tick
-
-    def image(self) -> Any:
-        return self._frame.to_ndarray(format="rgb24")
-
-    def seek(self, time: float, margin: int) -> None:
-        earlier = time - margin * 1000 / float(self._stream.guessed_rate or 1)
-        self._container.seek(max(0, round(earlier / self._tick)), stream=self._stream)
-        self._frames = self._decode()
-
-    def _decode(self) -> Iterator[Any]:
-        for packet in self._container.demux(self._stream):
-            try:
-                yield from packet.decode()
-            except self._av.error.InvalidDataError:
-                retire_process(DAMAGED)
 
 
-def shows_every_packet(path: str) -> bool:
-    """Returns whether each packet is known to be one whole frame, which no edit list hides."""
-    if find_spec("av") is None:
-        return False
-    import av
-
-    try:
-        with av.open(path, metadata_errors="ignore") as container:
-            # Older codecs have packets without a picture.
-            if container.streams.video[0].codec_context.name not in ("h264", "hevc"):
-                return False
-            return not any(packet.is_discard or packet.is_corrupt for packet in container.demux(video=0))
-    except (av.error.FFmpegError, AttributeError):
-        # Only OpenCV reads it, or this PyAV lacks the flags.
-        return False
 
 
 class ExactVideo:
@@ -268,13 +169,10 @@ class ExactVideo:
         return False
 
 
+@once_per_program
 def probe_codecs_once() -> None:
-    """sleap-io opens a video for its codec whenever it builds an object for it."""
-    from sleap_io.io import video_reading
-
-    probe = getattr(video_reading, "_probe_video_codec", None)
-    if probe is not None and not hasattr(probe, "cache_info"):
-        patch(video_reading, _probe_video_codec=functools.cache(probe))
+    if fits("codec_probe"):
+        patch("sleap_io.io.video_reading:_probe_video_codec", functools.cache)
 
 
 def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | None":
@@ -314,11 +212,8 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
     import numpy as np
     from sleap_io.io.video_reading import MediaVideo
 
-    read_one, read_many, count = (
-        MediaVideo._read_frame,
-        MediaVideo._read_frames,
-        MediaVideo.num_frames,
-    )
+    require_names("exact_frames")
+    read_one = MediaVideo._read_frame
     is_ours = functools.cache(lambda path: os.path.realpath(path) == os.path.realpath(video.path))
     previous, comparisons = 0, COMPARED_JUMPS if compares else 0
 
@@ -347,17 +242,18 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
         previous = frame or previous
         return image
 
-    def read_frames(backend: Any, frames: Sequence[int]) -> Any:
+    def read_frames(plain: Function, backend: Any, frames: Sequence[int]) -> Any:
         if not is_ours(backend.filename):
-            return read_many(backend, frames)
+            return plain(backend, frames)
         return np.stack([read_frame(backend, frame) for frame in frames])
 
-    def count_frames(backend: Any) -> Any:
-        return video.stop if is_ours(backend.filename) else count.fget(backend)
+    def count_frames(plain: Any) -> property:
+        return property(lambda backend: video.stop if is_ours(backend.filename) else plain.fget(backend))
 
-    patch(MediaVideo, _read_frame=read_frame, _read_frames=read_frames)
+    patch("sleap_io.io.video_reading:MediaVideo._read_frame", lambda _plain: read_frame)
+    intercept("sleap_io.io.video_reading:MediaVideo._read_frames")(read_frames)
     if video.stop > video.claimed:
-        patch(MediaVideo, num_frames=property(count_frames))
+        patch("sleap_io.io.video_reading:MediaVideo.num_frames", count_frames)
 
 
 def note_length(video: ExactVideo, wanted_stop: int) -> None:
@@ -370,49 +266,11 @@ def note_length(video: ExactVideo, wanted_stop: int) -> None:
         video.note(f"The video continues after the {video.claimed} frames that its header says.")
 
 
-def describe_every_video() -> None:
-    """sleap-io saves a .seq video without its `backend`, and then cannot load the predictions."""
-    try:
-        from sleap_io.io import slp
-        from sleap_io.io.slp import video_to_dict as plain
-    except ImportError:
-        return
-
-    def describe(video: Any, *args: Any, **options: Any) -> Any:
-        entry = plain(video, *args, **options)
-        if "backend" not in entry:
-            facts = {name: getattr(video, name) for name in ("shape", "grayscale", "fps")}
-            kind = type(video.backend).__name__
-            entry["backend"] = {"type": kind, "filename": entry["filename"], **facts}
-        return entry
-
-    patch(slp, video_to_dict=describe)
 
 
-def run_sleap_nn(args: Sequence[str]) -> None:
-    from sleap_nn.cli import cli
-
-    describe_every_video()
-    keep_hdf5_axes()
-    sys.argv = ["sleap-nn", *args]
-    try:
-        cli()
-    except SystemExit as end:
-        if end.code:
-            raise
 
 
-def value_of(args: Sequence[str], option: str) -> "str | None":
-    return args[args.index(option) + 1] if option in args else None
 
 
-def parse_frames(text: str) -> Sequence[int]:
-    first, dash, last = text.partition("-")
-    return range(int(first), int(last) + 1) if dash else [int(one) for one in text.split(",")]
 
 
-def with_frames(args: Sequence[str], frames: Sequence[int]) -> list[str]:
-    is_range = isinstance(frames, range)
-    text = f"{frames[0]}-{frames[-1]}" if is_range else ",".join(map(str, frames))
-    at = args.index("--frames") if "--frames" in args else len(args)
-    return [*args[:at], "--frames", text, *args[at + 2 :]]

@@ -6,22 +6,20 @@ predict. It would then take the channels for rows, and the rows for channels.
 
 from typing import Any
 
-from ..stage.program_state import patch
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept, once_per_program
 
 
+@once_per_program
 def keep_hdf5_axes() -> None:
-    try:
-        from sleap_io import Video
-    except ImportError:
+    if not fits("hdf5_axes"):
         return
-    plain_open = Video.open
 
-    def open_with_axes(video: Any, *args: Any, **options: Any) -> None:
-        plain_open(video, *args, **options)
+    @intercept("sleap_io:Video.open")
+    def open_with_axes(plain: Function, video: Any, *args: Any, **options: Any) -> None:
+        plain(video, *args, **options)
         # A cropped video reads through another backend.
         backend = getattr(video.backend, "inner", video.backend)
         is_transposed = video.backend_metadata.get("input_format") == "channels_first"
         if is_transposed and hasattr(backend, "input_format"):
             backend.input_format = "channels_first"
-
-    patch(Video, open=open_with_axes)

@@ -4,13 +4,13 @@ A tracker drops the poses that get no track, such as those beyond `--max_tracks`
 0.3.1 also filter the labels, between loading and tracking them.
 """
 
-import importlib
 import os
 from collections.abc import Iterable
-from importlib.util import find_spec
 from typing import Any
 
-from ..stage.program_state import patch
+from ..hooks.tracking_hook import hook_tracking
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
 
 # Beside the predictions. `result_files.ts` has the same name.
 WARNINGS_NAME = "sleap-rtc-warnings.txt"
@@ -48,48 +48,37 @@ def restore_untracked(frames: Iterable[Any], labelled: Labelled, output: str) ->
 
 
 def keep_in_predict(output: str) -> None:
-    from sleap_nn.inference import predictor
-
-    plain = predictor.apply_tracking
-
-    def apply_tracking(labels: Any, *args: Any, **options: Any) -> Any:
-        labelled = labels_in(labels.labeled_frames)
-        tracked = plain(labels, *args, **options)
-        restore_untracked(tracked.labeled_frames, labelled, output)
-        return tracked
-
-    patch(predictor, apply_tracking=apply_tracking)
+    labelled: Labelled = {}
+    hook = hook_tracking()
+    hook.before.append(lambda labels: labelled.update(labels_in(labels.labeled_frames)))
+    hook.after.append(lambda tracked: restore_untracked(tracked.labeled_frames, labelled, output))
 
 
 def keep_in_track(output: str) -> None:
-    import sleap_io as sio
-
-    # Version 0.3.0 has renamed the module.
-    name = "sleap_nn.legacy_predict" if find_spec("sleap_nn.legacy_predict") else "sleap_nn.predict"
-    command = importlib.import_module(name)
-    plain_load, plain_track = sio.load_slp, command.run_tracker
     loaded: list[Any] = []
     labelled: Labelled = {}
 
-    def load(*args: Any, **options: Any) -> Any:
-        labels = plain_load(*args, **options)
+    def track(plain: Function, *args: Any, **options: Any) -> Any:
+        restore(loaded, labelled)
+        tracked = plain(*args, **options)
+        restore_untracked(tracked, labelled, output)
+        return tracked
+
+    if fits("kept_labels"):
+        intercept("sleap_nn.legacy_predict:run_tracker")(track)
+    elif fits("kept_labels_of_old_track"):
+        intercept("sleap_nn.predict:run_tracker")(track)
+    else:
+        return
+
+    @intercept("sleap_io:load_slp")
+    def load(plain: Function, *args: Any, **options: Any) -> Any:
+        labels = plain(*args, **options)
         loaded.extend(labels.user_labeled_frames)
         labelled.update(labels_in(labels.labeled_frames))
         return labels
 
-    def track(*args: Any, **options: Any) -> Any:
-        restore(loaded, labelled)
-        tracked = plain_track(*args, **options)
-        restore_untracked(tracked, labelled, output)
-        return tracked
-
-    sio.load_slp = load
-    vars(command).update(run_tracker=track)
-
 
 def keep_labels(command: str, output: str) -> None:
     """`command` is sleap-nn's `predict` or `track`, and `output` the file that it writes."""
-    try:
-        (keep_in_track if command == "track" else keep_in_predict)(output)
-    except (ImportError, AttributeError):
-        print("[patch_skipped] This sleap-nn may drop labels that get no track", flush=True)
+    (keep_in_track if command == "track" else keep_in_predict)(output)

@@ -7,6 +7,9 @@ reads them back as list positions. A shuffled split would then be evaluated on t
 import re
 from typing import Any
 
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
+
 
 def packed_number(video: Any) -> int:
     dataset = getattr(video.backend, "dataset", None) or ""
@@ -15,19 +18,15 @@ def packed_number(video: Any) -> int:
 
 
 def save_videos_in_order() -> None:
-    try:
-        from sleap_io import Labels
-    except ImportError:
+    if not fits("ordered_videos"):
         return
-    plain_save = Labels.save
 
-    def save(labels: Any, *args: Any, **options: Any) -> Any:
+    @intercept("sleap_io:Labels.save")
+    def save(plain: Function, labels: Any, *args: Any, **options: Any) -> Any:
         videos = list(labels.videos)
         if all(packed_number(video) >= 0 for video in videos):
             labels.videos.sort(key=packed_number)
         try:
-            return plain_save(labels, *args, **options)
+            return plain(labels, *args, **options)
         finally:
             labels.videos[:] = videos
-
-    Labels.save = save

@@ -4,6 +4,7 @@ sleap-nn's own log has no batches, and has each training loss in the next epoch'
 deletes its previews at the end. `lib/protocol/job/live_folder.ts` describes the files.
 """
 
+import contextlib
 import csv
 import io
 import itertools
@@ -12,6 +13,7 @@ import math
 import os
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -105,13 +107,13 @@ class LiveFiles:
                 self.add_epoch(epoch, train, row.get("val/loss", row.get("val_loss", "")))
 
 
-def make_live(trainer_class: Any) -> None:
-    """Patches Lightning's `Trainer`, if the worker has a live folder. Call it after other patches."""
+@contextlib.contextmanager
+def reporting_live(trainer: Any) -> Iterator[None]:
+    """Surrounds the fit of a Lightning trainer. It reports only if the worker has a live folder."""
     if "SLEAP_RTC_LIVE" not in os.environ:
+        yield
         return
     from lightning.pytorch.callbacks import Checkpoint
-
-    plain_fit = trainer_class.fit
 
     # Only such callbacks run after the module has logged the epoch's training loss.
     class Reporter(Checkpoint):  # type: ignore[misc]
@@ -144,12 +146,9 @@ def make_live(trainer_class: Any) -> None:
             self.files.attempt(self.files.add_previews, trainer.current_epoch)
             self.files.attempt(self.files.add_epoch, trainer.current_epoch, *cells)
 
-    def fit(self: Any, *args: Any, **options: Any) -> None:
-        live, model = Path(os.environ["SLEAP_RTC_LIVE"]), Path(self.checkpoint_callback.dirpath)
-        reporter = Reporter(LiveFiles(live, model) if self.is_global_zero else None)
-        self.callbacks.append(reporter)
-        plain_fit(self, *args, **options)
-        if reporter.files and not reporter.has_started:
-            reporter.files.attempt(reporter.files.add_restored_epochs, math.inf)
-
-    trainer_class.fit = fit
+    live, model = Path(os.environ["SLEAP_RTC_LIVE"]), Path(trainer.checkpoint_callback.dirpath)
+    reporter = Reporter(LiveFiles(live, model) if trainer.is_global_zero else None)
+    trainer.callbacks.append(reporter)
+    yield
+    if reporter.files and not reporter.has_started:
+        reporter.files.attempt(reporter.files.add_restored_epochs, math.inf)

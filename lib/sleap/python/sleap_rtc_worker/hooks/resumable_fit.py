@@ -15,16 +15,18 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
+from ..upstream.patching import Function, intercept
 
-def make_resumable(trainer_class: Any) -> None:
-    """Patches Lightning's `Trainer`, if the worker asks for checkpoints."""
+
+def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> None:
+    """Calls Lightning's `fit`. It writes checkpoints only if the worker asks for them."""
     if "SLEAP_RTC_CHECKPOINTS" not in os.environ:
+        fit(trainer, *args, **options)
         return
-    from lightning.pytorch.callbacks import Checkpoint, ModelCheckpoint
+    from lightning.pytorch.callbacks import Checkpoint
 
     target = Path(os.environ["SLEAP_RTC_CHECKPOINTS"])
     source = Path(os.environ["SLEAP_RTC_RESUME"])
-    plain_fit, plain_load = trainer_class.fit, ModelCheckpoint.load_state_dict
 
     def discard(file: Path) -> None:
         # On Windows, a virus scanner may have the file open. That must not end a training.
@@ -81,36 +83,33 @@ def make_resumable(trainer_class: Any) -> None:
             for file in older:
                 discard(file)
 
-    def load_here(self: Any, state: dict[str, Any]) -> None:
+    def load_here(plain: Function, callback: Any, state: dict[str, Any]) -> None:
         def here(path: str) -> str:
-            return path and os.path.join(self.dirpath, path.replace("\\", "/").split("/")[-1])
+            return path and os.path.join(callback.dirpath, path.replace("\\", "/").split("/")[-1])
 
         paths = {key: here(path) for key, path in state.items() if key.endswith("_model_path")}
         best = {here(path): score for path, score in state["best_k_models"].items()}
-        plain_load(self, {**state, **paths, "best_k_models": best, "dirpath": self.dirpath})
+        plain(callback, {**state, **paths, "best_k_models": best, "dirpath": callback.dirpath})
 
-    def fit(self: Any, *args: Any, **options: Any) -> None:
-        saver = Saver(Path(self.checkpoint_callback.dirpath))
-        for earlier in source.glob(saver.model + ".*.ckpt"):
-            saver.epochs, saver.earlier = int(earlier.name.split(".")[1]), earlier
-            if ".done." in earlier.name:
-                saver.on_fit_start(self, None)
-                saver.save(self, is_done=True)
-                return
-            options["ckpt_path"] = str(target / "resumed" / "state")
-            if self.is_global_zero:
-                with zipfile.ZipFile(earlier) as archive:
-                    archive.extract("state", target / "resumed")
-            ModelCheckpoint.load_state_dict = load_here
-            for callback in self.callbacks:
-                if type(callback).__name__ == "CSVLoggerCallback":
-                    callback.initialized = True
-        self.callbacks.append(saver)
-        try:
-            plain_fit(self, *args, **options)
-        except SystemExit as end:
-            # Lightning answers SIGTERM with exit code 0, which would pass for a finished training.
-            sys.exit(end.code or 143)
-        saver.save(self, is_done=True)
-
-    trainer_class.fit = fit
+    saver = Saver(Path(trainer.checkpoint_callback.dirpath))
+    for earlier in source.glob(saver.model + ".*.ckpt"):
+        saver.epochs, saver.earlier = int(earlier.name.split(".")[1]), earlier
+        if ".done." in earlier.name:
+            saver.on_fit_start(trainer, None)
+            saver.save(trainer, is_done=True)
+            return
+        options["ckpt_path"] = str(target / "resumed" / "state")
+        if trainer.is_global_zero:
+            with zipfile.ZipFile(earlier) as archive:
+                archive.extract("state", target / "resumed")
+        intercept("lightning.pytorch.callbacks:ModelCheckpoint.load_state_dict")(load_here)
+        for callback in trainer.callbacks:
+            if type(callback).__name__ == "CSVLoggerCallback":
+                callback.initialized = True
+    trainer.callbacks.append(saver)
+    try:
+        fit(trainer, *args, **options)
+    except SystemExit as end:
+        # Lightning answers SIGTERM with exit code 0, which would pass for a finished training.
+        sys.exit(end.code or 143)
+    saver.save(trainer, is_done=True)

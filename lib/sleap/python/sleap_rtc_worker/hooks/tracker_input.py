@@ -1,16 +1,17 @@
 """Records how many detections of each frame the tracker is given, so that dropped ones can be counted.
 
-Every way of tracking ends in one function of sleap-nn, which is wrapped here. What the saved file
-lacks of this record was dropped, by whichever tracker or cleanup. `measure_quality.py` reads it.
+Whatever the saved file lacks of this record was dropped, by a tracker or a cleanup. The quality
+stage reads it.
 """
 
 import array
 import os
-import sys
 from collections.abc import Iterable
 from typing import Any
 
-from ..stage.program_state import patch
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
+from .tracking_hook import hook_tracking
 
 # Beside the predictions. `result_files.ts` has the same name.
 TRACKER_INPUT_NAME = ".tracker-input"
@@ -40,26 +41,11 @@ def record_tracker_input(command: str, beside: str) -> None:
             array.array("i", rows).tofile(file)
         writer = os.getpid()
 
-    def apply_tracking(labels: Any, *rest: Any, **options: Any) -> Any:
-        record(frame_rows(labels))
-        return plain(labels, *rest, **options)
-
-    def track(tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None) -> Any:
+    def track(plain: Function, tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None) -> Any:
         record((UNKNOWN_VIDEO, frame_idx, len(untracked_instances), 0, 0, 0))
         return plain(tracker, untracked_instances, frame_idx, image)
 
-    try:
-        if command == "predict":
-            from sleap_nn.inference import predictor
-
-            plain = predictor.apply_tracking
-            # An embedding model calls it in the module that defines it.
-            for module in (predictor, sys.modules[plain.__module__]):
-                patch(module, apply_tracking=apply_tracking)
-        else:
-            from sleap_nn.tracking.tracker import Tracker
-
-            plain = Tracker.track
-            patch(Tracker, track=track)
-    except (ImportError, AttributeError):
-        print("[patch_skipped] Dropped detections are not counted with this sleap-nn", flush=True)
+    if command == "predict":
+        hook_tracking().before.append(lambda labels: record(frame_rows(labels)))
+    elif fits("tracker_input"):
+        intercept("sleap_nn.tracking.tracker:Tracker.track")(track)

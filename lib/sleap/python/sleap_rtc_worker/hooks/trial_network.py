@@ -7,13 +7,12 @@ own value there, relative to the frame's largest, remains a part of the score.
 """
 
 import hashlib
-import importlib
 import os
-import sys
 import time
 from typing import Any
 
-from ..stage.program_state import patch
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
 
 MODEL_VARIABLE = "SLEAP_RTC_TRIAL_MODEL"
 # The rest of a map is at most 1. Lower: rounding moves the refined points further.
@@ -34,21 +33,15 @@ def with_peaks(maps: Any, digests: list[bytes]) -> Any:
 
 
 def mark_outputs() -> None:
-    try:
-        # With the rest of a prediction's slow imports, so that they overlap with the training.
-        model = importlib.import_module("sleap_nn.training.lightning_modules").Model
-    except (ImportError, AttributeError) as error:
-        # The maps stay flat, which can only turn a good shortcut off or hide a small difference.
-        print(f"[patch_skipped] The self-test cannot check the network's input: {error}", file=sys.stderr)
+    # This imports the rest of a prediction's slow modules, so that they overlap with the training.
+    if not fits("trial_network"):
         return
-    plain_forward = model.forward
 
-    def forward(network: Any, frames: Any) -> Any:
+    @intercept("sleap_nn.training.lightning_modules:Model.forward")
+    def forward(plain: Function, network: Any, frames: Any) -> Any:
         weights = b"".join(one.cpu().numpy().tobytes() for one in network.state_dict().values())
         digests = [hashlib.sha256(weights + one.tobytes()).digest() for one in frames.cpu().numpy()]
-        return {head: with_peaks(maps, digests) for head, maps in plain_forward(network, frames).items()}
-
-    patch(model, forward=forward)
+        return {head: with_peaks(maps, digests) for head, maps in plain(network, frames).items()}
 
 
 def prepare_trial() -> None:

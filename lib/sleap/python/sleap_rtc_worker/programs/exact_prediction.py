@@ -6,20 +6,13 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from ..fixes.exact_frames import (
-    DAMAGED,
-    LAST_FRAME,
-    ExactVideo,
-    note_length,
-    open_exactly,
-    parse_frames,
-    replace_reader,
-    run_sleap_nn,
-    value_of,
-    with_frames,
-)
+from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
+from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..fixes.heap_trimming import trimming_heap
-from ..shortcuts.checked_calls import turn_off
+from ..fixes.video_decoders import DAMAGED
+from ..fixes.video_description import describe_every_video
+from ..hooks.prediction_hook import hook_prediction
+from ..stage.arguments import parse_frames, value_of, with_frames
 from ..stage.program_state import retire_process
 from ..upstream.availability import is_on
 
@@ -27,12 +20,19 @@ from ..upstream.availability import is_on
 SURVEYED_FRAMES_MIN = 64
 
 
-@contextlib.contextmanager
-def installing(shortcut: str) -> Iterator[None]:
+def run_sleap_nn(args: Sequence[str]) -> None:
+    from sleap_nn.cli import cli
+
+    describe_every_video()
+    keep_hdf5_axes()
+    sys.argv = ["sleap-nn", *args]
     try:
-        yield
-    except (ImportError, AttributeError) as error:
-        turn_off(shortcut, f"it does not fit the installed packages: {error}")
+        cli()
+    except SystemExit as end:
+        if end.code:
+            raise
+
+
 
 
 @contextlib.contextmanager
@@ -41,15 +41,13 @@ def using_shortcuts(args: Sequence[str]) -> Iterator[None]:
         if "--model_paths" in args:
             stack.enter_context(trimming_heap())
             if is_on("fast_feeding"):
-                with installing("fast_feeding"):
-                    from ..shortcuts.fast_feeding import feed_ahead
+                from ..shortcuts.fast_feeding import feed_ahead
 
-                    feed_ahead()
+                hook_prediction().feed = feed_ahead
             if is_on("streamed_saving"):
-                with installing("streamed_saving"):
-                    from ..shortcuts.streamed_saving import stream_frames
+                from ..shortcuts.streamed_saving import stream_frames
 
-                    stream_frames(args, stack)
+                stream_frames(args, stack)
         yield
 
 

@@ -32,9 +32,11 @@ from ..exports.track_conflicts import TrackConflicts
 from ..fixes.exact_frames import open_exactly, replace_reader
 from ..poses.shown_poses import keep_shown
 from ..stage.memory_request import Size, admit_stage
-from ..stage.program_state import patch, retire_process
+from ..stage.program_state import retire_process
 from ..stage.stage_order import ExportOrder
 from ..stage.stage_outcome import record_missing_export
+from ..upstream.availability import require_names
+from ..upstream.patching import Function, intercept
 
 # `prediction_export.ts` has the same endings.
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
@@ -240,15 +242,15 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
     # sleap-io tells videos apart by their file names, which those of a package share.
     for index, video in enumerate(labels.videos):
         video.filename = f"{index}/{portable(name_of(order, video))}"
-    plain_build = nwb_predictions.build_pose_estimation_container_for_track
+    require_names("nwb_videos")
 
     # It also takes one description for all videos.
-    def build(*args: Any, **options: Any) -> Any:
+    @intercept("sleap_io.io.nwb_predictions:build_pose_estimation_container_for_track")
+    def build(plain: Function, *args: Any, **options: Any) -> Any:
         table, _, track, video, given, *rest = args
         metadata = {**given, **facts[id(video)]}
-        return plain_build(table, labels, track, video, metadata, *rest, **options)
+        return plain(table, labels, track, video, metadata, *rest, **options)
 
-    patch(nwb_predictions, build_pose_estimation_container_for_track=build)
     labels.labeled_frames = [placeholder_frame(video, tracks) for video, (tracks, _) in zip(labels.videos, series)]
     nwb_predictions.write_nwb(labels, path)
     replace_placeholders(path, series)

@@ -16,8 +16,9 @@ from typing import Any
 import h5py
 import numpy as np
 
-from ..fixes.exact_frames import FRAME_NOTE, ExactVideo, open_exactly, replace_reader, run_sleap_nn
+from ..fixes.exact_frames import FRAME_NOTE, ExactVideo, open_exactly, replace_reader
 from ..hooks.tracker_input import record_tracker_input
+from ..hooks.tracking_hook import hook_tracking
 from ..poses.pose_tables import TABLES, append_tables, open_for_appending
 from ..quality.picture_survey import save_surveys
 from ..shortcuts.frame_scores import score_frames_at_once
@@ -29,7 +30,8 @@ from ..stage.gpu_unneeded import give_up_gpu
 from ..stage.memory_request import LABELS_COST, admit_stage
 from ..stage.required_gpus import require_gpus
 from ..stage.stage_order import MergeOrder
-from .exact_prediction import predict_exactly
+from ..upstream.availability import can_install
+from .exact_prediction import predict_exactly, run_sleap_nn
 
 # What is the same in all shards, apart from paths and times.
 DESCRIPTIONS = ("metadata", "videos_json", "provenance_json")
@@ -129,30 +131,33 @@ def track_loaded(shards: list[dict[str, Any]], order: MergeOrder, merged: str, a
     run_sleap_nn(args)
 
 
+def can_spool(order: MergeOrder) -> bool:
+    if not order.can_spool or sys.platform != "linux":
+        return False
+    import_for_forks()
+    return can_install("parallel_tracking")
+
+
 def track_spooled(shards: list[dict[str, Any]], order: MergeOrder, merged: str, args: list[str]) -> None:
     """sleap-nn gets a file without frames. Its tracker gets those of the shards through a spool."""
 
     def fill(spool: Spool) -> None:
-        from sleap_nn.inference import predictor
-
         writer = SpoolWriter(spool)
-        writer.divert_calls()
+        writer.install()
         if exact := open_for_tracker(order.video, shards[-1]["stop"], args):
             writer.use_reader(exact)
-        diverted = predictor.apply_tracking
 
-        def track(labels: Any, config: Any, progress: Any) -> Any:
+        def pass_shards(labels: Any, config: Any) -> bool:
             writer.begin(labels, config)
             for shard in shards:
                 for frames in packed_blocks(shard["path"]):
                     spool.append_poses(frames)
-            return diverted(labels, config, progress)
+            return writer.take_rest(labels, config)
 
-        predictor.apply_tracking = track
+        hook_tracking().divert = pass_shards
         run_sleap_nn(args)
 
     create_without_frames(shards, order.video, merged)
-    import_for_forks()
     score_frames_at_once()
     record_tracker_input("predict", merged)
     track_beside(fill, args, order.allows_blocks)
@@ -201,7 +206,7 @@ def main(text: str, *options: str) -> None:
     else:
         merged = os.path.join(os.path.dirname(output), "merged.slp")
         args = ["predict", "--data_path", merged, "-o", output, *order.tracking]
-        track = track_spooled if order.can_spool and sys.platform == "linux" else track_loaded
+        track = track_spooled if can_spool(order) else track_loaded
         try:
             track(shards, order, merged, args)
         finally:

@@ -9,18 +9,11 @@ import json
 import os
 from typing import Any
 
-from ..fixes.exact_frames import (
-    LAST_FRAME,
-    ExactVideo,
-    note_length,
-    open_exactly,
-    replace_reader,
-    run_sleap_nn,
-)
+from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
 from ..stage.quick_exit import run_and_exit
 from ..stage.required_gpus import require_gpus
 from ..stage.stage_order import ShardOrder
-from .exact_prediction import start_survey, using_shortcuts
+from .exact_prediction import run_sleap_nn, start_survey, using_shortcuts
 
 
 def frame_range(order: ShardOrder, claimed: int) -> tuple[int, int]:

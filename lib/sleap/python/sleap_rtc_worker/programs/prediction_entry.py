@@ -8,11 +8,11 @@ import gc
 import importlib
 from collections.abc import Callable
 
-from ..fixes.exact_frames import value_of, with_frames
 from ..fixes.kept_labels import keep_labels
 from ..hooks.tracker_input import record_tracker_input
 from ..hooks.trial_network import prepare_trial
 from ..shortcuts.frame_scores import collect_garbage_rarely, score_frames_at_once
+from ..stage.arguments import value_of, with_frames
 from ..stage.memory_request import LABELS_COST, admit_stage
 from ..stage.program_state import PROCESS
 from ..stage.quick_exit import run_and_exit

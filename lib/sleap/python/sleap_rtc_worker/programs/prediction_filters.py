@@ -8,6 +8,8 @@ import gc
 from collections.abc import Mapping
 from typing import Any
 
+from ..hooks.tracking_hook import hook_tracking
+from ..upstream.availability import require_names
 from . import prediction_entry
 
 
@@ -48,15 +50,9 @@ def filter_before_tracking() -> None:
     # The import creates a million lasting objects. `prediction_entry.py` turns collection on again.
     gc.disable()
     import click
-    from sleap_nn.inference.predictor import Predictor
 
-    plain_retrack = Predictor.retrack
-
-    def retrack(labels: Any, *args: Any, **options: Any) -> Any:
-        apply_filters(labels, click.get_current_context().params)
-        return plain_retrack(labels, *args, **options)
-
-    Predictor.retrack = staticmethod(retrack)
+    require_names("prediction_filters")
+    hook_tracking().before.append(lambda labels: apply_filters(labels, click.get_current_context().params))
 
 
 def main(*args: str) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import sleap_io
 
-from ..fixes.exact_frames import describe_every_video
+from ..fixes.video_description import describe_every_video
 from ..stage.memory_request import LABELS_COST, admit_stage
 from ..stage.stage_order import RestoreOrder
 

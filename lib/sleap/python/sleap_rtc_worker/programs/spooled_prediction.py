@@ -10,13 +10,10 @@ from ..stage.required_gpus import require_gpus
 from .exact_prediction import predict_exactly
 from .prediction_entry import run_prediction
 
-PROGRAM = f"import sys\nfrom {__name__} import main\nmain(*sys.argv[1:])\n"
-
 
 def predict_into(spool: Spool, args: Sequence[str]) -> None:
     writer = SpoolWriter(spool)
-    writer.divert_frames()
-    writer.divert_calls()
+    writer.install()
     prepare_trial()
     require_gpus()
     predict_exactly(args, writer.use_reader)

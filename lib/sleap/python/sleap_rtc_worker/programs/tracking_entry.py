@@ -7,16 +7,18 @@ import json
 import sys
 from collections.abc import Sequence
 from functools import partial
-from typing import Any
 
-from ..fixes.exact_frames import ExactVideo, open_exactly, parse_frames, value_of
+from ..fixes.exact_frames import ExactVideo, open_exactly
+from ..hooks.tracking_hook import hook_tracking
 from ..hooks.trial_network import prepare_trial
 from ..shortcuts.tracking_forks import import_for_forks, track_beside
+from ..stage.arguments import parse_frames, value_of
 from ..stage.gpu_unneeded import give_up_gpu
-from ..stage.program_state import PROCESS, NeedsOwnFork, patch
+from ..stage.program_state import PROCESS, NeedsOwnFork
 from ..stage.quick_exit import run_and_exit
 from ..stage.required_gpus import require_gpus
 from ..stage.stage_order import TrackingOrder
+from ..upstream.availability import can_install
 from ..warm.fork_safety import is_cuda_initialized, postpone_cuda
 from .exact_prediction import predict_exactly
 from .prediction_entry import run_prediction
@@ -37,26 +39,11 @@ def open_if_maybe_long(args: Sequence[str]) -> "ExactVideo | None":
     return open_exactly(path, int(index) if index and path.endswith(".slp") else None)
 
 
-def give_up_gpu_at_tracking() -> None:
-    """A prediction on the CPU has no CUDA context to free, so it needs no fork for that."""
-    try:
-        from sleap_nn.inference import predictor
-
-        plain_track = predictor.apply_tracking
-    except (ImportError, AttributeError) as error:
-        print(f"[patch_skipped] The job keeps its GPU while it tracks: {error}", file=sys.stderr)
-        return
-
-    def track(*args: Any, **options: Any) -> Any:
-        give_up_gpu()
-        return plain_track(*args, **options)
-
-    patch(predictor, apply_tracking=track)
 
 
 def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
     video = open_if_maybe_long(args) if sys.platform == "linux" else None
-    if video is not None and video.claimed >= LONG_FRAMES_MIN:
+    if video is not None and video.claimed >= LONG_FRAMES_MIN and can_install("parallel_tracking"):
         # A fork would lack the threads of its decoder.
         video = None
         if PROCESS.is_reused:
@@ -66,7 +53,8 @@ def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
             track_beside(lambda spool: predict_into(spool, args), args, order.allows_blocks)
             return
     if value_of(args, "--device") == "cpu":
-        give_up_gpu_at_tracking()
+        # There is no CUDA context to free, so this needs no fork.
+        hook_tracking().before.append(lambda _labels: give_up_gpu())
     prepare_trial()
     require_gpus()
     predict_exactly(args, opened=video)

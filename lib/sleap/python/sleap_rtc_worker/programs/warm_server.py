@@ -26,6 +26,8 @@ from pathlib import Path
 from typing import Any
 
 from ..stage.quick_exit import run_and_exit
+from ..upstream.availability import missing_name
+from ..upstream.patching import Function, intercept, keep_patches
 from ..warm.fork_pool import Fork, ForkPool
 from ..warm.fork_safety import is_cuda_initialized, postpone_cuda
 from ..warm.warm_fork import run_fork
@@ -85,26 +87,24 @@ def parse_configs_once(store: Path) -> None:
 
     The job's later tasks get the results through files in `store`, which is removed with the server.
     """
-    try:
-        from omegaconf import OmegaConf
-    except ImportError:
+    if missing_name("warm_fork"):
         return
-    plain_load = OmegaConf.load
     store.mkdir()
 
-    def load(file_: Any) -> Any:
+    @intercept("omegaconf:OmegaConf.load")
+    def load(plain: Function, file_: Any) -> Any:
         if not isinstance(file_, (str, os.PathLike)):
-            return plain_load(file_)
+            return plain(file_)
         parsed = store / hashlib.sha256(Path(file_).read_bytes()).hexdigest()
         if not parsed.exists():
             # Another fork may be reading it at the same time.
             unfinished = parsed.with_suffix(f".{os.getpid()}")
-            unfinished.write_bytes(pickle.dumps(plain_load(file_)))
+            unfinished.write_bytes(pickle.dumps(plain(file_)))
             unfinished.replace(parsed)
         # Each caller gets a copy that it may change.
         return pickle.loads(parsed.read_bytes())
 
-    OmegaConf.load = staticmethod(load)
+    keep_patches()
 
 
 def serve_clients(

@@ -1,18 +1,11 @@
 """Compares a shortcut's first results in each job with sleap-nn's, and turns it off if they differ."""
 
 import collections
-import os
-import sys
 from collections.abc import Callable, Hashable
 from typing import Any
 
-from ..upstream.availability import OFF_VARIABLE, is_on
-
-
-def turn_off(shortcut: str, reason: str) -> None:
-    """It stays off until the program ends."""
-    print(f"[shortcut_off] {shortcut}: {reason}", file=sys.stderr, flush=True)
-    os.environ[OFF_VARIABLE] = f"{os.environ.get(OFF_VARIABLE, '')},{shortcut}"
+from ..upstream.availability import is_turned_off, turn_off
+from ..upstream.patching import Function
 
 
 def is_identical(one: Any, other: Any) -> bool:
@@ -30,19 +23,18 @@ def is_identical(one: Any, other: Any) -> bool:
 
 def checked(
     shortcut: str,
-    plain: Callable[..., Any],
-    fast: Callable[..., Any],
+    fast: Function,
     kind_of: Callable[..., Hashable] = lambda *_args, **_options: None,
     calls: int = 8,
-) -> Callable[..., Any]:
-    """Returns `fast`, which has to match `plain` in the first `calls` of each kind of arguments.
+) -> Callable[[Function], Function]:
+    """Wraps a plain function in `fast`, which has to match it in the first `calls` of each kind.
 
-    Both return arrays, tensors or sequences of them, and `plain` is called first.
+    Both return arrays, tensors or sequences of them, and the plain one is called first.
     """
     passed: collections.Counter[Hashable] = collections.Counter()
 
-    def call(*args: Any, **options: Any) -> Any:
-        if not is_on(shortcut):
+    def call(plain: Function, *args: Any, **options: Any) -> Any:
+        if is_turned_off(shortcut):
             return plain(*args, **options)
         kind = kind_of(*args, **options)
         if passed[kind] >= calls:
@@ -57,4 +49,4 @@ def checked(
             turn_off(shortcut, f"{fast.__name__} has failed with {error!r}")
         return expected
 
-    return call
+    return lambda plain: lambda *args, **options: call(plain, *args, **options)

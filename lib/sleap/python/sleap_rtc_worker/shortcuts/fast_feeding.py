@@ -6,19 +6,17 @@ Only the caller's thread uses the device, for one batch at a time. The GPU there
 memory than with sleap-nn alone, and its errors are raised where sleap-nn would raise them.
 """
 
+import contextlib
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import torch
 from sleap_io.io.video_reading import MediaVideo
-from sleap_nn.inference.layers import topdown
-from sleap_nn.inference.ops import paf
-from sleap_nn.inference.predictor import Predictor, _safe_len
-from sleap_nn.inference.providers import VideoProvider
+from sleap_nn.inference.predictor import _safe_len
 from sleap_nn.inference.streaming import group_scored_batch
 
-from ..stage.program_state import patch
+from ..upstream.patching import Function, intercept, once_per_program, patch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
 from .fast_pictures import cut_crops
@@ -49,19 +47,28 @@ class Pipeline:
         # The decoder needs the other half.
         self._threads = min(max(1, cores // 2), PREPARING_THREADS_MAX)
         self._outputs: Any = None
+        self._ends = contextlib.ExitStack()
         self.num_frames = provider.num_frames
 
     def __iter__(self) -> Iterator[Any]:
-        prepared = threaded_map(self._prepare, self._provider, self._threads)
+        frames = self._ends.enter_context(contextlib.closing(iter(self._provider)))
+        prepared = self._map_on_threads(self._prepare, frames, self._threads)
         if hasattr(self._layer, "grouping_params"):
-            results = threaded_map(self._group, map(self._score, prepared))
+            results = self._map_on_threads(self._group, map(self._score, prepared), 1)
         else:
             results = ((batch, layer.predict(batch.images)) for batch, layer in prepared)
         for batch, self._outputs in results:
             yield batch
 
+    def close(self) -> None:
+        """Stops all threads. The traceback of an error would keep them alive."""
+        self._ends.close()
+
     def predict(self, _images: Any) -> Any:
         return self._outputs
+
+    def _map_on_threads(self, work: Function, items: Iterable[Any], threads: int) -> Iterator[Any]:
+        return self._ends.enter_context(contextlib.closing(threaded_map(work, items, threads)))
 
     def _prepare(self, batch: Any) -> tuple[Any, Any]:
         return batch, self._preparation.layer_for(batch.images)
@@ -76,14 +83,14 @@ class Pipeline:
         return scored[0], group_scored_batch(scored[1], self._layer.grouping_params())
 
 
+@once_per_program
 def replace_steps() -> None:
-    plain_read = VideoProvider._read_batches
-
-    def read(provider: Any, video: Any) -> Any:
+    @intercept("sleap_nn.inference.providers:VideoProvider._read_batches")
+    def read(plain: Function, provider: Any, video: Any) -> Any:
         if not video.is_open and video.open_backend:
             video.open()
         if type(video.backend) is not MediaVideo:
-            return plain_read(provider, video)
+            return plain(provider, video)
         return read_batches(video.backend, provider._frame_indices, provider.batch_size)
 
     def crop_kind(frames: Any, boxes: Any, *_args: Any, **_options: Any) -> tuple[object, ...]:
@@ -95,20 +102,16 @@ def replace_steps() -> None:
     def is_empty(tensor: Any, *_args: Any) -> bool:
         return len(tensor) == 0
 
-    patch(VideoProvider, _read_batches=read)
-    patch(topdown, crop_bboxes=checked(SHORTCUT, topdown.crop_bboxes, cut_crops, crop_kind, CHECKED_BATCHES))
-    patch(paf.PAFScorer, score_paf_lines=checked(SHORTCUT, paf.PAFScorer.score_paf_lines, score_candidates, has_peaks))
-    patch(paf, match_candidates_sample=checked(SHORTCUT, paf.match_candidates_sample, match_candidates, is_empty))
+    patch("sleap_nn.inference.layers.topdown:crop_bboxes", checked(SHORTCUT, cut_crops, crop_kind, CHECKED_BATCHES))
+    patch("sleap_nn.inference.ops.paf:PAFScorer.score_paf_lines", checked(SHORTCUT, score_candidates, has_peaks))
+    patch("sleap_nn.inference.ops.paf:match_candidates_sample", checked(SHORTCUT, match_candidates, is_empty))
 
 
-def feed_ahead() -> None:
-    plain_batches = Predictor._batch_iter
-
-    def batches(predictor: Any, provider: Any, report: "Callable[..., None] | None", layer: Any) -> Any:
-        if is_pose_layer(layer) and _safe_len(provider) >= BATCHES_MIN:
-            print("Preparing frames ahead of the network", flush=True)
-            replace_steps()
-            provider = layer = Pipeline(provider, layer, share_cores(predictor.device))
-        return plain_batches(predictor, provider, report, layer)
-
-    patch(Predictor, _batch_iter=batches)
+def feed_ahead(loop: Function, predictor: Any, provider: Any, report: "Function | None", layer: Any) -> Iterator[Any]:
+    if not is_pose_layer(layer) or _safe_len(provider) < BATCHES_MIN:
+        yield from loop(predictor, provider, report, layer)
+        return
+    print("Preparing frames ahead of the network", flush=True)
+    replace_steps()
+    with contextlib.closing(Pipeline(provider, layer, share_cores(predictor.device))) as pipeline:
+        yield from loop(predictor, pipeline, report, pipeline)

@@ -10,6 +10,9 @@ import os
 import sys
 from typing import Any
 
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept
+
 # The limit in bytes. It becomes "on" or "off" for the processes that Lightning starts for further
 # GPUs, because all of them must fill their caches together.
 CACHE_VARIABLE = "SLEAP_RTC_FRAME_CACHE"
@@ -55,55 +58,40 @@ def choose_cache(trainer: Any, allowed: float) -> bool:
 
 def cache_contiguous_frames() -> None:
     """OpenCV's frames are views with reversed channels. Each step would copy them very slowly."""
-    try:
-        import numpy as np
-        from sleap_nn.data.custom_datasets import BaseDataset
+    import numpy as np
 
-        plain_fill = BaseDataset._fill_cache
-    except (ImportError, AttributeError):
-        return
-
-    def fill(dataset: Any, *args: Any, **options: Any) -> None:
-        plain_fill(dataset, *args, **options)
+    @intercept("sleap_nn.data.custom_datasets:BaseDataset._fill_cache")
+    def fill(plain: Function, dataset: Any, *args: Any, **options: Any) -> None:
+        plain(dataset, *args, **options)
         for key, image in dataset.cache.items():
             dataset.cache[key] = np.ascontiguousarray(image)
-
-    BaseDataset._fill_cache = fill
 
 
 def save_no_pipeline() -> None:
     """Leaves the pipeline out of saved configurations, where it would count as the user's choice."""
     from omegaconf import OmegaConf, open_dict
 
-    plain_save = OmegaConf.save
-
-    def save(config: Any, *args: Any, **options: Any) -> None:
+    @intercept("omegaconf:OmegaConf.save")
+    def save(plain: Function, config: Any, *args: Any, **options: Any) -> None:
         if OmegaConf.is_dict(config) and "data_config" in config:
             config = copy.deepcopy(config)
             with open_dict(config.data_config):
                 config.data_config.pop("data_pipeline_fw", None)
-        plain_save(config, *args, **options)
-
-    OmegaConf.save = staticmethod(save)
+        plain(config, *args, **options)
 
 
 def cache_frames_by_default() -> None:
     """Patches sleap-nn's `ModelTrainer`, if the worker has set a limit."""
     allowed = os.environ.get(CACHE_VARIABLE)
-    if allowed is None:
-        return
-    try:
-        from sleap_nn.training.model_trainer import ModelTrainer
-    except ImportError:
+    if allowed is None or not fits("frame_cache"):
         return
     from omegaconf import OmegaConf
 
-    plain_create = ModelTrainer.get_model_trainer_from_config
-
-    def create(config: Any, *args: Any, **options: Any) -> Any:
+    @intercept("sleap_nn.training.model_trainer:ModelTrainer.get_model_trainer_from_config")
+    def create(plain: Function, config: Any, *args: Any, **options: Any) -> Any:
         # sleap-nn fills in its defaults next.
         chosen = OmegaConf.select(config, "data_config.data_pipeline_fw")
-        trainer = plain_create(config, *args, **options)
+        trainer = plain(config, *args, **options)
         if chosen is None:
             save_no_pipeline()
             if allowed.isdigit():
@@ -112,5 +100,3 @@ def cache_frames_by_default() -> None:
                 trainer.config.data_config.data_pipeline_fw = "torch_dataset_cache_img_memory"
                 cache_contiguous_frames()
         return trainer
-
-    ModelTrainer.get_model_trainer_from_config = staticmethod(create)

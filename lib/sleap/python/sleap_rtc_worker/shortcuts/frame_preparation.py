@@ -4,7 +4,6 @@ sleap-nn prepares the first batches of each shape itself, and again the first th
 later ones get the same memory layout, from which a GPU chooses its algorithm, and the same scales.
 """
 
-import copy
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -14,6 +13,7 @@ from sleap_nn.data.normalization import convert_to_grayscale
 from sleap_nn.data.resizing import apply_sizematcher, resize_image
 from sleap_nn.inference.providers import Batch
 
+from ..upstream.patching import patched_copy
 from .checked_calls import checked
 from .fast_pictures import padded_like, resized_planes, stack_into
 
@@ -68,7 +68,7 @@ def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterat
     def kind_of_pictures(pictures: list[Any]) -> tuple[object, ...]:
         return shapes_of(pictures), frozenset(is_blank(picture[..., 0]) for picture in pictures)
 
-    stack = checked(SHORTCUT, stack_plainly, stack_frames, kind_of_pictures, CHECKED_BATCHES)
+    stack = checked(SHORTCUT, stack_frames, kind_of_pictures, CHECKED_BATCHES)(stack_plainly)
     for start in range(0, len(frames), batch_size):
         numbers = frames[start : start + batch_size]
         images = stack([backend._read_frame(number) for number in numbers])
@@ -79,15 +79,16 @@ class Preparation:
     """The work of one of sleap-nn's layers that comes before its network. Threads may share it."""
 
     def __init__(self, layer: Any) -> None:
-        self._layer, self._first = layer, getattr(layer, "centroid_layer", layer)
+        self._layer = layer
+        self._first = getattr(layer, "centroid_layer", layer)
         self._config = self._first.preprocess_config
         self._size = (self._config.max_height, self._config.max_width)
         self._crop_source_size = getattr(layer, "crop_max_hw", None) or self._size
         # The layout and the scales of sleap-nn's results, by the shape of the frames.
         self._inputs: dict[tuple[int, ...], tuple[Any, Any]] = {}
         self._sources: dict[tuple[int, ...], tuple[Any, Any]] = {}
-        self._input = checked(SHORTCUT, self._plain_input, self._network_input, kind_of, CHECKED_BATCHES)
-        self._source = checked(SHORTCUT, self._plain_source, self._crop_source, kind_of, CHECKED_BATCHES)
+        self._input = checked(SHORTCUT, self._network_input, kind_of, CHECKED_BATCHES)(self._plain_input)
+        self._source = checked(SHORTCUT, self._crop_source, kind_of, CHECKED_BATCHES)(self._plain_source)
 
     def layer_for(self, images: Any) -> Any:
         """Returns a copy of the layer that has already prepared these images."""
@@ -95,8 +96,8 @@ class Preparation:
         # Floats would round differently in another layout.
         is_exact = frames.dtype == torch.uint8 and frames.shape[1] in (1, 3)
         prepared = (self._input if is_exact else self._plain_input)(frames)
-        first, info = copy.copy(self._first), self._inputs[shape_of(frames)][1]
-        first.preprocess = lambda _images: (prepared, info)
+        info = self._inputs[shape_of(frames)][1]
+        first = patched_copy("sleap_nn.inference.layers.base:InferenceLayer.preprocess", self._first, (prepared, info))
         if self._first is self._layer:
             return first
         if has_size(frames, self._crop_source_size):
@@ -104,9 +105,8 @@ class Preparation:
         else:
             source = (self._source if is_exact else self._plain_source)(frames)
             scales = self._sources[shape_of(frames)][1]
-        layer = copy.copy(self._layer)
+        layer = patched_copy("sleap_nn.inference.layers.topdown:TopDownLayer._sizematch_like_centroid_layer", self._layer, (source, scales))
         layer.centroid_layer = first
-        layer._sizematch_like_centroid_layer = lambda _frames: (source, scales)
         return layer
 
     def _plain_input(self, frames: Any) -> Any:

@@ -9,9 +9,9 @@ import gc
 from collections.abc import Callable
 from typing import Any
 
-from ..stage.program_state import PROCESS, patch
-from ..upstream.availability import is_on, is_turned_off
-from . import checked_calls
+from ..stage.program_state import PROCESS
+from ..upstream.availability import is_on, is_turned_off, turn_off
+from ..upstream.patching import Function, intercept
 
 # Add a method only after `frame_scores_slow_test.ts` has passed with it.
 COMPARED_METHODS = (
@@ -107,38 +107,38 @@ def score_frames_at_once() -> None:
         print(f"Scoring pose by pose: fast scoring is {state}", flush=True)
         return
     import numpy as np
-    from sleap_nn.tracking.tracker import Tracker
     from sleap_nn.tracking.utils import count_valid_points
 
-    plain_scores, tested = Tracker.get_scores, 0
     count = functools.lru_cache(COUNTED_POSES)(count_valid_points)
+    tested = 0
+    # It is undecided during the self-test.
+    is_fast: bool | None = None
 
-    def turn_off(reason: str) -> None:
-        print(f"Scoring pose by pose: fast scoring {reason}", flush=True)
-        patch(Tracker, get_scores=plain_scores)
+    def decide(uses_fast: bool, reason: str) -> None:
+        nonlocal is_fast
+        is_fast = uses_fast
+        manner = "whole frames" if uses_fast else "pose by pose"
+        print(f"Scoring {manner}: fast scoring {reason}", flush=True)
 
-    def fast_scores(tracker: Any, current: Any, candidates: Any) -> Any:
-        return score_frame(tracker, current, candidates, count)
-
-    def turn_on() -> None:
-        print("Scoring whole frames: fast scoring has passed its self-test", flush=True)
-        patch(Tracker, get_scores=fast_scores)
-
-    def tested_scores(tracker: Any, current: Any, candidates: Any) -> Any:
+    def compare(scores: Any, tracker: Any, current: Any, candidates: Any) -> None:
         nonlocal tested
-        if has_compared_options(tracker) and scoring_options(tracker) in PASSED_OPTIONS:
-            turn_on()
-            return fast_scores(tracker, current, candidates)
-        scores = plain_scores(tracker, current, candidates)
-        if not has_compared_options(tracker):
-            turn_off("is untested with these options")
-        elif not np.array_equal(scores, fast_scores(tracker, current, candidates), equal_nan=True):
-            turn_off("has failed its self-test")
-            checked_calls.turn_off("fast_scoring", "its scores differ from sleap-nn's")
+        if not np.array_equal(scores, score_frame(tracker, current, candidates, count), equal_nan=True):
+            decide(False, "has failed its self-test")
+            turn_off("fast_scoring", "its scores differ from sleap-nn's")
         elif np.isfinite(scores).any() and (tested := tested + 1) == TESTED_FRAMES:
-            turn_on()
+            decide(True, "has passed its self-test")
             if PROCESS.is_reused:
                 PASSED_OPTIONS.append(scoring_options(tracker))
-        return scores
 
-    patch(Tracker, get_scores=tested_scores)
+    @intercept("sleap_nn.tracking.tracker:Tracker.get_scores")
+    def get_scores(plain: Function, tracker: Any, current: Any, candidates: Any) -> Any:
+        if is_fast is None and not has_compared_options(tracker):
+            decide(False, "is untested with these options")
+        elif is_fast is None and scoring_options(tracker) in PASSED_OPTIONS:
+            decide(True, "has passed its self-test")
+        if is_fast:
+            return score_frame(tracker, current, candidates, count)
+        scores = plain(tracker, current, candidates)
+        if is_fast is None:
+            compare(scores, tracker, current, candidates)
+        return scores

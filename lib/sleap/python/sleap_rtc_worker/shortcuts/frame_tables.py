@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from ..poses.pose_tables import TABLES, append_tables, create_tables, open_for_appending
+from ..upstream.patching import patched
 
 
 class FrameTables:
@@ -42,7 +43,6 @@ class FrameTables:
     def save(self, save_without_frames: Callable[[], None]) -> None:
         """sleap-io writes the rest of the file, which thus never looks complete without frames."""
         import h5py
-        from sleap_io.io import slp
 
         written = []
 
@@ -52,11 +52,8 @@ class FrameTables:
                 for name in ("points", *TABLES):
                     self._file.copy(name, file)
 
-        plain_write, slp.write_lfs = slp.write_lfs, write_tables
-        try:
+        with patched("sleap_io.io.slp:write_lfs", write_tables):
             save_without_frames()
-        finally:
-            slp.write_lfs = plain_write
         if not written:
             raise RuntimeError("This version of sleap-io has saved the file without its frames")
 

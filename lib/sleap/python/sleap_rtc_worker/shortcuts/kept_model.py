@@ -11,8 +11,17 @@ import os
 from typing import Any
 
 from ..stage.program_state import retire_process
-from ..warm.fork_roles import COMPARED_BACKBONES, COMPARED_MODELS
+from ..upstream.patching import intercept, keep_patches, patch
 
+# Add a model only after `kept_model_slow_test.ts` has passed with it.
+COMPARED_MODELS = (
+    "single_instance",
+    "centroid",
+    "centered_instance",
+    "bottomup",
+    "multi_class_bottomup",
+)
+COMPARED_BACKBONES = ("unet",)
 CONFIG_NAME = "training_config.yaml"
 MODEL_FILES = ("best.ckpt", CONFIG_NAME)
 # The digests of uploaded checkpoints, by path. The worker has verified them.
@@ -31,16 +40,14 @@ class KeptModel:
         self._configs: dict[str, Any] = {}
 
     def install(self) -> None:
-        from sleap_nn import system_info
         from sleap_nn.inference import loaders
 
-        # For each video's provenance, these would start nvidia-smi and parse packages' metadata.
-        for name in ("get_nvidia_driver_version", "get_package_info"):
-            setattr(system_info, name, functools.cache(getattr(system_info, name)))
         self._read_config = loaders._load_training_config
-        loaders._load_training_config = self._shared_config
-        plain = loaders._load_lightning_module
-        loaders._load_lightning_module = functools.partial(self._load, plain)
+        patch("sleap_nn.system_info:get_nvidia_driver_version", functools.cache)
+        patch("sleap_nn.system_info:get_package_info", functools.cache)
+        patch("sleap_nn.inference.loaders:_load_training_config", lambda _plain: self._shared_config)
+        intercept("sleap_nn.inference.loaders:_load_lightning_module")(self._load)
+        keep_patches()
 
     def _shared_config(self, folder: str) -> Any:
         """sleap-nn reads it four times only for the model's type. `_load` returns a copy instead."""

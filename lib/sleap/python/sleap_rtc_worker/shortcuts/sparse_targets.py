@@ -10,8 +10,8 @@ and Windows, import sleap-nn again and use its functions.
 import math
 from typing import Any
 
-from ..stage.program_state import patch
 from ..upstream.availability import is_on
+from ..upstream.patching import patch
 from .checked_calls import checked
 
 SHORTCUT = "sparse_targets"
@@ -65,5 +65,5 @@ def use_sparse_targets() -> None:
                 fields[..., rows, columns] += near
         return fields
 
-    patch(confidence_maps, make_confmaps=checked(SHORTCUT, plain_maps, sparse_maps))
-    patch(edge_maps, make_multi_pafs=checked(SHORTCUT, plain_fields, sparse_fields))
+    patch("sleap_nn.data.confidence_maps:make_confmaps", checked(SHORTCUT, sparse_maps))
+    patch("sleap_nn.data.edge_maps:make_multi_pafs", checked(SHORTCUT, sparse_fields))

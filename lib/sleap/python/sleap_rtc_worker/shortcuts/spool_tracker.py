@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ..fixes.exact_frames import open_exactly, replace_reader
+from ..upstream.patching import Function, intercept
 from .frame_tables import count_frames, temporary_tables
 from .prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames
 
@@ -43,19 +44,16 @@ def tracking_progress(args: Sequence[str]) -> Iterator[Callable[[int, int], None
 def keep_one_tracker() -> None:
     """Makes each call of `apply_tracking` continue with the tracker of the first."""
     from loguru import logger
-    from sleap_nn.tracking.tracker import Tracker
 
-    plain_create = Tracker.from_config
     trackers: list[Any] = []
 
-    def create(**options: Any) -> Any:
+    @intercept("sleap_nn.tracking.tracker:Tracker.from_config")
+    def create(plain: Function, **options: Any) -> Any:
         if not trackers:
-            trackers.append(plain_create(**options))
+            trackers.append(plain(**options))
             # Each call would log its start and its end.
             logger.disable("sleap_nn.inference.tracking")
         return trackers[0]
-
-    Tracker.from_config = staticmethod(create)
 
 
 def follow_poses(spool: Spool) -> Iterator[Any]:

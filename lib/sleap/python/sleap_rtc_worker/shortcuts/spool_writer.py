@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from ..fixes.exact_frames import ExactVideo
-from ..hooks.batch_diversion import divert_batches
+from ..hooks.prediction_hook import hook_prediction
+from ..hooks.tracking_hook import hook_tracking
 from ..stage.memory_request import Size
-from ..stage.program_state import patch
+from ..upstream.patching import Function
 from .prediction_spool import (
     BEGIN,
     END,
@@ -48,50 +49,39 @@ class SpoolWriter:
     def begin(self, labels: Any, config: Any) -> None:
         self._spool.append(BEGIN, (drop_decoders(labels), config, self._reading))
 
-    def divert_calls(self) -> None:
-        """Passes on sleap-nn's calls to track and to save."""
-        from sleap_nn.inference import predictor, run
+    def install(self) -> None:
+        hook_tracking().divert = self.take_rest
+        hook_prediction().sink = self
 
-        plain_track, plain_save = predictor.apply_tracking, run.save_predictions
-
-        def track(labels: Any, config: Any, progress: Any) -> Any:
-            rest = (drop_decoders(labels), config, self._reading)
-            try:
-                self._spool.append(REST, rest, size_of_labels(labels))
-            except (TypeError, AttributeError, pickle.PicklingError) as error:
-                if any(record.kind == POSES for record in self._spool.records()):
-                    raise
-                print(
-                    f"[patch_skipped] The job keeps its GPU while it tracks: {error}",
-                    file=sys.stderr,
-                )
-                return plain_track(labels, config, progress)
-            self._has_rest = True
-            return labels
-
-        def save(labels: Any, *args: Any, **options: Any) -> None:
-            if self._has_rest:
-                self._spool.append(END, (labels.provenance, args, options))
-            else:
-                plain_save(labels, *args, **options)
-
-        patch(predictor, apply_tracking=track)
-        patch(run, save_predictions=save)
-
-    def divert_frames(self) -> None:
+    def take(self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]) -> Iterator[Any]:
         """Passes on the frames of one video as they are predicted."""
+        if predictor.tracker_config is None or len(videos or []) != 1:
+            return batches
+        self.begin(predictor.to_labels([], videos=videos), predictor.tracker_config)
+        return self._spool_batches(batches, predictor, videos)
 
-        def take(predictor: Any, _provider: Any, videos: Any, batches: Iterator[Any]) -> Iterator[Any]:
-            if predictor.tracker_config is None or len(videos or []) != 1:
-                return batches
-            self.begin(predictor.to_labels([], videos=videos), predictor.tracker_config)
-            return self._spool_batches(batches, predictor, videos)
+    def taken(self) -> Size:
+        sizes = [record.size for record in self._spool.records() if record.kind == POSES]
+        return Size(*map(sum, zip(*sizes)))
 
-        def count_taken() -> tuple[int, int]:
-            sizes = [record.size for record in self._spool.records() if record.kind == POSES]
-            return sum(size.frames for size in sizes), sum(size.animals for size in sizes)
+    def take_rest(self, labels: Any, config: Any) -> bool:
+        """Passes on sleap-nn's call to track. Returns False if the labels cannot be passed on."""
+        rest = (drop_decoders(labels), config, self._reading)
+        try:
+            self._spool.append(REST, rest, size_of_labels(labels))
+        except (TypeError, AttributeError, pickle.PicklingError) as error:
+            if any(record.kind == POSES for record in self._spool.records()):
+                raise
+            print(f"[patch_skipped] The job keeps its GPU while it tracks: {error}", file=sys.stderr)
+            return False
+        self._has_rest = True
+        return True
 
-        divert_batches(take, count_taken)
+    def save(self, plain: Function, labels: Any, *args: Any, **options: Any) -> None:
+        if self._has_rest:
+            self._spool.append(END, (labels.provenance, args, options))
+        else:
+            plain(labels, *args, **options)
 
     def _spool_batches(self, batches: Iterable[Any], predictor: Any, videos: Any) -> Iterator[Any]:
         """From the first batch that is out of order or has more than poses, sleap-nn gets all."""

@@ -5,12 +5,12 @@ import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from sleap_nn.inference import run
-from sleap_nn.inference.predictor import Predictor, _safe_num_frames
+from sleap_nn.inference.predictor import _safe_num_frames
 
-from ..fixes.exact_frames import value_of
-from ..hooks.batch_diversion import divert_batches
-from ..stage.program_state import patch
+from ..hooks.prediction_hook import hook_prediction
+from ..stage.arguments import value_of
+from ..stage.memory_request import Size
+from ..upstream.patching import Function, patch
 from .frame_tables import FrameTables, count_frames, temporary_tables
 from .pose_layers import is_pose_layer
 from .prediction_spool import SPOOLED_FRAMES
@@ -26,44 +26,48 @@ def fits_tables(predictor: Any) -> bool:
     return has_only_poses and predictor._multiclass_identities() is None
 
 
-def stream_frames(args: Sequence[str], files: contextlib.ExitStack) -> None:
+class TableSink:
     """sleap-nn gets no batches, and saves labels without frames. The tables are added to those."""
-    if "--tracking" in args or (value_of(args, "--embed") or "false").lower() != "false":
-        return
-    plain_save = run.save_predictions
-    tables: FrameTables | None = None
 
-    def take(predictor: Any, provider: Any, videos: Any, predicted: Iterator[Any]) -> Iterable[Any]:
-        nonlocal tables
+    def __init__(self, args: Sequence[str], files: contextlib.ExitStack) -> None:
+        self._output = value_of(args, "-o") or ""
+        self._keeps_empty_frames = "--no_empty_frames" not in args
+        self._files = files
+        self._tables: FrameTables | None = None
+
+    def take(self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]) -> Iterable[Any]:
         # A damaged video is predicted twice.
-        tables = None
+        self._tables = None
         if _safe_num_frames(provider) < STREAMED_FRAMES_MIN or not fits_tables(predictor):
-            return predicted
+            return batches
         print("Saving the frames in blocks, as they are predicted", flush=True)
         # Each block would get new tracks for the classes of an ID model.
         tracks = predictor._multiclass_tracks()
-        patch(Predictor, _multiclass_tracks=lambda _predictor: tracks)
-        empty, output = predictor.to_labels([], videos), value_of(args, "-o") or ""
-        tables = written = files.enter_context(temporary_tables(output, empty, "--no_empty_frames" not in args))
+        patch("sleap_nn.inference.predictor:Predictor._multiclass_tracks", lambda _plain: lambda _predictor: tracks)
+        opening = temporary_tables(self._output, predictor.to_labels([], videos), self._keeps_empty_frames)
+        tables = self._tables = self._files.enter_context(opening)
         count = max(1, SPOOLED_FRAMES // predictor.batch_size)
-        blocks = iter(lambda: [batch.cpu() for batch in itertools.islice(predicted, count)], [])
+        blocks = iter(lambda: [batch.cpu() for batch in itertools.islice(batches, count)], [])
 
         def write(block: list[Any]) -> None:
-            written.add(predictor.to_labels(block, videos, keep_empty_frames=True))
+            tables.add(predictor.to_labels(block, videos, keep_empty_frames=True))
 
         for _ in threaded_map(write, blocks):
             pass
         return []
 
-    def count_taken() -> tuple[int, int]:
-        return (0, 0) if tables is None else (len(tables), tables.animal_count)
+    def taken(self) -> Size:
+        return Size() if self._tables is None else Size(len(self._tables), self._tables.animal_count)
 
-    def save(labels: Any, *given: Any, **options: Any) -> None:
-        if tables is None:
-            plain_save(labels, *given, **options)
+    def save(self, plain: Function, labels: Any, *args: Any, **options: Any) -> None:
+        if self._tables is None:
+            plain(labels, *args, **options)
             return
-        labels.tracks, labels.provenance = tables.tracks, count_frames(labels.provenance, len(tables))
-        tables.save(lambda: plain_save(labels, *given, **options))
+        labels.tracks = self._tables.tracks
+        labels.provenance = count_frames(labels.provenance, len(self._tables))
+        self._tables.save(lambda: plain(labels, *args, **options))
 
-    divert_batches(take, count_taken)
-    patch(run, save_predictions=save)
+
+def stream_frames(args: Sequence[str], files: contextlib.ExitStack) -> None:
+    if "--tracking" not in args and (value_of(args, "--embed") or "false").lower() == "false":
+        hook_prediction().sink = TableSink(args, files)

@@ -15,8 +15,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Sequence
 
-from ..fixes.exact_frames import value_of
-from ..programs.spooled_prediction import PROGRAM
+from ..stage.arguments import value_of
 from ..stage.gpu_unneeded import give_up_gpu
 from ..stage.memory_request import LABELS_COST, reserve_memory, spare_predictions
 from ..stage.program_state import PROCESS
@@ -28,6 +27,7 @@ from .spool_tracker import has_only_poses, save_untracked, track_in_blocks, trac
 
 PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+PROGRAM = "import sys, sleap_rtc_worker.programs.spooled_prediction as program\nprogram.main(*sys.argv[1:])"
 UNTRACKED_NAME = "untracked.slp"
 TRACKER_KILLED = "[shortcut_crash] The tracker was killed, probably for lack of memory. It runs again alone."
 

@@ -1,11 +1,6 @@
-"""Records what a program changes in its process, so that a reused fork can undo it.
+"""Says whether the current program's process is reused, and lets the program end that."""
 
-A program whose stage has `reuse` must change other modules only with `patch`.
-"""
 
-from typing import Any
-
-ABSENT = object()
 
 
 class ProcessState:
@@ -17,7 +12,6 @@ class ProcessState:
         # The folder of a server that predicts for this process, and the current request's files.
         self.model_server: str | None = None
         self.descriptors: list[int] = []
-        self.patched: list[tuple[Any, str, Any]] = []
 
 
 PROCESS = ProcessState()
@@ -27,20 +21,8 @@ class NeedsOwnFork(Exception):
     """Starts a program again in a new fork. One that has used CUDA or threads cannot fork safely."""
 
 
-def patch(owner: Any, **attributes: Any) -> None:
-    """Sets attributes of a module or class until the program ends."""
-    for name, value in attributes.items():
-        PROCESS.patched.append((owner, name, vars(owner).get(name, ABSENT)))
-        setattr(owner, name, value)
 
 
-def undo_patches() -> None:
-    while PROCESS.patched:
-        owner, name, original = PROCESS.patched.pop()
-        if original is ABSENT:
-            delattr(owner, name)
-        else:
-            setattr(owner, name, original)
 
 
 def retire_process(reason: str) -> None:

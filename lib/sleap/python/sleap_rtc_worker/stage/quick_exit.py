@@ -7,6 +7,7 @@ import sys
 import threading
 from collections.abc import Callable
 
+from ..upstream.availability import missing_name
 from .missing_weights import naming_missing_weights
 from .program_state import PROCESS
 
@@ -27,6 +28,8 @@ def run_and_exit(program: Callable[[], object]) -> None:
             # Extensions would report frozen objects as leaks, after the real error.
             gc.unfreeze()
             raise
+    if missing_name("quick_exit"):
+        sys.exit(0)
     threading._shutdown()  # type: ignore[attr-defined]
     atexit._run_exitfuncs()
     gc.collect()

@@ -1,29 +1,28 @@
-"""Lists the shortcuts, which give sleap-nn's results in less time or memory, and says which are on."""
+"""Says which features of the inventory the installed packages allow.
+
+If a name is missing, a shortcut turns off (`is_on`), a fix or a hook is skipped with a notice
+(`fits`), and a program that cannot be right without it fails (`require_names`).
+"""
 
 import functools
+import importlib
 import os
+import re
+import sys
+from importlib.util import find_spec
 
-# The versions of sleap-nn with whose results each shortcut was compared. Add a version only after
-# the test beside it has passed with it. `shortcut.ts` has the same names.
-COMPARED_VERSIONS = {
-    # The worker applies these three itself. The first two replace none of sleap-nn's computations,
-    # so it uses them with every version.
-    "warm_fork": ("0.3.5",),  # warm_batch_slow_test.ts
-    "frame_cache": ("0.3.5",),  # frame_cache_slow_test.ts
-    "parallel_tracking": ("0.3.3", "0.3.4", "0.3.5"),  # spooled_tracking_slow_test.ts
-    # These ask `is_on`.
-    "kept_model": ("0.3.5",),  # kept_model_slow_test.ts
-    "fast_feeding": ("0.3.5",),  # fast_feeding_slow_test.ts
-    "streamed_saving": ("0.3.5",),  # fast_feeding_slow_test.ts
-    "fast_scoring": ("0.3.3", "0.3.4", "0.3.5"),  # frame_scores_slow_test.ts
-    "sparse_targets": ("0.3.5",),  # sparse_targets_slow_test.ts
-}
-# The same for sleap-io.
-COMPARED_IO_VERSIONS = {
-    "streamed_export": ("0.9.5",),  # streamed_export_slow_test.ts
-}
+from .inventory import FEATURES, exists
+
 # The worker names the shortcuts that it has turned off, with commas between them.
 OFF_VARIABLE = "SLEAP_RTC_SHORTCUTS_OFF"
+
+
+def module_of(feature: str) -> str:
+    return FEATURES[feature].package.replace("-", "_")
+
+
+def release_of(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)[:3]]
 
 
 @functools.cache
@@ -39,8 +38,52 @@ def is_turned_off(shortcut: str) -> bool:
     return shortcut in os.environ.get(OFF_VARIABLE, "").split(",")
 
 
-def is_on(shortcut: str) -> bool:
-    import sleap_nn
+def turn_off(shortcut: str, reason: str) -> None:
+    """It stays off until the program ends."""
+    print(f"[shortcut_off] {shortcut}: {reason}", file=sys.stderr, flush=True)
+    os.environ[OFF_VARIABLE] = f"{os.environ.get(OFF_VARIABLE, '')},{shortcut}"
 
-    is_compared = getattr(sleap_nn, "__version__", None) in COMPARED_VERSIONS[shortcut]
-    return is_compared and not is_turned_off(shortcut) and is_from_archive()
+
+def has_version(feature: str) -> bool:
+    """A package that does not tell its version counts as newer than all that we know."""
+    versions = FEATURES[feature].versions
+    if versions == "any":
+        return True
+    installed = getattr(importlib.import_module(module_of(feature)), "__version__", None)
+    if isinstance(versions, list):
+        return installed in versions and (FEATURES[feature].package != "sleap-nn" or is_from_archive())
+    is_older = installed is not None and release_of(installed) < release_of(versions)
+    return is_older == versions.startswith("<")
+
+
+def missing_name(feature: str) -> "str | None":
+    return next((name for name in FEATURES[feature].names if not exists(name)), None)
+
+
+def can_install(shortcut: str) -> bool:
+    """Leaves the version to the worker, which has chosen this shortcut."""
+    if not is_turned_off(shortcut) and (name := missing_name(shortcut)):
+        turn_off(shortcut, f"the installed packages lack {name}")
+    return not is_turned_off(shortcut)
+
+
+def is_on(shortcut: str) -> bool:
+    return has_version(shortcut) and can_install(shortcut)
+
+
+def describe_lack(feature: str, name: str) -> str:
+    return f"The installed packages lack {name}, so {FEATURES[feature].without}"
+
+
+def fits(feature: str) -> bool:
+    # Without the whole package there is nothing to patch, and sleap-nn reports that if it matters.
+    if find_spec(module_of(feature)) is None or not has_version(feature):
+        return False
+    if name := missing_name(feature):
+        print(f"[patch_skipped] {describe_lack(feature, name)}", flush=True)
+    return name is None
+
+
+def require_names(feature: str) -> None:
+    if name := missing_name(feature):
+        raise AttributeError(describe_lack(feature, name))

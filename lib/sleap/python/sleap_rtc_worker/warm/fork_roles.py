@@ -4,17 +4,7 @@ import enum
 import sys
 
 from ..stage.stage_order import Reuse
-from ..upstream.availability import is_on
-
-# Add a model only after `kept_model_slow_test.ts` has passed with it.
-COMPARED_MODELS = (
-    "single_instance",
-    "centroid",
-    "centered_instance",
-    "bottomup",
-    "multi_class_bottomup",
-)
-COMPARED_BACKBONES = ("unet",)
+from ..upstream.availability import has_version, is_turned_off, missing_name
 
 
 class Role(enum.Enum):
@@ -36,8 +26,10 @@ def choose_role(reuse: "Reuse | None") -> "tuple[Role, str | None]":
     """Also returns the option that keeps a prediction from reusing its model, if any."""
     # If the imports have failed, the program must report that, and not the server.
     is_imported = "sleap_nn.inference.loaders" in sys.modules
-    if reuse is None or not is_imported or not is_on("kept_model"):
+    if reuse is None or not is_imported or not has_version("kept_model") or is_turned_off("kept_model"):
         return Role.SINGLE, None
+    if name := missing_name("kept_model"):
+        return Role.SINGLE, f"a sleap-nn that lacks {name}"
     if "obstacle" in reuse:
         return Role.SINGLE, reuse["obstacle"]
     return (Role.MODEL if reuse["role"] == "model" else Role.RESULTS), None

@@ -15,7 +15,8 @@ import warnings
 from typing import TYPE_CHECKING
 
 from ..shortcuts.kept_model import KeptModel
-from ..stage.program_state import PROCESS, NeedsOwnFork, undo_patches
+from ..stage.program_state import PROCESS, NeedsOwnFork
+from ..upstream.patching import undo_patches
 from .fork_growth import MB, GrowthWatch
 from .fork_roles import Role
 from .warm_link import STREAMS, receive_request

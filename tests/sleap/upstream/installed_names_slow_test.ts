@@ -1,0 +1,17 @@
+/** Tests the inventory against the real sleap-nn and sleap-io. */
+
+import { deepEqual } from "node:assert/strict";
+import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/inventory.json" with {
+  type: "json",
+};
+import { readUpstreamSources, sourceChanges } from "../../../scripts/upgrade/upstream_sources.ts";
+import { lacks } from "../../requirements.ts";
+
+Deno.test("inventory: the installed packages have every name", {
+  ignore: lacks("sleap-nn", "sleap-io"),
+}, async () => {
+  const sources = await readUpstreamSources(Deno.env.get("SLEAP_PYTHON") ?? "");
+  deepEqual(sourceChanges(sources, sources), []);
+  const unchecked = Object.keys(FEATURES).filter((name) => !(name in sources.features));
+  deepEqual(unchecked, ["kept_labels_of_old_track"]);
+});
