@@ -32,7 +32,9 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["wrapped.mp4", [1, 2, ...ALL.slice(4)], /^[^\n]*has 118 readable frames[^\n]*\n$/],
   ["hidden_end.mp4", ALL.slice(0, 114), /^[^\n]*has 114 readable frames[^\n]*\n$/],
   ["fast.mkv", ALL, /continues after the 101 frames/],
-  ["av1.mkv", ALL, /continues after the 0 frames/],
+  ["av1.mkv", ALL, /header does not give its length/],
+  ["live.mkv", ALL, /header does not give its length/],
+  ["cut.mp4", ALL, /^[^\n]*has 120 readable frames[^\n]*\n$/],
   ["bad_packet.mp4", WITHOUT_67, /has 119 readable frames/],
   ["bad_frame.mp4", WITHOUT_67, /damaged.*\n.*has 119 readable frames/],
   ["labels.slp --video_index 0 --frames 80-82", [80, 81, 82], JUMP],
@@ -44,6 +46,7 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
 const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
+  unread: z.array(z.int()),
   predictions: z.array(z.object({ shown: z.array(z.int()), notes: z.string() })),
 });
 
@@ -54,12 +57,15 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = CASES.map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, decoded, predictions } = findingsSchema.parse(JSON.parse(output));
+      const { misread, decoded, unread, predictions } = findingsSchema.parse(JSON.parse(output));
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });
       await test.step("a regular video's end is not decoded, and a seek must pass a key frame", () => {
         deepEqual(decoded, { frames: 15, seeks: 1 });
+      });
+      await test.step("the quality check misses a damaged frame, but no hidden one", () => {
+        deepEqual(unread, [0, 0, 1]);
       });
       for (const [index, [line, shown, notes]] of CASES.entries()) {
         await test.step(line, () => {

@@ -23,6 +23,7 @@ import numpy as np
 import sleap_io as sio
 from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
 from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
+from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.stage.arguments import parse_frames, value_of
 from sleap_rtc_worker.upstream.patching import undo_patches
@@ -36,6 +37,8 @@ VIDEOS = {
     "dropped.mp4": ("libx264", B_FRAMES, "gaps"),
     "dropped.mov": ("libx264", B_FRAMES, "gaps sound"),
     "trimmed.mp4": ("libx264", B_FRAMES, "edit list"),
+    "cut.mp4": ("libx264", B_FRAMES, "gaps, edit list"),
+    "late_gap.mp4": ("libx264", B_FRAMES, "one gap, edit list"),
     "dropped.mkv": ("libx264", B_FRAMES, "gaps"),
     "sound.mkv": ("libx264", B_FRAMES, "sound"),
     "late.mkv": ("libx264", B_FRAMES, "offset"),
@@ -64,7 +67,9 @@ def write(path, codec, options, traits):
             stream.codec_context.time_base = Fraction(1, 60)
         for number in range(-7 if "edit list" in traits else 0, LENGTH):
             frame = av.VideoFrame.from_ndarray(draw(number % 256), format="gray")
-            frame.pts = number + (5 * min(number // 9, 6) if "gaps" in traits else 0)
+            frame.pts = number + (5 * min(max(number, 0) // 9, 6) if "gaps" in traits else 0)
+            if "one gap" in traits and number >= 70:
+                frame.pts += 2
             if "offset" in traits:
                 frame.pts += 45
             if "bursts" in traits:
@@ -113,6 +118,16 @@ def misread_after_jumps(path):
     return [frame for frame in order if number_of(video.read(frame)) != frame]
 
 
+def count_unread(path):
+    """Returns how many frames the quality check misses."""
+    sio.Labels([sio.LabeledFrame(sio.load_video(path), 0)]).save("found.slp")
+    Path("names.json").write_text("[]")
+    files = {"source": path, "predictions": "found.slp", "names": "names.json", "record": "quality.json"}
+    measure_quality.main(json.dumps({"range": [0, None], **files}))
+    (video,) = json.loads(Path("quality.json").read_text())["videos"]
+    return video["frames_expected"] - video["frames_read"]
+
+
 def predict(line):
     """Returns the numbers on the frames that a stand-in for sleap-nn reads, and the notes."""
     shown = []
@@ -138,6 +153,7 @@ for name, recipe in VIDEOS.items():
     write(name, *recipe)
 write("raw.h264", "libx264", {**B_FRAMES, "b_strategy": "0"}, "")
 subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-r", "25", "-i", "raw.h264", "-c", "copy", "wrapped.mp4"], check=True)
+subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-i", "plain.mp4", "-c", "copy", "-live", "1", "live.mkv"], check=True)
 damage("plain.mp4", "bad_packet.mp4", 0)
 damage("plain.mp4", "bad_frame.mp4", 4)
 hide_end("plain.mp4", "hidden_end.mp4", 6)
@@ -145,4 +161,4 @@ write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
 decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
-print(json.dumps({"misread": misread, "decoded": decoded, "predictions": [predict(line) for line in sys.argv[2:]]}))
+print(json.dumps({"misread": misread, "decoded": decoded, "unread": [count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")], "predictions": [predict(line) for line in sys.argv[2:]]}))

@@ -17,7 +17,7 @@ from typing import Any
 from ..stage.program_state import PROCESS
 from ..upstream.availability import fits, require_names
 from ..upstream.patching import Function, intercept, once_per_program, patch
-from .video_decoders import OpenCvDecoder, PyAvDecoder, shows_every_packet
+from .video_decoders import OpenCvDecoder, PyAvDecoder, count_hidden_start, shows_every_packet
 
 # Clients print the lines that begin with this.
 FRAME_NOTE = "Note on frames:"
@@ -27,6 +27,8 @@ LAST_FRAME = 2**31
 EXTRA_PACKETS = 1_000
 # Decoded frames whose times must be those of the packets. Shorter jumps are decoded, too.
 NEAR_FRAMES = 16
+# Times that differ by less belong to one frame.
+SAME_MS = 1e-3
 # How many frames before the wanted one a seek aims, in each attempt.
 SEEK_MARGINS = (2, 64, 1_024)
 # Jumps that are repeated with sleap-io, to see whether it would have read another frame.
@@ -81,18 +83,23 @@ class ExactVideo:
         """Sets `stop`, or the end of the video if that comes first."""
         start = [self._first_time] if self._probe else []
         probe, self._probe = self._probe or self._open(), None
-        packets = sorted(itertools.islice(probe.packet_times(self._key_times), stop + EXTRA_PACKETS))
-        self._key_times.sort()
+        key_times: list[float] = []
+        packets = sorted(itertools.islice(probe.packet_times(key_times), stop + EXTRA_PACKETS))
         # Reading past the end is slow, and needless if the header and the packets agree on it.
         end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
         decoded = [*start, *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start))]
-        # An edit list hides the first packets, and in AVI a frame has the time of a later packet.
-        times = [time for time in packets if time >= decoded[0]]
-        if times[: len(decoded)] == decoded and len(set(times)) == len(times):
+        hidden = count_hidden_start(self.path)
+        # OpenCV counts the packets' times from the first one, even if an edit list hides that.
+        shift = packets[hidden] - decoded[0] if 0 < hidden < len(packets) else 0
+        self._key_times = sorted(time - shift for time in key_times)
+        # In AVI, a frame has the time of a later packet.
+        times = [time - shift for time in packets if time - shift > decoded[0] - SAME_MS]
+        is_same = all(abs(one - other) < SAME_MS for one, other in zip(times, decoded))
+        if is_same and len(set(times)) == len(times) >= len(decoded):
             self._times = times
         # Without usable times, counting means decoding everything. That needs a reason. Unordered
         # times are one: FFmpeg gives them to a raw stream with B-frames, and hides its first packets.
-        is_plausible = not self._times and len(packets) == self.claimed > 0 and decoded == sorted(decoded)
+        is_plausible = not (self._times or hidden) and len(packets) == self.claimed > 0 and decoded == sorted(decoded)
         if len(packets) == stop + EXTRA_PACKETS or is_plausible:
             self.stop = min(stop, len(packets))
             return
@@ -162,7 +169,7 @@ class ExactVideo:
         for margin in SEEK_MARGINS:
             self._decoder.seek(time, margin)
             for reached in iter(self._decoder.grab, None):
-                if abs(reached - time) < 1e-3:
+                if abs(reached - time) < SAME_MS:
                     return True
                 if reached > time:
                     break
@@ -262,6 +269,8 @@ def note_length(video: ExactVideo, wanted_stop: int) -> None:
         video.note(
             f"The video has {video.stop} readable frames, but its header says {video.claimed}."
         )
+    elif video.claimed == 0:
+        video.note("The video's header does not give its length.")
     elif video.stop > video.claimed:
         video.note(f"The video continues after the {video.claimed} frames that its header says.")
 

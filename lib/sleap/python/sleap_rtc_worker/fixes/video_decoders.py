@@ -1,5 +1,6 @@
 """Decodes a video in order with OpenCV or PyAV, and lists the times of its packets."""
 
+import contextlib
 from collections.abc import Iterator
 from importlib.util import find_spec
 from typing import Any
@@ -8,6 +9,8 @@ from ..stage.program_state import retire_process
 
 # OpenCV reports a damaged packet as it does the end. So many in a row count as the end.
 DAMAGED_MAX = 256
+# The most frames that a decoder holds back, in H.264.
+DELAYED_MAX = 16
 # A decoder may have corrupted the memory of its process.
 DAMAGED = "the video is damaged"
 
@@ -21,7 +24,8 @@ class OpenCvDecoder:
         self._cv2, self._path, self._capture = cv2, path, cv2.VideoCapture(path)
 
     def claimed_frames(self) -> int:
-        return int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT))
+        """Returns 0 if the header has no length, for which OpenCV gives a huge negative number."""
+        return max(0, int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT)))
 
     def packet_times(self, key_times: list[float]) -> Iterator[float]:
         """Adds the times of key frames to `key_times`."""
@@ -112,3 +116,24 @@ def shows_every_packet(path: str) -> bool:
     except (av.error.FFmpegError, AttributeError):
         # Only OpenCV reads it, or this PyAV lacks the flags.
         return False
+
+
+def hidden_flags(path: str) -> Iterator[bool]:
+    """Yields for each packet whether an edit list hides it, or nothing if that cannot be told."""
+    if find_spec("av") is None or not path.lower().endswith((".mp4", ".mov")):
+        return
+    import av
+
+    unreadable = contextlib.suppress(av.error.FFmpegError, AttributeError)
+    with unreadable, av.open(path, metadata_errors="ignore") as container:
+        yield from (packet.is_discard for packet in container.demux(video=0))
+
+
+def count_hidden_start(path: str) -> int:
+    """A clip that was cut without encoding begins with the packets since the key frame before it."""
+    hidden = 0
+    for count, is_hidden in enumerate(hidden_flags(path), 1):
+        hidden += is_hidden
+        if hidden == 0 or count - hidden > DELAYED_MAX:
+            break
+    return hidden

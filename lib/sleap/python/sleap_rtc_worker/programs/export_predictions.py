@@ -30,6 +30,7 @@ from ..exports.nwb_series import placeholder_frame, poses_by_track, replace_plac
 from ..exports.streamed_export import NotStreamable, StreamedPredictions, csv_header
 from ..exports.track_conflicts import TrackConflicts
 from ..fixes.exact_frames import open_exactly, replace_reader
+from ..fixes.video_decoders import DELAYED_MAX
 from ..poses.shown_poses import keep_shown
 from ..stage.memory_request import Size, admit_stage
 from ..stage.program_state import retire_process
@@ -45,8 +46,6 @@ SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}
 # A person's label has no score of its own.
 LABEL_SCORES = {"csv": np.nan, "h5": np.nan, "nwb": 1.0}
 NAMED_MAX = 5
-# The most frames that a decoder holds back, in H.264.
-DELAYED_MAX = 16
 # For images and HDF5, which have no frame rate.
 DEFAULT_FPS = 30.0
 

@@ -18,6 +18,7 @@ import numpy as np
 
 from ..fixes.exact_frames import LAST_FRAME, open_exactly
 from ..fixes.hdf5_axes import keep_hdf5_axes
+from ..fixes.video_decoders import hidden_flags
 from ..hooks.tracker_input import DETECTION_KINDS, TRACKER_INPUT_NAME, UNKNOWN_VIDEO
 from ..poses.flat_tables import read_rows
 from ..poses.shown_poses import LABELLED, shown_rows
@@ -501,6 +502,8 @@ def measure_video(
     frames, expected = listed, len(listed)
     if order.range is not None:
         claimed, readable = (len(video),) * 2 if exact is None else (exact.claimed, exact.stop)
+        if exact is not None and readable < min(end + 1, claimed):
+            claimed -= sum(hidden_flags(exact.path))
         expected = max(0, min(end + 1, claimed) - start)
         # Only the prediction has decoded every frame, so only it knows about damaged ones.
         if not order.keeps_empty_frames or len(listed) == 0:
