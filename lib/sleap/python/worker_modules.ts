@@ -13,6 +13,7 @@ import EXACT_FRAMES from "./sleap_rtc_worker/fixes/exact_frames.py" with { type:
 import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text" };
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
+import LOST_COLOUR from "./sleap_rtc_worker/fixes/lost_colour.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
@@ -92,6 +93,7 @@ import TRACKING_FORKS from "./sleap_rtc_worker/shortcuts/tracking_forks.py" with
 import STAGE_INIT from "./sleap_rtc_worker/stage/__init__.py" with { type: "text" };
 import ARGUMENTS from "./sleap_rtc_worker/stage/arguments.py" with { type: "text" };
 import GPU_UNNEEDED from "./sleap_rtc_worker/stage/gpu_unneeded.py" with { type: "text" };
+import JOB_WARNINGS from "./sleap_rtc_worker/stage/job_warnings.py" with { type: "text" };
 import MEMORY_REQUEST from "./sleap_rtc_worker/stage/memory_request.py" with { type: "text" };
 import MISSING_WEIGHTS from "./sleap_rtc_worker/stage/missing_weights.py" with { type: "text" };
 import PROGRAM_STATE from "./sleap_rtc_worker/stage/program_state.py" with { type: "text" };
@@ -128,6 +130,7 @@ export const WORKER_FILES = {
   "fixes/hdf5_axes.py": HDF5_AXES,
   "fixes/heap_trimming.py": HEAP_TRIMMING,
   "fixes/kept_labels.py": KEPT_LABELS,
+  "fixes/lost_colour.py": LOST_COLOUR,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
@@ -189,6 +192,7 @@ export const WORKER_FILES = {
   "stage/__init__.py": STAGE_INIT,
   "stage/arguments.py": ARGUMENTS,
   "stage/gpu_unneeded.py": GPU_UNNEEDED,
+  "stage/job_warnings.py": JOB_WARNINGS,
   "stage/memory_request.py": MEMORY_REQUEST,
   "stage/missing_weights.py": MISSING_WEIGHTS,
   "stage/program_state.py": PROGRAM_STATE,

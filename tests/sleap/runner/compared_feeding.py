@@ -32,6 +32,7 @@ from sleap_nn.training.model_trainer import ModelTrainer
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
+from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
 from sleap_rtc_worker.upstream.patching import undo_patches
 
 RANDOM = np.random.default_rng(1)
@@ -185,6 +186,30 @@ def steps_that_differ():
     return sorted(differing)
 
 
+def warns_of_colour(channels, path, *options, off=""):
+    Path(WARNINGS_NAME).unlink(missing_ok=True)
+    predict(arguments(["single_instance"], channels, 1.0, path, *options), off)
+    return Path(WARNINGS_NAME).exists()
+
+
+def colour_warnings():
+    """Returns the cases that get the warning."""
+    black_start = video(3, black=1)
+    sio.Labels(videos=[sio.load_video(black_start, grayscale=False)]).save("rgb.slp")
+    sio.Labels(videos=[sio.load_video(video(3), grayscale=True)]).save("grey.slp")
+    cases = {
+        "black start": warns_of_colour(3, black_start),
+        "long black start": warns_of_colour(3, video(3, black=16), off="fast_feeding"),
+        "later frames": warns_of_colour(3, black_start, "--frames", "20-22"),
+        "colour video": warns_of_colour(3, video(3)),
+        "grey video": warns_of_colour(3, video(1)),
+        "grey model": warns_of_colour(1, black_start),
+        "added as RGB": warns_of_colour(3, "rgb.slp", "--video_index", "0"),
+        "added as grey": warns_of_colour(3, "grey.slp", "--video_index", "0"),
+    }
+    return [name for name, is_warned in cases.items() if is_warned]
+
+
 def threads_after_lack_of_memory():
     """Counts the new threads while the error still has its traceback, as at Python's exit."""
     counts, before = [], set(threading.enumerate())
@@ -231,5 +256,5 @@ faults = {
     "mirrored after a black start": planted(frame_preparation, "resized_planes", mirror, PAIR, black=16),
     "crops after a black start": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.copy_(crops.roll(1, -1)), PAIR, black=16),
 }
-others = {"steps": steps_that_differ(), "threads": threads_after_lack_of_memory()}
+others = {"colour": colour_warnings(), "steps": steps_that_differ(), "threads": threads_after_lack_of_memory()}
 print(json.dumps({"fed": fed, "streamed": streamed, "faults": faults, **others}))

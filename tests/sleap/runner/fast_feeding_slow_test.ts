@@ -20,6 +20,7 @@ const answerSchema = z.object({
   fed: casesSchema,
   streamed: casesSchema,
   faults: casesSchema,
+  colour: z.array(z.string()),
   steps: z.array(z.string()),
   threads: z.array(z.int()),
 });
@@ -53,6 +54,10 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
         deepEqual(differences, []);
         match(notices[0] ?? "", /^\[shortcut_off\] fast_feeding: /);
       }
+    });
+
+    await test.step("a colour model that gets a colour video as grey causes a warning", () => {
+      deepEqual(answer.colour, ["black start", "long black start", "later frames"]);
     });
 
     await test.step("a lack of GPU memory is raised, and leaves no thread running", () => {

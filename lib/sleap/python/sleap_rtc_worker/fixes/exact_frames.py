@@ -61,6 +61,7 @@ class ExactVideo:
         self.kept: dict[int, Any] = {0: None}
         self.notes: list[str] = []
         self.on_decoded: Callable[[int, Any], None] = lambda _frame, _image: None
+        self.on_read_as_grey: Callable[[Any], None] = lambda _image: None
         self._times: list[float] = []
         self._key_times: list[float] = []
         self._last: tuple[int, Any] = (-1, None)
@@ -238,6 +239,8 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
         image = video.read(int(frame))
         if image is None:
             raise IndexError(f"Failed to read frame index {frame}.")
+        if backend.grayscale:
+            video.on_read_as_grey(image)
         if comparisons > 0 and frame > previous + 1:
             comparisons -= 1
             if is_missed(backend, frame, image):

@@ -4,16 +4,13 @@ A tracker drops the poses that get no track, such as those beyond `--max_tracks`
 0.3.1 also filter the labels, between loading and tracking them.
 """
 
-import os
 from collections.abc import Iterable
 from typing import Any
 
 from ..hooks.tracking_hook import hook_tracking
+from ..stage.job_warnings import warn_beside
 from ..upstream.availability import fits
 from ..upstream.patching import Function, intercept
-
-# Beside the predictions. `result_files.ts` has the same name.
-WARNINGS_NAME = "sleap-rtc-warnings.txt"
 
 Labelled = dict[tuple[int, int], list[Any]]
 
@@ -40,11 +37,11 @@ def restore_untracked(frames: Iterable[Any], labelled: Labelled, output: str) ->
         return
     for _, pose in restored:
         pose.track = None
-    with open(os.path.join(os.path.dirname(output), WARNINGS_NAME), "a", encoding="utf-8") as file:
-        file.write(
-            f"The tracker gave no track to {len(restored)} of your labels, first in frame "
-            f"{restored[0][0]}. They are kept without a track.\n"
-        )
+    warn_beside(
+        output,
+        f"The tracker gave no track to {len(restored)} of your labels, first in frame "
+        f"{restored[0][0]}. They are kept without a track.",
+    )
 
 
 def keep_in_predict(output: str) -> None:

@@ -9,6 +9,7 @@ from typing import Any
 from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
 from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..fixes.heap_trimming import trimming_heap
+from ..fixes.lost_colour import ColourWatch
 from ..fixes.video_decoders import DAMAGED
 from ..fixes.video_description import describe_every_video
 from ..hooks.prediction_hook import hook_prediction
@@ -97,8 +98,10 @@ def predict_exactly(
     video.limit(stop)
     replace_reader(video, compares=True)
     survey = start_survey(video, wanted[: bisect.bisect_left(wanted, video.stop)])
+    colour = ColourWatch(video)
     with using_shortcuts(args):
         predict_readable(args, video, wanted, stop, on_attempt)
+    colour.warn(args)
     if survey is not None:
         from ..quality.picture_survey import save_surveys
 

@@ -10,6 +10,7 @@ import os
 from typing import Any
 
 from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
+from ..fixes.lost_colour import ColourWatch
 from ..stage.quick_exit import run_and_exit
 from ..stage.required_gpus import require_gpus
 from ..stage.stage_order import ShardOrder
@@ -49,6 +50,7 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, 
         # A single run would jump only to the first shard.
         replace_reader(video, compares=start == first)
         video.read(start)
+        colour = ColourWatch(video)
         try:
             with using_shortcuts(args):
                 run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
@@ -57,6 +59,7 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, 
             if not video.ended_early:
                 raise
         video.read(stop)
+        colour.warn(args)
     marks = {"first": marks_of(video, start), "next": marks_of(video, stop)}
     return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes, "survey": survey}
 
