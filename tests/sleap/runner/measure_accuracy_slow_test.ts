@@ -13,17 +13,20 @@ from sleap_rtc_worker.programs.measure_accuracy import main
 os.chdir(sys.argv[1])
 POINTS = {"head": (100, 100), "tail": (900, 700), "nose": (1, 1)}
 
-def save(path, kind, parts, shifts):
-    skeleton, frames = sio.Skeleton(list(parts)), []
-    videos = [sio.Video(os.path.abspath(f"day{n}/cage.mp4"), open_backend=False) for n in (0, 1)]
+def save(path, kind, parts, shifts, second=None, days=(0, 1)):
+    skeletons, frames = [sio.Skeleton(list(parts))] * 2, []
+    if second:
+        skeletons[1] = sio.Skeleton(second, name="second")
+    videos = [sio.Video(os.path.abspath(f"day{n}/cage.mp4"), open_backend=False) for n in days]
     for (video, frame), shift in shifts.items():
-        points = np.array([POINTS[part] for part in parts], float) + (shift, 1000 * video)
+        skeleton = skeletons[video]
+        points = np.array([POINTS[part] for part in skeleton.node_names], float) + (shift, 1000 * video)
         frames.append(sio.LabeledFrame(videos[video], frame, [kind.from_numpy(points, skeleton=skeleton)]))
-    sio.Labels(frames, skeletons=[skeleton]).save(path)
+    sio.Labels(frames, skeletons=skeletons[:2 if second else 1]).save(path)
 
-def measure(parts, shifts, labelled=("head", "tail"), video_index=None, ranges=None):
-    save("labels.slp", sio.Instance, list(labelled), dict.fromkeys(ALL, 0))
-    save("predictions.slp", sio.PredictedInstance, parts, shifts)
+def measure(parts, shifts, labelled=("head", "tail"), video_index=None, ranges=None, second=None, days=(0, 1)):
+    save("labels.slp", sio.Instance, labelled, dict.fromkeys(ALL if days[1] else shifts, 0), second, days)
+    save("predictions.slp", sio.PredictedInstance, parts, shifts, days=days)
     files = {"source": "labels.slp", "predictions": "predictions.slp", "record": "r", "scratch": "s"}
     main(json.dumps({**files, "video_index": video_index, "ranges": ranges}))
     return json.load(open("r"))
@@ -36,6 +39,10 @@ print(json.dumps({
     "nothing": measure(["head", "tail"], {}),
     "selected": measure(["head", "tail"], {(1, 5): 3}, video_index=1, ranges=[[2, 9]]),
     "point": measure(["head"], {(0, 0): 1, (1, 0): 3}, labelled=["head"]),
+    "two skeletons": measure(["head", "tail"], ALL, second=["tail", "head"]),
+    "listed twice": measure(["head", "tail"], {(0, 0): 1, (1, 5): 3}, days=(0, 0)),
+    "twice": measure(["head", "tail"], ALL, days=(0, 0)),
+    "mixed": measure(["head", "tail"], ALL, second=["tail", "nose"]),
     "other": measure(["nose", "tail"], ALL),
 }))`;
 
@@ -46,7 +53,7 @@ Deno.test({
     withFolder(async (folder) => {
       // sleap-nn logs to standard output too.
       const printed = await sleapPython(PROGRAM, folder);
-      const { other, ...records } = JSON.parse(printed.split("\n").at(-1) ?? "");
+      const { other, mixed, twice, ...records } = JSON.parse(printed.split("\n").at(-1) ?? "");
       const rows = Object.entries<{ body_parts: string[]; labelled_frames: number }>(records).map((
         [name, record],
       ) => {
@@ -63,7 +70,11 @@ Deno.test({
         ["nothing", 4, null, "0.00", null],
         ["selected", 1, 3, "1.00", 1],
         ["point", 4, 2, undefined, 0.5],
+        ["two skeletons", 4, 2, "1.00", 1],
+        ["listed twice", 2, 2, "1.00", 1],
       ]);
+      match(mixed.unmeasured, /skeletons with different body parts/);
+      match(twice.unmeasured, /a frame is labelled twice/);
       match(other.unmeasured, /predicts nose, tail, but the labels have head, tail/);
     }),
 });

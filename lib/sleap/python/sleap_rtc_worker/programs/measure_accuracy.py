@@ -27,46 +27,60 @@ def selected_labels(order: AccuracyOrder) -> Any:
         if order.ranges is not None:
             ranges = order.ranges
             frames = [one for one in frames if any(a <= one.frame_idx <= b for a, b in ranges)]
-    return sio.Labels(labeled_frames=frames)
+    return sio.Labels([sio.LabeledFrame(one.video, one.frame_idx, one.user_instances) for one in frames])
 
 
 def obstacle(labels: Any, predictions: Any) -> str | None:
     if len(labels) == 0:
         return "no frame has a labelled pose"
+    labelled = labels.skeletons[0].node_names
+    if not all(has_same_parts(one.node_names, labelled) for one in labels.skeletons):
+        return "the labels have skeletons with different body parts"
+    if len({(identity(one.video), one.frame_idx) for one in labels}) < len(labels):
+        return "a frame is labelled twice, because the labels list its video twice"
     poses = [pose for frame in predictions for pose in frame.instances]
     if not poses:
         has_shapes = any(getattr(one, kind, []) for one in predictions for kind in ("masks", "bboxes"))
         return "the model predicts no poses" if has_shapes else None
-    predicted, labelled = poses[0].skeleton.node_names, labels.skeletons[0].node_names
-    if sorted(predicted) == sorted(labelled) or len(predicted) == len(labelled) == 1:
+    predicted = poses[0].skeleton.node_names
+    if has_same_parts(predicted, labelled):
         return None
     return f"the model predicts {', '.join(predicted)}, but the labels have {', '.join(labelled)}"
 
 
-def aligned(predictions: Any, labels: Any) -> Any:
-    """Returns the predictions for each labelled frame, on the labels' own videos and skeleton.
+def has_same_parts(names: list[str], others: list[str]) -> bool:
+    return sorted(names) == sorted(others) or len(names) == len(others) == 1
+
+
+def points_of(pose: Any, skeleton: Any) -> Any:
+    names = pose.skeleton.node_names
+    return pose.numpy()[[names.index(name) for name in skeleton.node_names] if len(names) > 1 else [0]]
+
+
+def aligned(labels: Any, predictions: Any) -> tuple[Any, Any]:
+    """Returns the labels and their predictions, frame by frame, with one skeleton.
 
     sleap-nn compares body parts by their positions, and ignores a frame that the predictions omit.
     Animals that were missed there would not count.
     """
     skeleton = labels.skeletons[0]
-    found = {}
-    for frame in predictions:
-        poses = []
-        for pose in frame.predicted_instances:
-            names = pose.skeleton.node_names
-            order = [names.index(name) for name in skeleton.node_names] if len(names) > 1 else [0]
-            points = pose.numpy()[order]
-            poses.append(sio.PredictedInstance.from_numpy(points, skeleton=skeleton, score=pose.score))
-        found[identity(frame.video), frame.frame_idx] = poses
-    frames = [
-        sio.LabeledFrame(one.video, one.frame_idx, found.pop((identity(one.video), one.frame_idx), []))
-        for one in labels
-    ]
-    videos = {identity(video) for video in labels.videos}
-    if len(videos) < len(labels.videos) or any(video not in videos for video, _ in found):
+    # Labels may list a video twice.
+    videos = {identity(video): video for video in labels.videos}
+    found = {(identity(one.video), one.frame_idx): one.predicted_instances for one in predictions}
+    if not {source for source, _ in found} <= set(videos):
         raise ValueError("Cannot tell which videos of the labels the predictions belong to")
-    return sio.Labels(labeled_frames=frames, videos=labels.videos, skeletons=labels.skeletons)
+    labelled = []
+    predicted = []
+    for frame in labels:
+        video = videos[identity(frame.video)]
+        poses = [sio.Instance.from_numpy(points_of(pose, skeleton), skeleton=skeleton) for pose in frame]
+        labelled.append(sio.LabeledFrame(video, frame.frame_idx, poses))
+        poses = [
+            sio.PredictedInstance.from_numpy(points_of(pose, skeleton), skeleton=skeleton, score=pose.score)
+            for pose in found.get((identity(frame.video), frame.frame_idx), [])
+        ]
+        predicted.append(sio.LabeledFrame(video, frame.frame_idx, poses))
+    return sio.Labels(labelled), sio.Labels(predicted, skeletons=[skeleton])
 
 
 def identity(video: Any) -> str:
@@ -95,7 +109,7 @@ def measure(order: AccuracyOrder) -> dict[str, Any]:
 
     parts = labels.skeletons[0].node_names
     options = CENTROID_OPTIONS if len(parts) == 1 else {}
-    evaluator = Evaluator(labels, aligned(predictions, labels), **options)
+    evaluator = Evaluator(*aligned(labels, predictions), **options)
     if len(evaluator.frame_pairs) != len(labels):
         raise ValueError(f"sleap-nn has paired {len(evaluator.frame_pairs)} of {len(labels)} frames")
     return {"body_parts": parts, "labelled_frames": len(labels), **plain(evaluator.evaluate())}
