@@ -58,28 +58,34 @@ def random_states():
     return pickle.dumps([random.getstate(), np.random.get_state(), torch.get_rng_state().numpy()])
 
 
-def compare(compute, seeds, off="", **replaced):
+def compare(compute, seeds, off="", faulty=None):
     """Returns the seeds whose targets differ, whether windows were used, and the log."""
     expected, states = [compute(seed) for seed in seeds], random_states()
-    window = mock.Mock(wraps=sparse_targets.window)
+
+    def maybe_narrow(grid, coordinates, reach, plain=sparse_targets.window):
+        # A faulty window loses only denormals.
+        kind, power = ("maps", 0.5) if len(coordinates) == 1 else ("fields", 0.25)
+        share = (88 / sparse_targets.UNDERFLOW) ** power if kind == faulty else 1
+        return plain(grid, coordinates, share * reach)
+
+    window = mock.Mock(wraps=maybe_narrow)
     with (
         mock.patch.dict(os.environ, SLEAP_RTC_SHORTCUTS_OFF=off),
-        mock.patch.multiple(sparse_targets, window=window, **replaced),
+        mock.patch.multiple(sparse_targets, window=window),
         contextlib.redirect_stderr(io.StringIO()) as log,
     ):
         sparse_targets.use_sparse_targets()
+        window.reset_mock()
         differing = [seed for seed, one in zip(seeds, expected) if not is_identical(one, compute(seed))]
     undo_patches()
     assert random_states() == states, "A random number was drawn"
     return {"differing": differing, "is_used": window.called, "log": log.getvalue()}
 
 
-# These windows lose only denormals.
-FAULT = {"UNDERFLOW": 88}
 results = {
     "groups": [compare(targets_of, range(first, first + 100)) for first in range(0, CASES, 100)],
     "off": compare(targets_of, range(20), off="sparse_targets"),
-    "faulty_maps": compare(ordinary_maps, range(20), **FAULT),
-    "faulty_fields": compare(ordinary_fields, range(20), **FAULT),
+    "faulty_maps": compare(ordinary_maps, range(20), faulty="maps"),
+    "faulty_fields": compare(ordinary_fields, range(20), faulty="fields"),
 }
 print(json.dumps(results))

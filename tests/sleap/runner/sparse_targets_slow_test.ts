@@ -9,8 +9,10 @@ Deno.test("sleap-nn: sparse targets change no bit, and a fault turns them off", 
   ignore: lacks("sleap-nn"),
 }, async () => {
   const same = { differing: [], is_used: true, log: "" };
+  // A fault is found before the first sample, however small the pictures are.
   const caught = (name: string) => ({
     ...same,
+    is_used: false,
     log: `[shortcut_off] sparse_targets: ${name} differs from sleap-nn\n`,
   });
   deepEqual(JSON.parse(await sleapPython(COMPARED_TARGETS)), {

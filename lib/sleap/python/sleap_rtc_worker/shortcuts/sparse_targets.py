@@ -67,3 +67,8 @@ def use_sparse_targets() -> None:
 
     patch("sleap_nn.data.confidence_maps:make_confmaps", checked(SHORTCUT, sparse_maps))
     patch("sleap_nn.data.edge_maps:make_multi_pafs", checked(SHORTCUT, sparse_fields))
+    # Small pictures, such as those of the self-test, need no window. These calls check one of each.
+    grid = torch.arange(256, dtype=torch.float32)
+    start, end = torch.tensor([[[[90.3, 120.6]]], [[[110, 140]]]])
+    confidence_maps.make_confmaps(start, grid, grid, 5.0)
+    edge_maps.make_multi_pafs(grid, grid, start, end, 75.0)
