@@ -10,5 +10,5 @@ ruff
 # SLEAP's packages have no type information, so their imports are not followed.
 ruff --show-files | cut -c "$(pwd -P | wc -c)"- | sed -n 's#^/\(.*\.py\)$#\1#p' |
   awk '!/^tests\// || /^tests\/suites\/system\/(differential|harness\/network)\//' |
-  xargs uv tool run --quiet --constraints $pins --with hatchling mypy \
+  xargs uv tool run --quiet --constraints $pins --with hatchling --with numpy mypy \
     --strict --ignore-missing-imports --follow-imports=silent --cache-dir=/dev/null

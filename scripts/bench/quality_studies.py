@@ -244,7 +244,7 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
         fault = faults[(turn * SPOILED + number) % len(faults)] if number < SPOILED else None
         predictions, record = Path(f"{stem}.slp"), Path(f"{stem}.json")
         if source == "generated":
-            poses = act(rng, scene, length + rng.integers(-5, 6))
+            poses = act(rng, scene, length + int(rng.integers(-5, 6)))
             images = film(rng, poses, scene)
         else:
             half = halves[seed >= REPORTING_SEED]

@@ -26,6 +26,7 @@ import TRACKING_HOOK from "./sleap_rtc_worker/hooks/tracking_hook.py" with { typ
 import TRAINING_HOOK from "./sleap_rtc_worker/hooks/training_hook.py" with { type: "text" };
 import TRIAL_NETWORK from "./sleap_rtc_worker/hooks/trial_network.py" with { type: "text" };
 import POSES_INIT from "./sleap_rtc_worker/poses/__init__.py" with { type: "text" };
+import ARRAYS from "./sleap_rtc_worker/poses/arrays.py" with { type: "text" };
 import FLAT_TABLES from "./sleap_rtc_worker/poses/flat_tables.py" with { type: "text" };
 import POSE_TABLES from "./sleap_rtc_worker/poses/pose_tables.py" with { type: "text" };
 import SHOWN_POSES from "./sleap_rtc_worker/poses/shown_poses.py" with { type: "text" };
@@ -63,10 +64,18 @@ import TRACKING_ENTRY from "./sleap_rtc_worker/programs/tracking_entry.py" with 
 import WARM_CLIENT from "./sleap_rtc_worker/programs/warm_client.py" with { type: "text" };
 import WARM_SERVER from "./sleap_rtc_worker/programs/warm_server.py" with { type: "text" };
 import QUALITY_INIT from "./sleap_rtc_worker/quality/__init__.py" with { type: "text" };
+import ANIMAL_MEASURES from "./sleap_rtc_worker/quality/animal_measures.py" with { type: "text" };
+import FOUND_ANIMALS from "./sleap_rtc_worker/quality/found_animals.py" with { type: "text" };
+import FRAME_COVERAGE from "./sleap_rtc_worker/quality/frame_coverage.py" with { type: "text" };
+import FRAME_STRETCHES from "./sleap_rtc_worker/quality/frame_stretches.py" with { type: "text" };
+import PICTURE_MEASURES from "./sleap_rtc_worker/quality/picture_measures.py" with { type: "text" };
 import PICTURE_SAMPLE from "./sleap_rtc_worker/quality/picture_sample.py" with { type: "text" };
 import PICTURE_SURVEY from "./sleap_rtc_worker/quality/picture_survey.py" with { type: "text" };
 import POSSIBLE_SWAPS from "./sleap_rtc_worker/quality/possible_swaps.py" with { type: "text" };
+import QUALITY_RECORD from "./sleap_rtc_worker/quality/quality_record.py" with { type: "text" };
+import SUSPECT_FRAMES from "./sleap_rtc_worker/quality/suspect_frames.py" with { type: "text" };
 import SWAP_ODDS from "./sleap_rtc_worker/quality/swap_odds.py" with { type: "text" };
+import TRACK_MEASURES from "./sleap_rtc_worker/quality/track_measures.py" with { type: "text" };
 import SHORTCUTS_INIT from "./sleap_rtc_worker/shortcuts/__init__.py" with { type: "text" };
 import CHECKED_CALLS from "./sleap_rtc_worker/shortcuts/checked_calls.py" with { type: "text" };
 import FAST_FEEDING from "./sleap_rtc_worker/shortcuts/fast_feeding.py" with { type: "text" };
@@ -99,6 +108,7 @@ import MISSING_WEIGHTS from "./sleap_rtc_worker/stage/missing_weights.py" with {
 import PROGRAM_STATE from "./sleap_rtc_worker/stage/program_state.py" with { type: "text" };
 import QUICK_EXIT from "./sleap_rtc_worker/stage/quick_exit.py" with { type: "text" };
 import REQUIRED_GPUS from "./sleap_rtc_worker/stage/required_gpus.py" with { type: "text" };
+import SHARD_RECORD from "./sleap_rtc_worker/stage/shard_record.py" with { type: "text" };
 import STAGE_ORDER from "./sleap_rtc_worker/stage/stage_order.py" with { type: "text" };
 import STAGE_OUTCOME from "./sleap_rtc_worker/stage/stage_outcome.py" with { type: "text" };
 import UPSTREAM_INIT from "./sleap_rtc_worker/upstream/__init__.py" with { type: "text" };
@@ -143,6 +153,7 @@ export const WORKER_FILES = {
   "hooks/training_hook.py": TRAINING_HOOK,
   "hooks/trial_network.py": TRIAL_NETWORK,
   "poses/__init__.py": POSES_INIT,
+  "poses/arrays.py": ARRAYS,
   "poses/flat_tables.py": FLAT_TABLES,
   "poses/pose_tables.py": POSE_TABLES,
   "poses/shown_poses.py": SHOWN_POSES,
@@ -166,10 +177,18 @@ export const WORKER_FILES = {
   "programs/warm_client.py": WARM_CLIENT,
   "programs/warm_server.py": WARM_SERVER,
   "quality/__init__.py": QUALITY_INIT,
+  "quality/animal_measures.py": ANIMAL_MEASURES,
+  "quality/found_animals.py": FOUND_ANIMALS,
+  "quality/frame_coverage.py": FRAME_COVERAGE,
+  "quality/frame_stretches.py": FRAME_STRETCHES,
+  "quality/picture_measures.py": PICTURE_MEASURES,
   "quality/picture_sample.py": PICTURE_SAMPLE,
   "quality/picture_survey.py": PICTURE_SURVEY,
   "quality/possible_swaps.py": POSSIBLE_SWAPS,
+  "quality/quality_record.py": QUALITY_RECORD,
+  "quality/suspect_frames.py": SUSPECT_FRAMES,
   "quality/swap_odds.py": SWAP_ODDS,
+  "quality/track_measures.py": TRACK_MEASURES,
   "shortcuts/__init__.py": SHORTCUTS_INIT,
   "shortcuts/checked_calls.py": CHECKED_CALLS,
   "shortcuts/fast_feeding.py": FAST_FEEDING,
@@ -198,6 +217,7 @@ export const WORKER_FILES = {
   "stage/program_state.py": PROGRAM_STATE,
   "stage/quick_exit.py": QUICK_EXIT,
   "stage/required_gpus.py": REQUIRED_GPUS,
+  "stage/shard_record.py": SHARD_RECORD,
   "stage/stage_order.py": STAGE_ORDER,
   "stage/stage_outcome.py": STAGE_OUTCOME,
   "upstream/__init__.py": UPSTREAM_INIT,

@@ -22,7 +22,7 @@ const BLANK_FRAMES_MIN = 3;
 const FROZEN_FRAMES_MIN = 10;
 /**
  * A rule that asks for a share also applies to any window of so many consecutive frames, so that a
- * long recording does not dilute a fault. `measure_quality.py` has the same number.
+ * long recording does not dilute a fault. `frame_stretches.py` has the same number.
  */
 const WINDOW_FRAMES = 1_000;
 /** Animals hide each other now and then, so a fault must last for this share or this many frames. */

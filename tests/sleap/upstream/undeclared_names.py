@@ -15,7 +15,7 @@ MECHANISM = {"patch", "intercept", "patched", "patched_copy"}
 OTHER_MECHANISMS = {"setattr", "delattr", "mock", "__dict__", "__setattr__"}
 WRAPPERS = {"staticmethod", "classmethod", "property", "functools.partial", "functools.cache"}
 # These are public, despite their underscore.
-PUBLIC = {"_exit", "_asdict", "_fields", "_replace"}
+PUBLIC = {"_exit", "_asdict", "_fields", "_make", "_replace"}
 # Python means these to be set.
 SETTINGS = {"sys.argv", "sys.path", "sys.modules['__main__'].__spec__"}
 

@@ -11,6 +11,7 @@ import h5py
 import numpy as np
 import sleap_io as sio
 
+from ..poses.arrays import Floats
 from .streamed_export import resize
 
 # Higher: a short track takes longer to write. Lower: a long one does.
@@ -58,7 +59,7 @@ def write_poses(series: list[Any], poses: dict[int, Any], length: int) -> None:
             position[start:stop], score[start:stop] = points[:, part, :2], points[:, part, 2]
 
 
-def write_times(series: list[Any], times: Any) -> None:
+def write_times(series: list[Any], times: Floats) -> None:
     """Stores a rate, or else one list of times to which the other series link."""
     steps = np.diff(times)
     if len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S:

@@ -15,6 +15,7 @@ import h5py
 import numpy as np
 import sleap_io as sio
 
+from ..poses.arrays import Floats, Integers, Rows
 from ..poses.flat_tables import read_rows
 from ..poses.shown_poses import LABELLED, shown_rows
 from ..upstream.availability import is_on, is_turned_off
@@ -37,12 +38,12 @@ class NotStreamable(Exception):
 class Block(NamedTuple):
     """One array entry for each animal of some frames."""
 
-    frame: Any
+    frame: Integers
     # The animal's place in its frame, from 0.
-    place: Any
-    instance: Any
+    place: Integers
+    instance: Rows
     # The shape is animals, body parts, and x, y and score. A missing point keeps its score.
-    points: Any
+    points: Floats
 
 
 def require(holds: Any, reason: str) -> None:
@@ -50,7 +51,7 @@ def require(holds: Any, reason: str) -> None:
         raise NotStreamable(reason)
 
 
-def take_rows(table: Any, wanted: Any) -> Any:
+def take_rows(table: Any, wanted: Integers) -> Any:
     """Returns the rows at some indexes, of which there is at least one. h5py is slow at that."""
     if (np.diff(wanted) == 1).all():
         return read_rows(table, wanted[0], wanted[-1] + 1)
@@ -159,7 +160,7 @@ class StreamedPredictions:
         self._used_tracks = np.flatnonzero(is_used[:-1])
         self._block_frames = max(1, BLOCK_POINTS // (self._animals_max * len(self._parts)))
 
-    def _shown_poses(self, size: int) -> Iterator[tuple[Any, Any]]:
+    def _shown_poses(self, size: int) -> Iterator[tuple[Integers, Rows]]:
         """Yields the frame numbers and the instances of the shown poses, for `size` frames at a time."""
         for start in range(0, len(self._frame_order), size):
             frames = take_rows(self._file["frames"], self._frame_order[start : start + size])
@@ -172,7 +173,7 @@ class StreamedPredictions:
             shown = shown_rows(rows) if (rows["instance_type"] == LABELLED).any() else slice(None)
             yield np.repeat(frames["frame_idx"].astype(np.int64), counts)[shown], rows[shown]
 
-    def _read_points(self, instances: Any, are_labels: bool) -> Any:
+    def _read_points(self, instances: Rows, are_labels: bool) -> Floats:
         indexes = instances["point_id_start"].astype(np.int64)[:, None] + np.arange(len(self._parts))
         rows = take_rows(self._file["points" if are_labels else "pred_points"], indexes.ravel())
         is_shown = np.logical_and(rows["visible"], ~np.isnan(rows["x"])) if are_labels else rows["visible"]
@@ -240,7 +241,7 @@ class StreamedPredictions:
         with patched("sleap_io.io.analysis_h5:to_analysis_arrays", lambda *_args, **_options: arrays):
             sio.save_analysis_h5(self.labels, path)
 
-    def _stretches(self, chunk: int) -> Iterator[tuple[int, Any, Any, Any]]:
+    def _stretches(self, chunk: int) -> Iterator[tuple[int, Integers, Rows, Floats]]:
         """Yields a track's slot with its frames, instances and points within one chunk."""
         for frame, place, instance, points in self._blocks():
             kept, slots = np.arange(len(frame)), place

@@ -4,6 +4,8 @@ from typing import Any
 
 import numpy as np
 
+from ..poses.arrays import Integers
+
 RANGES_MAX = 5
 
 
@@ -14,7 +16,7 @@ class PoseTally:
         self.count = 0
         self._ranges: list[tuple[str, int, int]] = []
 
-    def add(self, frames: Any, video: str) -> None:
+    def add(self, frames: Integers, video: str) -> None:
         self.count += len(frames)
         for frame in np.unique(frames).tolist():
             if len(self._ranges) > RANGES_MAX:
@@ -45,7 +47,7 @@ class TrackConflicts:
         self._format = file_format
         self.untracked, self.repeated = PoseTally(), PoseTally()
 
-    def add(self, frame: Any, track: Any, names: list[str], video: str = "") -> None:
+    def add(self, frame: Integers, track: Integers, names: list[str], video: str = "") -> None:
         """Takes the poses of whole frames, in order. `track` is an index into `names`, or -1."""
         is_tracked = track >= 0
         if self._format == "csv":

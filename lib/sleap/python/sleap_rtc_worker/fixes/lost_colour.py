@@ -6,8 +6,8 @@ sleap-io reads a whole video as grey if its first frame is. The points stay thos
 import json
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
+from ..poses.arrays import Picture
 from ..stage.arguments import value_of
 from ..stage.job_warnings import warn_beside
 from .exact_frames import ExactVideo
@@ -25,7 +25,7 @@ PIXEL_LINES = 256
 COLOUR_LEVELS = 24
 
 
-def has_colour(picture: Any) -> bool:
+def has_colour(picture: Picture) -> bool:
     step = -(-max(picture.shape) // PIXEL_LINES)
     red, *others = picture[::step, ::step].transpose(2, 0, 1).astype("int16", order="C")
     return any(abs(red - other).max() > COLOUR_LEVELS for other in others)
@@ -52,7 +52,7 @@ class ColourWatch:
         self._is_lost = False
         video.on_read_as_grey = self._see
 
-    def _see(self, picture: Any) -> None:
+    def _see(self, picture: Picture) -> None:
         self._seen += 1
         if not self._is_lost and (self._seen < FRAME_STEP or self._seen % FRAME_STEP == 0):
             self._is_lost = has_colour(picture)

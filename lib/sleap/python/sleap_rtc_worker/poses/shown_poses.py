@@ -9,12 +9,14 @@ from typing import Any
 
 import numpy as np
 
+from .arrays import Integers, Mask, Rows
+
 # The values of `instance_type`.
 LABELLED, PREDICTED = 0, 1
 RULE_COLUMNS = ("frame_id", "instance_id", "instance_type", "track", "from_predicted")
 
 
-def shown_rows(poses: Any) -> Any:
+def shown_rows(poses: Rows) -> Integers:
     """Returns the indexes of the shown poses, with each label in the place of the prediction that it hides.
 
     `poses` has the `RULE_COLUMNS` of whole frames. Every label is shown. In a frame with any track,
@@ -28,7 +30,8 @@ def shown_rows(poses: Any) -> Any:
     keys = np.where(animal >= 0, (frame << 32) + animal, -1 - rows)
     _, firsts, groups = np.unique(keys, return_index=True, return_inverse=True)
     order = np.argsort(np.where(is_label, firsts[groups], rows), kind="stable")
-    return order[(is_label | ~np.isin(keys, keys[is_label]))[order]]
+    is_shown: Mask = is_label | ~np.isin(keys, keys[is_label])
+    return order[is_shown[order]]
 
 
 def keep_shown(frames: Sequence[Any]) -> None:

@@ -4,7 +4,7 @@ import bisect
 import contextlib
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
 from ..fixes.hdf5_axes import keep_hdf5_axes
@@ -16,6 +16,9 @@ from ..hooks.prediction_hook import hook_prediction
 from ..stage.arguments import parse_frames, value_of, with_frames
 from ..stage.program_state import retire_process
 from ..upstream.availability import is_on
+
+if TYPE_CHECKING:
+    from ..quality.picture_survey import SurveyRecord
 
 # The quality check samples most frames of a shorter video, and should do so after the GPU is free.
 SURVEYED_FRAMES_MIN = 64
@@ -52,7 +55,7 @@ def using_shortcuts(args: Sequence[str]) -> Iterator[None]:
         yield
 
 
-def start_survey(video: ExactVideo, frames: Sequence[int]) -> "dict[str, Any] | None":
+def start_survey(video: ExactVideo, frames: Sequence[int]) -> "SurveyRecord | None":
     """Returns a survey that fills as the video is read."""
     if len(frames) < SURVEYED_FRAMES_MIN:
         return None

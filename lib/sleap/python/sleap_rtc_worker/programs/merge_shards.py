@@ -29,6 +29,7 @@ from ..shortcuts.tracking_forks import import_for_forks, track_beside
 from ..stage.gpu_unneeded import give_up_gpu
 from ..stage.memory_request import LABELS_COST, admit_stage
 from ..stage.required_gpus import require_gpus
+from ..stage.shard_record import Shard, ShardRecord
 from ..stage.stage_order import MergeOrder
 from ..upstream.availability import can_install
 from .exact_prediction import predict_exactly, run_sleap_nn
@@ -37,7 +38,7 @@ from .exact_prediction import predict_exactly, run_sleap_nn
 DESCRIPTIONS = ("metadata", "videos_json", "provenance_json")
 
 
-def doubt_about(shards: list[dict[str, Any]]) -> str | None:
+def doubt_about(shards: list[Shard]) -> str | None:
     """Returns why the shards may not add up to a single run."""
     filled = [shard for shard in shards if shard["start"] < shard["stop"]]
     if not filled:
@@ -69,7 +70,7 @@ def doubt_about(shards: list[dict[str, Any]]) -> str | None:
     return "the workers write different file formats" if len(layouts) > 1 else None
 
 
-def merge(shards: list[dict[str, Any]], video: str, path: str, keeps_empty_frames: bool) -> None:
+def merge(shards: list[Shard], video: str, path: str, keeps_empty_frames: bool) -> None:
     create_without_frames(shards, video, path)
     with open_for_appending(path, "r+") as merged:
         for shard in shards:
@@ -93,7 +94,7 @@ def write_provenance(path: str, provenance: dict[str, Any]) -> None:
             file["provenance_json"] = np.bytes_(json.dumps(provenance))
 
 
-def merged_provenance(shards: list[dict[str, Any]]) -> dict[str, Any]:
+def merged_provenance(shards: list[Shard]) -> dict[str, Any]:
     """Returns what all shards have in common, and a list of what differs."""
     records = [read_provenance(shard["path"]) for shard in shards]
     common = {
@@ -120,7 +121,7 @@ def open_for_tracker(video: str, stop: int, args: list[str]) -> "ExactVideo | No
     return exact
 
 
-def track_loaded(shards: list[dict[str, Any]], order: MergeOrder, merged: str, args: list[str]) -> None:
+def track_loaded(shards: list[Shard], order: MergeOrder, merged: str, args: list[str]) -> None:
     """Has sleap-nn load all frames, and track them."""
     merge(shards, order.video, merged, keeps_empty_frames=True)
     admit_stage(merged, LABELS_COST)
@@ -138,7 +139,7 @@ def can_spool(order: MergeOrder) -> bool:
     return can_install("parallel_tracking")
 
 
-def track_spooled(shards: list[dict[str, Any]], order: MergeOrder, merged: str, args: list[str]) -> None:
+def track_spooled(shards: list[Shard], order: MergeOrder, merged: str, args: list[str]) -> None:
     """sleap-nn gets a file without frames. Its tracker gets those of the shards through a spool."""
 
     def fill(spool: Spool) -> None:
@@ -180,11 +181,12 @@ def main(text: str, *options: str) -> None:
     order = MergeOrder(**json.loads(text))
     video, output = order.video, order.predictions
     folders = [os.path.join(order.shards, str(index + 1)) for index in range(order.count)]
-    shards = []
+    shards: list[Shard] = []
     for folder in folders:
         with open(os.path.join(folder, order.record)) as file:
             path = os.path.join(folder, os.path.basename(output))
-            shards.append({**json.load(file), "path": path})
+            record: ShardRecord = json.load(file)
+            shards.append({**record, "path": path})
     doubt = doubt_about(shards)
     if doubt is not None:
         print(order.notice, doubt, flush=True)
@@ -214,5 +216,5 @@ def main(text: str, *options: str) -> None:
         tracked = read_provenance(output)
         provenance.update({key: value for key, value in tracked.items() if "tracking" in key})
     write_provenance(output, provenance)
-    save_surveys([shard["survey"] for shard in shards if shard.get("survey")], video, output)
+    save_surveys([survey for shard in shards if (survey := shard.get("survey"))], video, output)
     copy_warnings(folders, output, order.warnings)

@@ -7,12 +7,12 @@ check that the shards join.
 import hashlib
 import json
 import os
-from typing import Any
 
 from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
 from ..fixes.lost_colour import ColourWatch
 from ..stage.quick_exit import run_and_exit
 from ..stage.required_gpus import require_gpus
+from ..stage.shard_record import ShardRecord
 from ..stage.stage_order import ShardOrder
 from .exact_prediction import run_sleap_nn, start_survey, using_shortcuts
 
@@ -37,8 +37,7 @@ def marks_of(video: ExactVideo, frame: int) -> list[str]:
     return [f"{time:.3f} {hashlib.sha256(image[..., ::-1].tobytes()).hexdigest()}"]
 
 
-def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, Any]:
-    """Returns the shard's record."""
+def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> ShardRecord:
     start, planned = frame_range(order, video.claimed)
     video.limit(planned)
     stop = max(start, video.stop)
@@ -60,8 +59,7 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> dict[str, 
                 raise
         video.read(stop)
         colour.warn(args)
-    marks = {"first": marks_of(video, start), "next": marks_of(video, stop)}
-    return {"length": video.claimed, "start": start, "stop": stop, **marks, "notes": video.notes, "survey": survey}
+    return {"length": video.claimed, "start": start, "stop": stop, "first": marks_of(video, start), "next": marks_of(video, stop), "notes": video.notes, "survey": survey}
 
 
 def predict_shard(text: str, *options: str) -> None:
@@ -69,7 +67,7 @@ def predict_shard(text: str, *options: str) -> None:
     path, output = order.video, order.predictions
     require_gpus()
     video = open_exactly(path)
-    record = {"length": 0, "start": 0, "stop": 0, "first": [], "next": []}
+    record: ShardRecord = {"length": 0, "start": 0, "stop": 0, "first": [], "next": []}
     if video is not None:
         record = predict(video, order, ["predict", "--data_path", path, "-o", output, *options])
     with open(os.path.join(os.path.dirname(output), order.record), "w") as file:

@@ -6,6 +6,8 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from ..poses.arrays import Floats, Picture
+
 # Evenly spaced samples of a video.
 SAMPLES = 32
 THUMBNAIL_PX = 128
@@ -23,7 +25,7 @@ FROZEN_CHANGE, NOISE_CHANGE = 0.01, 0.05
 class Sample(NamedTuple):
     # The height and width of the picture.
     size: Sequence[int]
-    thumbnail: Any
+    thumbnail: Floats
     sharpness: float
     # The mean difference from the next frame.
     change: float
@@ -41,7 +43,7 @@ def even_positions(count: int) -> list[int]:
     return [int(at) for at in np.linspace(0, count - 1, SAMPLES)]
 
 
-def has_spot(image: Any) -> bool:
+def has_spot(image: Picture) -> bool:
     """Returns whether anything stands out from the noise, even if a thumbnail would lose it."""
     import cv2
 
@@ -52,7 +54,7 @@ def has_spot(image: Any) -> bool:
     return bool(deviations.max() > max(SPOT_LEVELS, SPOT_NOISES * noise))
 
 
-def gray_of(image: Any) -> Any:
+def gray_of(image: Picture) -> Any:
     import cv2
 
     if image is None or image.dtype != np.uint8:
@@ -65,7 +67,7 @@ def gray_of(image: Any) -> Any:
     return cv2.cvtColor(np.ascontiguousarray(image), cv2.COLOR_RGB2GRAY)
 
 
-def take_sample(image: Any, following: Any) -> Sample:
+def take_sample(image: Picture, following: Any) -> Sample:
     """Both pictures are gray. `following` is None after the last frame."""
     import cv2
 

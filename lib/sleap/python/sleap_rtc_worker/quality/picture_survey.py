@@ -10,10 +10,11 @@ import contextlib
 import json
 import os
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple, TypedDict
 
 import numpy as np
 
+from ..poses.arrays import Integers, Mask, Picture
 from .picture_sample import (
     FLAT_LEVELS,
     FROZEN_CHANGE,
@@ -36,15 +37,23 @@ GLANCE_BLUR_PX = 9
 MOVING_LEVELS = 32
 
 
+class SurveyRecord(TypedDict):
+    """A survey as JSON, by frame number. A range excludes its end."""
+
+    samples: dict[int, dict[str, Any]]
+    shown: list[list[int]]
+    ordinary: list[list[int]]
+
+
 class Survey(NamedTuple):
     """Describes the predicted frames by their position. Both masks are false for a frame in doubt."""
 
     samples: dict[int, Sample]
-    shown: Any
-    ordinary: Any
+    shown: Mask
+    ordinary: Mask
 
 
-def glance_at(image: Any) -> Any:
+def glance_at(image: Picture) -> Any:
     import cv2
 
     size = [min(GLANCE_PX, side) for side in image.shape[1::-1]]
@@ -53,7 +62,7 @@ def glance_at(image: Any) -> Any:
     return gray_of(few[..., ::-1] if is_reversed else few)
 
 
-def judge_glance(glance: Any, following: Any) -> dict[str, bool]:
+def judge_glance(glance: Picture, following: Any) -> dict[Literal["shown", "ordinary"], bool]:
     """Has wide margins, because a frame in doubt only costs the time to sample it."""
     import cv2
 
@@ -73,9 +82,9 @@ class Surveyor:
         self._frames, self._sampled = frames, set(even_positions(len(frames)))
         # The position, image and glance of the frame before.
         self._last: tuple[int, Any, Any] = (-2, None, None)
-        self.survey: dict[str, Any] = {"samples": {}, "shown": [], "ordinary": []}
+        self.survey: SurveyRecord = {"samples": {}, "shown": [], "ordinary": []}
 
-    def see(self, frame: int, image: Any) -> None:
+    def see(self, frame: int, image: Picture) -> None:
         at = bisect.bisect_left(self._frames, frame)
         if at == len(self._frames) or self._frames[at] != frame:
             return
@@ -96,11 +105,11 @@ class Surveyor:
             # The last frame has no next one to differ from.
             ranges[-1][1] = frame + (at == len(self._frames) - 1)
 
-    def _sample(self, at: int, image: Any, following: Any) -> None:
+    def _sample(self, at: int, image: Picture, following: Any) -> None:
         self.survey["samples"][self._frames[at]] = encode_sample(take_sample(image, following))
 
 
-def save_surveys(surveys: list[Any], video: str, predictions: str) -> None:
+def save_surveys(surveys: list[SurveyRecord], video: str, predictions: str) -> None:
     path = os.path.join(os.path.dirname(predictions), SURVEY_NAME)
     try:
         with open(path, "w", encoding="utf-8") as file:
@@ -112,7 +121,7 @@ def save_surveys(surveys: list[Any], video: str, predictions: str) -> None:
             os.remove(path)
 
 
-def load_surveys(video: str, predictions: str, frames: Any) -> Survey:
+def load_surveys(video: str, predictions: str, frames: Integers) -> Survey:
     """Joins those of all shards. The result is empty if there is none."""
     surveys, joined = [], Survey({}, *np.zeros((2, len(frames)), bool))
     if os.path.exists(path := os.path.join(os.path.dirname(predictions), SURVEY_NAME)):

@@ -10,10 +10,12 @@ Distances are between the centers of animals, in units of their size. Places are
 their frames' odds of a swap.
 """
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
+from ..poses.arrays import Centres, Floats, Integers, Mask
+from .quality_record import PossibleSwaps, SwapPlace
 from .swap_odds import Sightings, weigh_steps
 
 # The higher index names a place that has several kinds.
@@ -43,16 +45,16 @@ NAMED_MAX = 8
 class Doubts(NamedTuple):
     """One array entry for each doubtful step, in the order of the frames."""
 
-    position: Any
-    kind: Any
-    track: Any
-    odds: Any
+    position: Integers
+    kind: Integers
+    track: Integers
+    odds: Floats
     # The track with which it was most likely exchanged, or -1.
-    rival: Any
-    is_rival_present: Any
+    rival: Integers
+    is_rival_present: Mask
 
 
-def rival_steps(position: Any, track: Any, point: Any, counts: Any) -> Any:
+def rival_steps(position: Integers, track: Integers, point: Centres, counts: Integers) -> Floats:
     """Returns each animal's distance to the nearest other track of the frame before."""
     starts, nearest = np.cumsum(counts) - counts, np.full(len(position), np.inf, np.float32)
     for start in range(counts[0], len(position), RIVAL_ROWS):
@@ -65,7 +67,7 @@ def rival_steps(position: Any, track: Any, point: Any, counts: Any) -> Any:
     return nearest
 
 
-def doubtful_steps(seen: Sightings, frames: Any, expected: Any, body: "float | None") -> Doubts:
+def doubtful_steps(seen: Sightings, frames: Integers, expected: Integers, body: "float | None") -> Doubts:
     position, track, point, before, _ = seen
     counts = np.bincount(position, minlength=len(frames))
     step = np.abs(point - point[before])
@@ -86,32 +88,36 @@ def doubtful_steps(seen: Sightings, frames: Any, expected: Any, body: "float | N
     return Doubts(position[rows], kinds[rows], track[rows], *weigh_steps(seen, rows, size))
 
 
-def describe_place(steps: Doubts, frames: Any, names: list[str]) -> dict[str, Any]:
+def describe_place(steps: Doubts, frames: Integers, names: list[str], rank: int) -> SwapPlace:
     order = np.argsort(-steps.odds, kind="stable")
     named = order[steps.odds[order] >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
     tracks = dict.fromkeys(np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist())
     tracks.pop(-1, None)
     likely = dict.fromkeys(frames[steps.position[order[steps.odds[order] >= LIKELY_ODDS]]].tolist())
-    return {
+    place: SwapPlace = {
         "kind": SWAP_KINDS[steps.kind.max()],
         "range": [int(frames[steps.position[0] - 1]), int(frames[steps.position[-1]])],
         "frame": int(frames[steps.position[order[0]]]),
         "tracks": [{"index": one, "name": names[one]} for one in list(tracks)[:NAMED_MAX]],
-        **({"likely": list(likely)[:PLACES_MAX]} if likely else {}),
+        "rank": rank,
     }
+    if likely:
+        place["likely"] = list(likely)[:PLACES_MAX]
+    return place
 
 
-def likely_swaps(doubts: Doubts) -> Any:
+def likely_swaps(doubts: Doubts) -> Integers:
     """Returns the position of each. Two animals that are exchanged with each other count once."""
     # Animals often walk to where a hidden one was last seen, also in proofread tracks.
     is_likely = (doubts.odds >= LIKELY_ODDS) & doubts.is_rival_present
     pairs = np.sort([doubts.track[is_likely], doubts.rival[is_likely]], axis=0)
-    return np.unique([doubts.position[is_likely], *pairs], axis=1)[0]
+    positions: Integers = np.unique([doubts.position[is_likely], *pairs], axis=1)[0]
+    return positions
 
 
 def find_possible_swaps(
-    seen: Sightings, frames: Any, expected: Any, body: "float | None", names: list[str]
-) -> tuple[dict[str, Any], Any]:
+    seen: Sightings, frames: Integers, expected: Integers, body: "float | None", names: list[str]
+) -> tuple[PossibleSwaps, Integers]:
     """Returns the record of the places, and an index into `frames` for each likely swap.
 
     `expected` is the number of animals in each of the predicted `frames`.
@@ -125,8 +131,8 @@ def find_possible_swaps(
     likeliest = np.argsort(-np.add.reduceat(odds, firsts), kind="stable")[:PLACES_MAX]
     places = []
     for rank, at in enumerate(likeliest, 1):
-        steps = Doubts(*(column[starts[at] : stops[at]] for column in doubts))
-        places.append({**describe_place(steps, frames, names), "rank": rank})
+        steps = Doubts._make(column[starts[at] : stops[at]] for column in doubts)
+        places.append(describe_place(steps, frames, names, rank))
     places.sort(key=lambda place: place["range"])
-    record = {"count": len(starts), "frames": int((lasts - firsts + 1).sum()), "places": places}
+    record: PossibleSwaps = {"count": len(starts), "frames": int((lasts - firsts + 1).sum()), "places": places}
     return record, likely_swaps(doubts)

@@ -6,9 +6,11 @@ links, relative to that of the exchanged ones. Whole poses rank real swaps no be
 """
 
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
+
+from ..poses.arrays import Centres, Floats, Integers, Mask
 
 # A velocity is the mean of so many steps, and is trusted for as many frames.
 VELOCITY_STEPS = 2
@@ -28,16 +30,16 @@ class Sightings(NamedTuple):
     """One array entry for each tracked animal in each frame, in the order of the frames."""
 
     # An index into the predicted frames.
-    position: Any
-    track: Any
+    position: Integers
+    track: Integers
     # The center, as a complex number.
-    point: Any
+    point: Centres
     # The entries of the same track before and after this one, or this one itself at the ends.
-    before: Any
-    after: Any
+    before: Integers
+    after: Integers
 
 
-def link_sightings(position: Any, track: Any, point: Any) -> Sightings:
+def link_sightings(position: Integers, track: Integers, point: Centres) -> Sightings:
     order = np.argsort(position, kind="stable")
     position, track, point = position[order], track[order], point[order]
     order = np.argsort(track, kind="stable")
@@ -48,7 +50,7 @@ def link_sightings(position: Any, track: Any, point: Any) -> Sightings:
     return Sightings(position, track, point, before, after)
 
 
-def velocity(seen: Sightings, rows: Any, neighbors: Any) -> Any:
+def velocity(seen: Sightings, rows: Integers, neighbors: Integers) -> Centres:
     ends = rows
     for _ in range(VELOCITY_STEPS):
         ends = neighbors[ends]
@@ -56,15 +58,16 @@ def velocity(seen: Sightings, rows: Any, neighbors: Any) -> Any:
     return (seen.point[rows] - seen.point[ends]) / np.where(elapsed, elapsed, 1)
 
 
-def link_cost(seen: Sightings, earlier: Any, later: Any, size: float) -> Any:
+def link_cost(seen: Sightings, earlier: Integers, later: Integers, size: float) -> Floats:
     step = seen.point[later] - seen.point[earlier]
     elapsed = np.minimum(seen.position[later] - seen.position[earlier], VELOCITY_STEPS)
     forward = np.abs(step - elapsed * velocity(seen, earlier, seen.before))
     backward = np.abs(step - elapsed * velocity(seen, later, seen.after))
-    return (forward + backward) / (2 * size) + JITTER_BODIES
+    cost: Floats = (forward + backward) / (2 * size) + JITTER_BODIES
+    return cost
 
 
-def rival_pairs(seen: Sightings, rows: Any, size: float) -> Iterator[tuple[Any, Any]]:
+def rival_pairs(seen: Sightings, rows: Integers, size: float) -> Iterator[tuple[Integers, Integers]]:
     """Yields blocks of indexes into `rows`, each beside the latest sighting of another track nearby."""
     positions, points, own = seen.position[rows], seen.point[rows], seen.before[rows]
     reach = np.abs(points - seen.point[own]) + RIVAL_BODIES * size
@@ -80,11 +83,12 @@ def rival_pairs(seen: Sightings, rows: Any, size: float) -> Iterator[tuple[Any, 
             at = at + 1
 
 
-def is_present(seen: Sightings, rows: Any, rivals: Any) -> Any:
-    return seen.position[seen.after[rivals]] == seen.position[rows]
+def is_present(seen: Sightings, rows: Integers, rivals: Integers) -> Mask:
+    is_in_frame: Mask = seen.position[seen.after[rivals]] == seen.position[rows]
+    return is_in_frame
 
 
-def exchange_odds(seen: Sightings, rows: Any, rivals: Any, size: float) -> Any:
+def exchange_odds(seen: Sightings, rows: Integers, rivals: Integers, size: float) -> Floats:
     own, others = seen.before[rows], seen.after[rivals]
     # A rival that is missing from the frame has no animal to give in return.
     is_mutual = is_present(seen, rows, rivals)
@@ -95,7 +99,7 @@ def exchange_odds(seen: Sightings, rows: Any, rivals: Any, size: float) -> Any:
     return np.where(is_new, ~is_mutual * JITTER_BODIES / exchanged, kept / exchanged) ** ODDS_POWER
 
 
-def weigh_steps(seen: Sightings, rows: Any, size: float) -> tuple[Any, Any, Any]:
+def weigh_steps(seen: Sightings, rows: Integers, size: float) -> tuple[Floats, Integers, Mask]:
     """Returns the odds of a swap in the step to each of the sorted `rows`.
 
     Also returns the track of its likeliest rival or -1, and whether that is in the frame too.

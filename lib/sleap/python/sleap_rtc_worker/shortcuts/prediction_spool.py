@@ -25,7 +25,7 @@ RECORD_HEADER = struct.Struct("5Q")
 SPOOLED_FRAMES = 64
 
 # A frame's index, and the coordinates, point scores and score of each animal.
-PackedFrame = tuple[int, list[tuple[Any, Any, float]]]
+PackedFrame = tuple[int, list[tuple[list[list[float]], list[float], float]]]
 
 
 class Record(NamedTuple):

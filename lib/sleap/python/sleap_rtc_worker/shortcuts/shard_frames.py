@@ -2,13 +2,13 @@
 
 import json
 from collections.abc import Iterator
-from typing import Any
 
 from ..poses.pose_tables import TABLES, create_tables
+from ..stage.shard_record import Shard
 from .prediction_spool import SPOOLED_FRAMES, PackedFrame
 
 
-def create_without_frames(shards: list[dict[str, Any]], video: str, path: str) -> None:
+def create_without_frames(shards: list[Shard], video: str, path: str) -> None:
     import h5py
     import numpy as np
 
