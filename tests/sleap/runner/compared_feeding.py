@@ -1,60 +1,31 @@
-"""Predicts with and without the shortcuts, and prints what differs as JSON. Argument: FOLDER
+"""Predicts with and without the shortcuts, and prints what differs as JSON. Argument: FOLDER"""
 
-The networks are real but untrained, so they find animals anywhere, also at the picture's edge.
-"""
-
-import contextlib
-import functools
-import hashlib
-import io
 import json
-import os
 import sys
 import threading
 from pathlib import Path
-from unittest import mock
 
-import av
-import cv2
 import h5py
-import lightning
 import numpy as np
 import sleap_io as sio
 import torch
-from loguru import logger
-from omegaconf import OmegaConf
-from sleap_nn.inference import run
-from sleap_nn.inference.layers.backends.torch_backend import TorchBackend
+from compared_predictions import (
+    PAIR,
+    RANDOM,
+    arguments,
+    compare,
+    labels,
+    pictures,
+    planted,
+    predict,
+    start_in,
+    video,
+)
 from sleap_nn.inference.ops import paf
 from sleap_nn.inference.ops.crops import crop_bboxes, make_centered_bboxes
-from sleap_nn.training.lightning_modules import LightningModel
-from sleap_nn.training.model_trainer import ModelTrainer
-from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
 from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
-from sleap_rtc_worker.upstream.patching import undo_patches
-
-RANDOM = np.random.default_rng(1)
-PAIR = ("centroid", "centered_instance")
-
-
-def pictures(count, height, width, channels):
-    coarse = RANDOM.integers(0, 256, (count, 5, 5, channels), np.uint8)
-    return np.stack([np.atleast_3d(cv2.resize(one, (width, height))) for one in coarse])
-
-
-@functools.cache
-def video(channels, height=45, width=59, count=27, black=0):
-    path = f"{channels}-{height}-{width}-{count}-{black}.mkv"
-    frames = pictures(count, height, width, channels).repeat(3 // channels, -1)
-    frames[:black] = 0
-    with av.open(path, "w") as file:
-        stream = file.add_stream("ffv1", 30, width=width, height=height, pix_fmt="bgr0")
-        for one in frames:
-            file.mux(stream.encode(av.VideoFrame.from_ndarray(one, "rgb24")))
-        file.mux(stream.encode())
-    return path
 
 
 def stack(dtype):
@@ -63,96 +34,16 @@ def stack(dtype):
     return path
 
 
-def labels(name, *paths, animals=2):
-    skeleton, tracks = sio.Skeleton(list("abc")), [sio.Track("one"), sio.Track("two")]
-    skeleton.add_edges([("a", "b"), ("b", "c")])
-
-    def poses():
-        return [sio.Instance.from_numpy(RANDOM.uniform(5, 20, (3, 2)), skeleton, one) for one in tracks[:animals]]
-
-    sio.Labels([sio.LabeledFrame(one, at, poses()) for one in map(sio.load_video, paths) for at in range(18)]).save(name)
-    return name
 
 
-@functools.cache
-def model(head, channels, scale):
-    maps = {"sigma": 2.5, "output_stride": 4}
-    others = {
-        "bottomup": {"pafs": maps},
-        "multi_class_bottomup": {"class_maps": maps},
-        "multi_class_topdown": {"class_vectors": {"output_stride": 8}},
-    }
-    trained_on = labels("train.slp", video(channels), animals=1 + (head != "single_instance"))
-    colour = {"ensure_rgb": channels == 3, "ensure_grayscale": channels == 1}
-    config = ModelTrainer.get_model_trainer_from_config(OmegaConf.create({
-        "data_config": {"train_labels_path": [trained_on], "preprocessing": {**colour, "scale": scale, "crop_size": 32}},
-        "model_config": {
-            "backbone_config": {"unet": {"filters": 4, "max_stride": 8, "output_stride": 4}},
-            "head_configs": {head: {"confmaps": maps, **others.get(head, {})}},
-        },
-    })).config
-    weights = LightningModel.get_lightning_model_from_config(config).state_dict()
-    torch.manual_seed(1)
-    for tensor in weights.values():
-        tensor.copy_(torch.rand(tensor.shape).sub(0.3) * 5 / tensor[0].numel() if tensor.ndim > 1 else 0)
-    (folder := Path(f"{head}-{channels}-{scale}")).mkdir()
-    OmegaConf.save(config, folder / "training_config.yaml")
-    torch.save({"state_dict": weights, "pytorch-lightning_version": lightning.__version__}, folder / "best.ckpt")
-    return str(folder)
 
 
-def predict(args, off="", fails_after=None):
-    inputs, held, plain_call, plain_save = [], [], TorchBackend.__call__, run.save_predictions
-
-    def call(backend, batch):
-        if len(inputs) == fails_after:
-            raise torch.OutOfMemoryError("CUDA out of memory")
-        digest = hashlib.sha256(batch.numpy().tobytes()).hexdigest()
-        inputs.append((batch.shape, batch.stride(), batch.dtype, digest, threading.get_ident()))
-        return plain_call(backend, batch)
-
-    def save(predicted, *given, **options):
-        held.append(len(predicted))
-        return plain_save(predicted, *given, **options)
-
-    TorchBackend.__call__ = call
-    run.save_predictions = save
-    os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off, SLEAP_RTC_CORES="6")
-    try:
-        with contextlib.redirect_stdout(log := io.StringIO()), contextlib.redirect_stderr(log):
-            predict_exactly(["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args])
-    finally:
-        undo_patches()
-        TorchBackend.__call__ = plain_call
-        run.save_predictions = plain_save
-    saved = sio.load_slp("out.slp")
-    assert any(frame.instances for frame in saved), args
-    with h5py.File("out.slp") as file:
-        tables = {name: repr(file[name][:].tolist()) for name in set(file) - {"metadata", "provenance_json"}}
-    return {"inputs": inputs, "count": saved.provenance["frame_selection"], **tables}, log.getvalue(), held
 
 
-def arguments(heads, channels, scale, path, *options):
-    models = [word for head in heads for word in ("--model_paths", model(head, channels, scale))]
-    return ["--data_path", path, *models, "--min_line_scores", "-9", *options]
 
 
-def compare(*case):
-    expected, plain_log, _ = predict(arguments(*case), off="fast_feeding,streamed_saving")
-    assert "Preparing frames ahead" not in plain_log
-    found, log, held = predict(arguments(*case))
-    return {
-        "differences": sorted(name for name in {*expected, *found} if expected.get(name) != found.get(name)),
-        "is_fed": "Preparing frames ahead" in log,
-        "is_streamed": held == [0],
-        "notices": [line for line in log.splitlines() if line.startswith("[shortcut_off]")],
-    }
 
 
-def planted(module, name, spoil, heads, black=0):
-    plain = getattr(module, name)
-    with mock.patch.object(module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))):
-        return compare(heads, 3, 0.5, video(3, black=black))
 
 
 def mirror(frames, *_):
@@ -221,9 +112,7 @@ def threads_after_lack_of_memory():
     return counts
 
 
-os.chdir(sys.argv[1])
-logger.remove()
-torch.set_num_threads(1)
+start_in(sys.argv[1])
 fed = {
     f"{heads[-1]} {channels} {scale} {path}": compare(heads, channels, scale, path)
     for heads in (PAIR, ["bottomup"], ["single_instance"])

@@ -1,11 +1,13 @@
 /** Compares the network's inputs and the saved files of the shortcuts with those of the real sleap-nn. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { join } from "node:path";
 import { z } from "zod";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
-import { sleapPython } from "../../support/sleap_python.ts";
-import COMPARED_FEEDING from "./compared_feeding.py" with { type: "text" };
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
+
+const COMPARISON = join(import.meta.dirname ?? ".", "compared_feeding.py");
 
 const casesSchema = z.record(
   z.string(),
@@ -37,7 +39,13 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
   ignore: lacks("sleap-nn"),
 }, (test) =>
   withFolder(async (folder) => {
-    const answer = answerSchema.parse(JSON.parse(await sleapPython(COMPARED_FEEDING, folder)));
+    const printed = await pythonOutput(
+      Deno.env.get("SLEAP_PYTHON") ?? "",
+      "-B",
+      COMPARISON,
+      folder,
+    );
+    const answer = answerSchema.parse(JSON.parse(printed));
 
     await test.step("the network gets the same bytes and strides, on the same thread", () => {
       assertSame(answer.fed, 48, false);

@@ -1,0 +1,119 @@
+/** Runs the CUDA branches of the real sleap-nn and of the shortcuts, on the device of `strict_cuda.py`. */
+
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { basename, dirname, join } from "node:path";
+import { lacks } from "../../requirements.ts";
+import { LONG_HANG_MS } from "../../suites/system/harness/condition.ts";
+import { layerSleapNn } from "../../suites/system/harness/generated_poses.ts";
+import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
+import { SleapNnLab } from "../../suites/system/harness/sleap_nn_lab.ts";
+import { endsWith } from "../../suites/system/harness/stage.ts";
+import { withFolder } from "../../support/condition.ts";
+import DRIVER from "./nvidia_smi.sh" with { type: "text" };
+import DEVICE from "./strict_cuda.py" with { type: "text" };
+import HOOK from "./strict_hook.py" with { type: "text" };
+
+const COMPARISON = join(import.meta.dirname ?? ".", "compared_on_cuda.py");
+const options = { ignore: lacks("sleap-nn", "sleap-io", "bwrap", "user namespaces") };
+
+Deno.env.set("OMP_NUM_THREADS", "1");
+
+/** Returns the folder with the new environment's `python`, `sleap-nn` and `nvidia-smi`. */
+async function installStrictDevice(venv: string): Promise<string> {
+  const sleapNn = await layerSleapNn(venv, Deno.env.get("SLEAP_PYTHON") ?? "", {
+    "strict_hook.pth": "import strict_hook",
+    "strict_hook.py": HOOK,
+    "strict_cuda.py": DEVICE,
+  });
+  await Deno.writeTextFile(join(dirname(sleapNn), "nvidia-smi"), DRIVER, { mode: 0o755 });
+  return dirname(sleapNn);
+}
+
+Deno.test(
+  "strict CUDA: the shortcuts change no bit, with each type of model",
+  options,
+  () =>
+    withFolder(async (folder) => {
+      const python = join(await installStrictDevice(join(folder, "strict")), "python");
+      const { planted, ...found } = JSON.parse(
+        await pythonOutput(python, "-B", COMPARISON, folder),
+      );
+      const same = { differences: [], is_fed: true, is_streamed: false, notices: [] };
+      deepEqual(found, {
+        fed: {
+          single_instance: same,
+          centered_instance: same,
+          bottomup: same,
+          multi_class_bottomup: same,
+          multi_class_topdown: same,
+        },
+        tracked: same,
+        streamed: { ...same, is_streamed: true },
+        threads: ["MainThread"],
+      });
+      match(planted.notices.join(), /fast_feeding: .*can't convert cuda:0/);
+    }),
+);
+
+Deno.test("strict CUDA: a worker in its sandbox", options, async (test) => {
+  await using room = await SleapNnLab.open();
+  const bin = await installStrictDevice(room.path("strict"));
+  const worker = room.lab.start(
+    ["worker", "--json", "--drain-timeout=0", "--sleap-nn", join(bin, "sleap-nn")],
+    { PATH: `${bin}:${Deno.env.get("PATH")}`, CUDA_STRICT_BATCH_MAX: "50" },
+  );
+  const videos = await room.videos(3, 70);
+  await room.trainDirectly("single_instance", room.path(), { epochs: 1, steps: 20 });
+  const model = room.path("single_instance");
+
+  await test.step("passes its self-test with every shortcut", async () => {
+    await worker.line(({ event }) => event === "ready", "its ready line", LONG_HANG_MS);
+    match(worker.text.stderr, /passed its self-test, on cuda:0/);
+    doesNotMatch(worker.text.stderr, /shortcut|will print/);
+  });
+
+  /** Tracks the videos as a batch. Returns the predictions, and the logs of all tasks. */
+  async function track(batchSize: string) {
+    const output = room.path(batchSize);
+    await room.remote(
+      "track",
+      ...videos,
+      "--model",
+      model,
+      "--tracking",
+      "--peak-threshold=0",
+      "--batch-size",
+      batchSize,
+      "--output",
+      output,
+    );
+    const files = videos.map((video) => join(output, `${basename(video, ".mp4")}.predictions.slp`));
+    const { stdout: log } = await endsWith(room.lab.start(["logs"]), 0);
+    return { log, predictions: await room.predictions(...files) };
+  }
+
+  const fitting = await track("32");
+  await test.step("keeps a batch's model in one process, and gives sleap-nn's results", async () => {
+    equal(fitting.log.match(/Reusing the loaded/g)?.length, videos.length - 1, fitting.log);
+    const expected = room.path("expected.slp");
+    await room.direct(
+      "predict",
+      "-i",
+      ...videos.slice(-1),
+      "-m",
+      model,
+      "--tracking",
+      "--peak_threshold=0",
+      "--batch_size=32",
+      "-o",
+      expected,
+    );
+    deepEqual(fitting.predictions.slice(-1), await room.predictions(expected));
+  });
+
+  await test.step("runs out of memory only once in a batch", async () => {
+    const { log, predictions } = await track("64");
+    equal(log.match(/Starting again with batch size 32/g)?.length, 1, log);
+    deepEqual(predictions, fitting.predictions);
+  });
+});
