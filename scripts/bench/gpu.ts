@@ -19,9 +19,9 @@ const FILES = join(import.meta.dirname ?? ".", "gpu", "gpu_files.py");
 
 const switchSchema = z.enum(["on", "off"]).default("on");
 const settingsSchema = z.object({
-  videos: z.coerce.number().int().min(1).max(100).default(2),
+  videos: z.coerce.number().int().min(1).max(100).default(1),
   // A video can end only before a key frame, because it is not encoded again.
-  frames: z.coerce.number().min(250).max(50_000).multipleOf(250).default(1_500),
+  frames: z.coerce.number().min(250).max(50_000).multipleOf(250).default(3_000),
   picture: z.enum(["grey", "colour"]).default("grey"),
   tracking: switchSchema,
   baseline: switchSchema,
@@ -36,12 +36,12 @@ interface Case extends z.infer<typeof settingsSchema> {
 
 /**
  * Times each command up to its results on disk. The job also exports csv and h5, and measures the
- * quality. The baseline does neither, and predicts one video, since all have the same pictures.
+ * quality. The baseline does neither. It gets the same settings and videos, each in a command.
  * Fails if their predictions differ, the GPU misses a frame, or a shortcut fails. Linux only.
  */
 export const bench: Bench = {
   summary: "Videos of 1024 by 1024 pixels on a simulated GPU, as a job and with sleap-nn",
-  rounds: 1,
+  rounds: 3,
   options: {
     "sleap-nn": { value: "PATH", summary: "A real sleap-nn (default: SLEAP_NN)" },
     bin: { value: "PATH", summary: "An installed program (default: a new bundle of this tree)" },
@@ -51,8 +51,8 @@ export const bench: Bench = {
       summary: "single-instance, top-down or bottom-up (default: top-down)",
     },
     picture: { value: "grey|colour", summary: "The kind of video (default: grey)" },
-    videos: { value: "N", summary: "Number of videos (default: 2)" },
-    frames: { value: "N", summary: "Frames in each, in steps of 250 up to 50000 (default: 1500)" },
+    videos: { value: "N", summary: "Number of videos (default: 1)" },
+    frames: { value: "N", summary: "Frames in each, in steps of 250 up to 50000 (default: 3000)" },
     tracking: { value: "on|off", summary: "Whether identities are tracked (default: on)" },
     baseline: { value: "on|off", summary: "Whether to compare with sleap-nn (default: on)" },
   },
@@ -73,6 +73,8 @@ export const bench: Bench = {
       frames_per_s: rounded(cost.rate),
       cpu_per_frame_ms: rounded(cost.cpuMs),
     };
+    // A worker sets this for its jobs. Without it, the baseline's idle threads would spin.
+    Deno.env.set("OMP_WAIT_POLICY", "PASSIVE");
     const gpu = stack.use(new SimulatedGpu());
     await gpu.install(lab);
     const worker = await lab.addWorkerWithStandby();
@@ -105,13 +107,13 @@ async function* compare(
   ];
   const [expected, output] = [join(folder, "baseline.slp"), join(folder, "job")];
 
-  const predict = ["predict", "-i", ...paths.slice(0, 1), "--device", "cpu", "-o", expected];
+  const predict = async () => {
+    const options = ["--device", "cpu", "-o", expected, ...shared("--model_paths", "--max_tracks")];
+    for (const path of paths) await lab.direct("predict", "-i", path, ...options);
+  };
   const ignored = [lab.lab.server.pid, ...lab.lab.workers.map(({ program }) => program.pid)];
-  const direct = baseline === "on" && await gpu.measure(
-    () => lab.direct(...predict, ...shared("--model_paths", "--max_tracks")),
-    { videos: 1, frames, ignored },
-  );
-  if (direct) yield { run: "sleap-nn", videos: 1, ...direct };
+  const direct = baseline === "on" && await gpu.measure(predict, { videos, frames, ignored });
+  if (direct) yield { run: "sleap-nn", videos, ...direct };
 
   const track = ["track", ...paths, "--export", "csv", "--export", "h5", "--output", output];
   const job = await gpu.measure(
@@ -128,6 +130,9 @@ async function* compare(
   }
   const compared = [...direct ? [expected] : [], ...results("predictions.slp")];
   await lab.runPython("-B", FILES, "compare", ...compared);
-  const ratio = direct && { speedup: rounded(job.frames_per_s / direct.frames_per_s) };
+  const ratio = direct && {
+    speedup: rounded(job.frames_per_s / direct.frames_per_s),
+    steady_speedup: rounded(job.steady_frames_per_s / direct.steady_frames_per_s),
+  };
   yield { run: "job", videos, ...job, ...ratio };
 }

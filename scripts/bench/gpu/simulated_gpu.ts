@@ -56,7 +56,7 @@ export class SimulatedGpu implements Disposable {
   async measure(
     command: () => Promise<unknown>,
     { videos, frames, ignored = [] }: Workload,
-  ): Promise<Record<string, number> & { readonly frames_per_s: number }> {
+  ): Promise<Record<string, number> & Record<"frames_per_s" | "steady_frames_per_s", number>> {
     using meter = new DescendantMeter(ignored);
     const startMs = Date.now();
     await command();
@@ -77,6 +77,7 @@ export class SimulatedGpu implements Disposable {
     return {
       ms: endMs - startMs,
       frames_per_s: rounded(1_000 * done / (endMs - startMs)),
+      steady_frames_per_s: rounded(1_000 * done / (lastMs - firstMs - betweenMs)),
       gpu_busy_percent: rounded(100 * busyMs / (endMs - startMs)),
       first_to_last_batch_percent: rounded(100 * busyMs / (lastMs - firstMs)),
       idle_start_ms: Math.round(firstMs - startMs),
