@@ -1,4 +1,5 @@
-# Runs all tests each night, and tries new seeds. The tests of a commit always use the same ones.
+# Runs all tests each night, and tries new seeds and the newest sleap-nn and sleap-io. The tests of a
+# commit always use the same ones.
 name: Nightly
 
 on:
@@ -25,3 +26,16 @@ jobs:
       - uses: ./.github/actions/run-ci
         with:
           command: .ci/full seeds ${{ matrix.generator }}
+
+  upgrade:
+    strategy:
+      fail-fast: false
+      matrix:
+        package: [sleap-nn, sleap-io]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: ./.github/actions/run-ci
+        with:
+          command: .ci/full upgrade ${{ matrix.package }}

@@ -19,7 +19,7 @@ export interface SourceChange {
 }
 
 export async function readUpstreamSources(python: string): Promise<UpstreamSources> {
-  return sourcesSchema.parse(JSON.parse(await pythonOutput(python, "-Bc", PROGRAM)));
+  return sourcesSchema.parse(JSON.parse(await pythonOutput(python, "-c", PROGRAM)));
 }
 
 export function sourceChanges(tested: UpstreamSources, candidate: UpstreamSources): SourceChange[] {

@@ -94,7 +94,7 @@ def main():
     }
     pair = scenes["pair"]
     others = {"options": compare(pair, {"features": "bboxes", "scoring_method": "euclidean_dist"})}
-    with mock.patch.object(sleap_nn, "__version__", "0.3.6"):
+    with mock.patch.object(sleap_nn, "__version__", "0.0.0"):
         others["version"] = compare(pair, {})
     with mock.patch.object(np, "mean", lambda values, axis: np.nextafter(values.mean(axis), 2)):
         others["rounding"] = compare(pair, {})

@@ -199,7 +199,10 @@ def result_of(path: Path) -> object:
 
 
 def compare_options(folder: str, models: str) -> None:
-    cases = [(video, options) for options in OPTIONS for video in ("wide.mp4", "small.mp4")]
+    # Older releases have only the classic tracker.
+    has_trackers = any(option.name == "tracker" for option in cli.commands["predict"].params)
+    lines = [line for line in OPTIONS if has_trackers or "--tracker " not in line]
+    cases = [(video, options) for options in lines for video in ("wide.mp4", "small.mp4")]
     for video, options in [*cases, *(("project.slp", f"--video_index {at}") for at in (1, 0))]:
         assert REUSED in compare(folder, video, models, options)[0], options
     for video in ("wide.mp4", "small.mp4"):

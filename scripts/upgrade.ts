@@ -1,0 +1,81 @@
+/** Tries another release of sleap-nn or sleap-io with the worker's patches, and says what to record. */
+
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, globSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { ROOT } from "../tests/support/runner/division.ts";
+import { COMPARISONS, forcedInventory, INVENTORY, upgradeAdvice } from "./upgrade/comparisons.ts";
+import { readUpstreamSources, sourceChanges } from "./upgrade/upstream_sources.ts";
+
+const USAGE = "Usage: deno task upgrade sleap-nn|sleap-io VERSION|latest|./FOLDER";
+const TESTED = join(ROOT, "lib", "worker", "install", "tested");
+const PINS = join(TESTED, "packages.txt");
+/** What the tests need of the repository. */
+const SOURCES = [
+  "deno.json",
+  "deno.lock",
+  "main.ts",
+  "mod.ts",
+  "lib",
+  "scripts",
+  "signaling",
+  "tests",
+];
+
+function uv(...args: string[]): void {
+  execFileSync("uv", ["--quiet", ...args], { stdio: "inherit" });
+}
+
+/** Returns uv's arguments. A folder becomes a wheel, since an installation from source gets no shortcuts. */
+function requirementOf(name: string, release: string, scratch: string): string[] {
+  if (release === "latest") return ["--upgrade-package", name, name];
+  if (!release.includes("/")) return [`${name}==${release}`];
+  uv("build", "--wheel", "--out-dir", scratch, resolve(Deno.env.get("INIT_CWD") ?? ".", release));
+  return globSync(join(scratch, "*.whl"));
+}
+
+/** Returns whether every name exists and every comparison has passed. */
+async function tryRelease(name: string, release: string): Promise<boolean> {
+  await using stack = new AsyncDisposableStack();
+  const scratch = await Deno.makeTempDir({ prefix: "sleap-rtc-upgrade-" });
+  stack.defer(() => Deno.remove(scratch, { recursive: true }));
+  const venv = join(scratch, "venv");
+  const python = join(venv, "bin", "python");
+  const base = Deno.env.get("SLEAP_PYTHON") ??
+    Deno.readTextFileSync(join(TESTED, "python.txt")).trim();
+  uv("venv", "--python", base, venv);
+  uv("pip", "sync", "--python", python, "--build-constraints", PINS, PINS);
+  const tested = await readUpstreamSources(python);
+  uv("pip", "install", "--python", python, ...requirementOf(name, release, scratch));
+  const candidate = await readUpstreamSources(python);
+
+  const changes = sourceChanges(tested, candidate);
+  console.log(`From ${name} ${tested.versions[name]} to ${candidate.versions[name]}:`);
+  if (changes.length === 0) console.log("  No name of the inventory has changed.");
+  for (const change of changes) {
+    console.log(`  ${change.state}  ${change.name} (${change.features.join(", ")})`);
+  }
+
+  // The shortcuts are forced on in a copy, so that the product needs no switch for that.
+  const cwd = join(scratch, "tree");
+  for (const path of SOURCES) cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
+  await Deno.writeTextFile(join(cwd, INVENTORY), forcedInventory(candidate.versions));
+  const sleapNn = join(venv, "bin", "sleap-nn");
+  // An installed program would not have the copy's inventory.
+  Deno.env.delete("SLEAP_RTC_E2E_BIN");
+  // With CI, a test that lacks a tool fails instead of being skipped.
+  const env = { ...Deno.env.toObject(), CI: "true", SLEAP_NN: sleapNn, SLEAP_PYTHON: python };
+  const failed = COMPARISONS.filter((test) => {
+    const args = ["task", "--quiet", "test", "--all", test];
+    return spawnSync(Deno.execPath(), args, { cwd, env, stdio: "inherit" }).status !== 0;
+  });
+  console.log(`\n${upgradeAdvice(candidate.versions, changes, failed).join("\n")}`);
+  return failed.length === 0 && changes.every(({ state }) => state !== "missing");
+}
+
+const [name, release, ...others] = Deno.args;
+if ((name !== "sleap-nn" && name !== "sleap-io") || release === undefined || others.length > 0) {
+  console.error(USAGE);
+  Deno.exit(2);
+}
+Deno.exitCode = await tryRelease(name, release) ? 0 : 1;
