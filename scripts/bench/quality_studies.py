@@ -87,7 +87,9 @@ def film(rng: Any, poses: Any, scene: str) -> Any:
             for (column, row), level in ((head, 170), ((head + tail) / 2, 60), (tail, 80)):
                 image += level * np.exp(-((x - column) ** 2 + (y - row) ** 2) / 12)
     # The codec removes weak noise, so that the frames of a sleeping animal are identical.
-    noise = rng.normal(0, rng.uniform(0, 1.5) if "sleep" in scene else rng.uniform(0.5, 4), images.shape)
+    noise = rng.normal(
+        0, rng.uniform(0, 1.5) if "sleep" in scene else rng.uniform(0.5, 4), images.shape
+    )
     return (images * rng.uniform(0.88, 1.12) + noise).clip(0, 255).astype(np.uint8)[..., None]
 
 
@@ -120,7 +122,9 @@ def drawn_examples(rng: Any) -> tuple[Any, Any]:
     poses = walk(rng, 4_000)[::20]
     scenes = list(itertools.islice(itertools.cycle(SCENES), 20))
     clips = [film(rng, part, scene) for part, scene in zip(np.split(poses, 20), scenes)]
-    lit = [switch_lights(rng, clip) if "night" in scene else clip for clip, scene in zip(clips, scenes)]
+    lit = [
+        switch_lights(rng, clip) if "night" in scene else clip for clip, scene in zip(clips, scenes)
+    ]
     return np.concatenate(lit), poses
 
 
@@ -205,7 +209,9 @@ def plant(rng: Any, fault: str, images: Any, part: slice, radius: int) -> Any:
         images *= rng.uniform(0.3, 0.6)
     elif fault == "blurred":
         sigma = images.shape[1] * rng.uniform(0.015, 0.03) + 1
-        images = np.array([cv2.GaussianBlur(one, (0, 0), sigma) for one in images]).reshape(images.shape)
+        images = np.array([cv2.GaussianBlur(one, (0, 0), sigma) for one in images]).reshape(
+            images.shape
+        )
     center, floor = None, np.median(images)
     for at, image in enumerate(images if fault in ANIMAL_FAULTS else []):
         mask, center = animal_mask(image, radius, center)
@@ -226,7 +232,9 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
     else:
         name, animals, length, radius = RECORDINGS[source]
         with av.open(f"{assets}/datasets/{name}.mp4") as container:
-            recording = np.array([one.to_ndarray(format="rgb24") for one in container.decode(video=0)])
+            recording = np.array(
+                [one.to_ndarray(format="rgb24") for one in container.decode(video=0)]
+            )
         halves = np.array_split(recording, 2)
         test_model = Path(assets, "model_ckpts", "minimal_instance_single_instance")
         model = train(folder, halves[0]) if source == "flies" else test_model
@@ -263,7 +271,9 @@ def main(source: str, first: str, count: str, path: str, assets: str = "") -> No
                 os.truncate(video, int(video.stat().st_size * rng.uniform(0.6, 0.95)))
             # A video that cannot be opened has no predictions, which the table flags too.
             with contextlib.suppress(Exception, SystemExit):
-                predict_exactly(["predict", "--data_path", str(video), "-o", str(predictions), *options])
+                predict_exactly(
+                    ["predict", "--data_path", str(video), "-o", str(predictions), *options]
+                )
             undo_patches()
         if predictions.exists():
             files = {"predictions": predictions, "names": folder / "names.json", "record": record}

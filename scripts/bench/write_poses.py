@@ -45,7 +45,12 @@ with h5py.File(path, "r+") as file:
         at = source + ANIMALS
         instances = np.insert(instances, at, instances[source])
         instances["instance_id"] = np.arange(len(instances))
-        instances[["instance_type", "from_predicted", "point_id_start", "point_id_end"]][at] = (0, source, 0, POINTS)
+        instances[["instance_type", "from_predicted", "point_id_start", "point_id_end"]][at] = (
+            0,
+            source,
+            0,
+            POINTS,
+        )
         frames["instance_id_end"][middle:] += 1
         frames["instance_id_start"][middle + 1 :] += 1
         kind = file.pop("points").dtype

@@ -83,7 +83,9 @@ def record_results(room: JobRoom, title: str, folder: Path) -> None:
 
 def expect_rows(table: Path, before: bytes, count: int) -> None:
     """The table must still have every cell that it had, and one row for each of `count` videos."""
-    old, lines = (list(csv.reader(text.decode().splitlines())) for text in (before, table.read_bytes()))
+    old, lines = (
+        list(csv.reader(text.decode().splitlines())) for text in (before, table.read_bytes())
+    )
     # New columns come last.
     kept = [line[: len(old[0])] for line in lines]
     expect(f"lost lines of {table}", [line for line in old if line not in kept], [])

@@ -1,6 +1,6 @@
 """Checks that two sleap-nn results have the same content.
 
-    compare_results.py ACTUAL_MODEL ACTUAL.slp EXPECTED_MODEL EXPECTED.slp ACTUAL_METRICS_JSON
+compare_results.py ACTUAL_MODEL ACTUAL.slp EXPECTED_MODEL EXPECTED.slp ACTUAL_METRICS_JSON
 """
 
 import csv

@@ -55,7 +55,10 @@ class ModelTest(unittest.TestCase):
         )
         self.assertEqual(
             [(m.name, m.state, m.worker, m.epochs, m.epochs_max, m.val_loss) for m in job.models],
-            [("centroid", "succeeded", "gpu0", 2, 2, 0.4), ("<pose>", "running", "gpu1", 1, 10, 0.6)],
+            [
+                ("centroid", "succeeded", "gpu0", 2, 2, 0.4),
+                ("<pose>", "running", "gpu1", 1, 10, 0.6),
+            ],
         )
         self.assertEqual(job.models[0].history, (Epoch(0, 0.4, 0.8), Epoch(1, 0.2, 0.4)))
         self.assertEqual((job.id, job.epochs), ("job-1", [Epoch(0, 0.4, 0.8)]))

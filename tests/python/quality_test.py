@@ -15,7 +15,11 @@ GOOD = {
     "flags": [],
     "unmeasured": None,
 }
-BLANK = {**GOOD, "video": "b.mp4", "flags": [{"kind": "blank", "reason": "black", "ranges": [[1, 5]]}]}
+BLANK = {
+    **GOOD,
+    "video": "b.mp4",
+    "flags": [{"kind": "blank", "reason": "black", "ranges": [[1, 5]]}],
+}
 FAILED = {"event": "error", "message": "c.mp4 failed", "error": "job_failed", "exit_code": 1}
 
 
@@ -28,7 +32,9 @@ class QualityTest(unittest.TestCase):
     def test_a_batch_with_a_failed_video_has_a_table(self):
         table = quality_after({"event": "quality", "file": None, "videos": [GOOD, BLANK]}, FAILED)
         (row,) = table.flagged
-        self.assertEqual((row.video, row.flags), ("b.mp4", [QualityFlag("blank", "black", [(1, 5)])]))
+        self.assertEqual(
+            (row.video, row.flags), ("b.mp4", [QualityFlag("blank", "black", [(1, 5)])])
+        )
         self.assertRegex(str(table), r"a\.mp4 +2 +2 +2\nb\.mp4 +2 +2 +2 +black")
 
     def test_a_single_video_has_one_row_if_it_was_measured(self):
@@ -41,7 +47,9 @@ class QualityTest(unittest.TestCase):
     def test_a_row_has_the_places_of_possible_swaps_if_they_were_measured(self):
         found = {"possible_swaps": 1, "swap_places": [{"kind": "contact", "range": [4, 9]}]}
         new, old = quality_after({"event": "quality", "videos": [{**GOOD, **found}, GOOD]}, FAILED)
-        self.assertEqual((new.possible_swaps, new.swap_places), (1, [PossibleSwap("contact", (4, 9))]))
+        self.assertEqual(
+            (new.possible_swaps, new.swap_places), (1, [PossibleSwap("contact", (4, 9))])
+        )
         self.assertEqual((old.complete_frames, old.swap_places), (None, None))
 
     def test_a_place_has_its_rank_and_its_animals(self):
@@ -50,7 +58,9 @@ class QualityTest(unittest.TestCase):
         found = {**GOOD, "swap_frames": 0.25, "swap_places": [ranked]}
         (row,) = quality_after({"event": "quality", "videos": [found]}, FAILED)
         (place,) = row.swap_places
-        self.assertEqual((place.rank, place.frame, place.tracks), (1, 6, (SwapTrack(3, "intruder"),)))
+        self.assertEqual(
+            (place.rank, place.frame, place.tracks), (1, 6, (SwapTrack(3, "intruder"),))
+        )
         self.assertEqual(row.swap_frames, 0.25)
 
     def test_a_job_that_has_failed_as_a_whole_raises(self):

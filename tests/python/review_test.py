@@ -39,17 +39,23 @@ class ExportTest(unittest.TestCase):
     def test_an_export_names_its_tables_and_is_a_path(self) -> None:
         room = Room(program=[sys.executable, "-c", EXPORTED_STUDY])
         tables = room.export(formats=["csv", "h5"], use=Path("second"), combined=True)
-        self.assertEqual(" ".join(tables.warnings), "--format csv --format h5 --combined --use second --json")
+        self.assertEqual(
+            " ".join(tables.warnings), "--format csv --format h5 --combined --use second --json"
+        )
         self.assertEqual(Path(tables), Path("/s/tables"))
         self.assertEqual(tables.recordings[0].tables, {"csv": Path("/s/tables/d/a.csv")})
 
 
 class ReviewTest(unittest.TestCase):
     def test_a_review_names_its_frames_and_is_a_path(self) -> None:
-        review = Room(program=[sys.executable, "-c", PROGRAM]).review("job-2", "fixes.slp", frames=3)
+        review = Room(program=[sys.executable, "-c", PROGRAM]).review(
+            "job-2", "fixes.slp", frames=3
+        )
         self.assertEqual(review.frames, [ReviewFrame(Path("/v/a.mp4"), 7, "a jump")])
         self.assertEqual(Path(review), Path("/p/fixes.slp"))
-        self.assertEqual(" ".join(review.warnings), "review job-2 --output fixes.slp --frames 3 --json")
+        self.assertEqual(
+            " ".join(review.warnings), "review job-2 --output fixes.slp --frames 3 --json"
+        )
 
     def test_a_job_is_reviewed_once_it_has_ended(self) -> None:
         job = Room(program=[sys.executable, "-c", PROGRAM]).follow("job-1")
@@ -60,7 +66,9 @@ class ReviewTest(unittest.TestCase):
         job = Room(program=[sys.executable, "-c", FINISHED_STUDY]).track("study", resume=True)
         review = job.review("r", swaps=True)
         self.assertEqual(" ".join(review.warnings), "review job-1 --output r --swaps --json")
-        self.assertEqual(review.copies, [ReviewCopy(Path("/r/a.slp"), Path("/p/a.slp"), False, 2, 9)])
+        self.assertEqual(
+            review.copies, [ReviewCopy(Path("/r/a.slp"), Path("/p/a.slp"), False, 2, 9)]
+        )
 
     def test_the_result_of_a_study_has_all_videos(self) -> None:
         result = Room(program=[sys.executable, "-c", FINISHED_STUDY]).track("study").result()

@@ -117,7 +117,9 @@ def explain(program: Program, job_id: str) -> Explanation:
         position=answer.get("position"),
         obstacles=[f"{one['name']} {one['reason']}" for one in answer.get("workers", [])],
         waits_for=answer["waits_for"],
-        failures=[TaskFailure(one["job_id"], one["reason"], one["log"]) for one in answer["failures"]],
+        failures=[
+            TaskFailure(one["job_id"], one["reason"], one["log"]) for one in answer["failures"]
+        ],
         details=answer,
     )
 

@@ -19,7 +19,8 @@ class Table(list[Row]):
         rows = self.rows()
         widths = [max(map(len, column)) for column in zip(*rows)]
         return "\n".join(
-            "  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows
+            "  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip()
+            for row in rows
         )
 
     def _repr_html_(self) -> str:

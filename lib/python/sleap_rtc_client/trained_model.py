@@ -70,7 +70,16 @@ class ModelTable(Table[TrainedModel]):
 
     def rows(self) -> list[list[str]]:
         """Returns the cells, the header first."""
-        head = ["name", "trained", "type", "frames", "error", "published", "measured on", "warnings"]
+        head = [
+            "name",
+            "trained",
+            "type",
+            "frames",
+            "error",
+            "published",
+            "measured on",
+            "warnings",
+        ]
         return [head] + [
             [
                 model.name,

@@ -17,7 +17,12 @@ from sleap_nn.training.lightning_modules import LightningModel
 from sleap_nn.training.model_trainer import ModelTrainer
 
 RATE, FRAME_BYTES, NOISE_LEVELS = 30, 32_000, 3.0
-ENCODING = {"preset": "superfast", "g": "250", "sc_threshold": "0", "b": str(8 * FRAME_BYTES * RATE)}
+ENCODING = {
+    "preset": "superfast",
+    "g": "250",
+    "sc_threshold": "0",
+    "b": str(8 * FRAME_BYTES * RATE),
+}
 
 
 def record(path: Path, is_grey: bool) -> None:
@@ -61,7 +66,11 @@ def config_of(head: str, labels: Path) -> Any:
 
 
 def write_model(clip: Path, head: str) -> None:
-    video, labels, folder = sio.load_video(str(clip)), clip.with_suffix(".slp"), clip.with_name(head)
+    video, labels, folder = (
+        sio.load_video(str(clip)),
+        clip.with_suffix(".slp"),
+        clip.with_name(head),
+    )
     names = np.array([f"part{part}" for part in range(len(BODY))])
     skeleton = sio.Skeleton(names.tolist(), [tuple(edge) for edge in names[EDGES].tolist()])
     frames = [

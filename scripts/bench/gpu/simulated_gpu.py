@@ -85,12 +85,19 @@ class Gpu:
             # A crop shows no number, so its animal always faces the same way.
             pose = self.poses[0, 0] - self.poses[0, 0, 0] + images.shape[-1] / 2
             points = pose + self.jitter[checksums % len(self.jitter), :1]
-        scores = (0.75 + checksums % 2**22 / 2**24)[:, None, None, None] * np.isfinite(points[..., :1])
-        peaks = np.concatenate([points * MODELS[head].scale / MODELS[head].output_stride, scores], -1)
+        scores = (0.75 + checksums % 2**22 / 2**24)[:, None, None, None] * np.isfinite(
+            points[..., :1]
+        )
+        peaks = np.concatenate(
+            [points * MODELS[head].scale / MODELS[head].output_stride, scores], -1
+        )
         maps = torch.from_numpy(peaks.swapaxes(1, 2).astype(np.float32))
         if head != "bottomup":
             return {"output": maps}
-        return {"MultiInstanceConfmapsHead": maps, "PartAffinityFieldsHead": affinity_fields(points)}
+        return {
+            "MultiInstanceConfmapsHead": maps,
+            "PartAffinityFieldsHead": affinity_fields(points),
+        }
 
     def run(self, head: str, batch: Any) -> dict[str, Any]:
         cpu_start = time.thread_time()

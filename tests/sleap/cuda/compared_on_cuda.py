@@ -44,7 +44,9 @@ def check_device():
         os._exit(not refuses(host.cuda))
     assert os.waitpid(pid, 0)[1] == 0
     command = [sys.executable, "-c", "import torch; torch.ones(1).cuda()"]
-    assert b"busy or unavailable" in subprocess.run(command, capture_output=True, check=False).stderr
+    assert (
+        b"busy or unavailable" in subprocess.run(command, capture_output=True, check=False).stderr
+    )
 
 
 strict_cuda = sys.modules["strict_cuda"]
@@ -55,9 +57,17 @@ CUDA = ("--device", "cuda")
 results = {
     "fed": {heads[-1]: compare(heads, 3, 0.5, video(3, 83, 70), *CUDA) for heads in MODEL_TYPES},
     "tracked": compare(PAIR, 1, 0.7, video(1), "--tracking", *CUDA),
-    "streamed": compare(["single_instance"], 1, 1.0, video(1, count=1_001), "--batch_size", "40", *CUDA),
+    "streamed": compare(
+        ["single_instance"], 1, 1.0, video(1, count=1_001), "--batch_size", "40", *CUDA
+    ),
     # This fault changes nothing on a CPU.
-    "planted": planted(fast_grouping, "list_candidates", lambda found, *_: tuple(torch.from_numpy(one.numpy()) for one in found), ["bottomup"], *CUDA),
+    "planted": planted(
+        fast_grouping,
+        "list_candidates",
+        lambda found, *_: tuple(torch.from_numpy(one.numpy()) for one in found),
+        ["bottomup"],
+        *CUDA,
+    ),
     "threads": sorted(strict_cuda.users),
 }
 print(json.dumps(results))

@@ -40,21 +40,30 @@ class Project:
         for frame in [FRAMES[0], *(one for one in FRAMES[1:] if chance.random() < 0.8)]:
             tracks = chance.sample(self.tracks or [None] * animals, animals)
             found = [track for track in tracks if chance.random() < 0.85]
-            self.frames[frame] = [self.new_pose(track, chance.randrange(1, 64) / 64) for track in found]
+            self.frames[frame] = [
+                self.new_pose(track, chance.randrange(1, 64) / 64) for track in found
+            ]
 
     def new_point(self) -> list[float]:
         return [self.random.randrange(4_000) / 4 for _ in "xy"]
 
     def new_pose(self, track: Any, score: "float | None") -> Pose:
         visible = [self.random.random() < 0.8 for _ in PARTS]
-        return Pose([self.new_point() if one else [np.nan] * 2 for one in visible], visible, track, score)
+        return Pose(
+            [self.new_point() if one else [np.nan] * 2 for one in visible], visible, track, score
+        )
 
     def seen(self, frame: int) -> list[Pose]:
         poses = self.frames.get(frame, [])
         labels = [pose for pose in poses if pose.score is None]
         hidden = [label.source for label in labels]
         if any(pose.track for pose in poses):
-            hidden = [pose for pose in poses for label in labels if pose.track and pose.track is label.track]
+            hidden = [
+                pose
+                for pose in poses
+                for label in labels
+                if pose.track and pose.track is label.track
+            ]
         return [pose for pose in poses if pose in labels or pose not in hidden]
 
     def pick(self, items: list[Any]) -> list[Any]:
@@ -76,7 +85,9 @@ class Project:
             self.double_click(frame, pose).visible[self.random.randrange(len(PARTS))] = False
 
     def add(self, frame: int) -> None:
-        self.frames.setdefault(frame, []).append(self.new_pose(self.random.choice([None, *self.tracks]), None))
+        self.frames.setdefault(frame, []).append(
+            self.new_pose(self.random.choice([None, *self.tracks]), None)
+        )
 
     def paste(self, frame: int) -> None:
         for pose in self.pick([pose for pose in self.seen(frame) if pose.score is None]):
@@ -92,7 +103,9 @@ class Project:
         one, other = self.random.sample(self.tracks, 2)
         for at in range(frame, self.random.choice([frame + 1, LENGTH])):
             for pose in self.frames.get(at, []):
-                pose.track = other if pose.track is one else one if pose.track is other else pose.track
+                pose.track = (
+                    other if pose.track is one else one if pose.track is other else pose.track
+                )
 
     def rename(self, _frame: int) -> None:
         for track in self.pick(self.tracks):
@@ -106,7 +119,9 @@ class Project:
     def remove_track(self, _frame: int) -> None:
         for track in self.pick(self.tracks):
             self.tracks.remove(track)
-            for pose in (pose for poses in self.frames.values() for pose in poses if pose.track is track):
+            for pose in (
+                pose for poses in self.frames.values() for pose in poses if pose.track is track
+            ):
                 pose.track = None
 
     def keep_only_labels(self, _frame: int) -> None:
@@ -114,7 +129,15 @@ class Project:
             self.frames[frame] = [self.double_click(frame, pose) for pose in self.seen(frame)]
 
     def proofread(self) -> None:
-        usual = [self.move, self.hide, self.add, self.paste, self.delete, self.transpose, self.rename]
+        usual = [
+            self.move,
+            self.hide,
+            self.add,
+            self.paste,
+            self.delete,
+            self.transpose,
+            self.rename,
+        ]
         edits = [*usual * 3, self.add_track, self.remove_track, self.keep_only_labels]
         for edit in self.random.choices(edits, k=self.random.choice([0, 2, 8, 16, 32])):
             edit(self.random.choice(FRAMES))
@@ -129,9 +152,13 @@ class Project:
             for pose in poses:
                 points = np.array(pose.points)
                 if pose.score is None:
-                    one = sio.Instance.from_numpy(points, skeleton, from_predicted=stored.get(pose.source))
+                    one = sio.Instance.from_numpy(
+                        points, skeleton, from_predicted=stored.get(pose.source)
+                    )
                 else:
-                    one = sio.PredictedInstance.from_numpy(points, skeleton, [pose.score] * len(PARTS), pose.score)
+                    one = sio.PredictedInstance.from_numpy(
+                        points, skeleton, [pose.score] * len(PARTS), pose.score
+                    )
                 one.points["visible"], one.track, stored[pose] = pose.visible, pose.track, one
             frames.append(sio.LabeledFrame(video, frame, list(stored.values())))
         sio.Labels(frames, [video], [skeleton], self.tracks).save(str(path))
@@ -142,7 +169,10 @@ class Project:
                 "frame": frame,
                 "track": pose.track and pose.track.name,
                 "score": pose.score,
-                "points": [point if is_visible else None for point, is_visible in zip(pose.points, pose.visible)],
+                "points": [
+                    point if is_visible else None
+                    for point, is_visible in zip(pose.points, pose.visible)
+                ],
             }
             for frame in FRAMES
             for pose in self.seen(frame)

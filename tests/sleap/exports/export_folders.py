@@ -18,7 +18,9 @@ for folder in sys.argv[1:]:
         warnings = f"{file_format}.txt"
         Path(warnings).touch()
         order = {**FILES, "scratch": "scratch", "warnings": warnings, "outcomes": "outcomes"}
-        export_predictions.main(json.dumps({**order, "file_format": file_format, "reading": "seek"}))
+        export_predictions.main(
+            json.dumps({**order, "file_format": file_format, "reading": "seek"})
+        )
         undo_patches()
     measure_quality.main(
         json.dumps({**FILES, "range": None, "tracks_labels": True, "record": "quality.json"})

@@ -20,7 +20,9 @@ import pynwb
 from numpy.testing import assert_allclose, assert_array_equal
 
 Pose = dict[str, Any]
-MANUAL = "".join(Path(sys.argv[1], page).read_text("utf-8") for page in ("files.md", "first_model.md"))
+MANUAL = "".join(
+    Path(sys.argv[1], page).read_text("utf-8") for page in ("files.md", "first_model.md")
+)
 RECIPES = re.findall(r"```python\n(.*?)```", MANUAL, re.DOTALL)
 unused_recipes = set(RECIPES)
 
@@ -53,11 +55,15 @@ def assert_warned(file_format: str, kind: str, poses: list[Pose]) -> None:
     if said:
         ranges = [[*map(int, one.split("-"))] for one in said[2].split(",")]
         named = [frame for one in ranges for frame in range(one[0], one[-1] + 1)]
-        assert named == sorted({pose["frame"] for pose in poses})[: len(named) if said[3] else None], text
+        assert (
+            named == sorted({pose["frame"] for pose in poses})[: len(named) if said[3] else None]
+        ), text
 
 
 class Study:
-    def __init__(self, parts: list[str], length: int, fps: int, tracks: list[str], poses: list[Pose]) -> None:
+    def __init__(
+        self, parts: list[str], length: int, fps: int, tracks: list[str], poses: list[Pose]
+    ) -> None:
         self.parts, self.length, self.fps, self.poses = parts, length, fps, poses
         self.is_proofread = bool(tracks) or any(pose["score"] is None for pose in poses)
         self.tracks = [name for name in tracks if any(pose["track"] == name for pose in poses)]
@@ -78,7 +84,9 @@ class Study:
     def check_csv(self) -> None:
         table, combined = pd.read_csv("cage.predictions.csv"), run_recipe("read_csv")["table"]
         assert (combined.pop("video") == "day1/cage3").all()
-        assert_allclose(list(combined.pop("time_s")), list(table["frame_idx"] / self.fps), atol=1e-6)
+        assert_allclose(
+            list(combined.pop("time_s")), list(table["frame_idx"] / self.fps), atol=1e-6
+        )
         pd.testing.assert_frame_equal(combined, table, check_exact=True)
         table = table.fillna({"track": 0})
         columns = sorted(f"{part}.{value}" for part in self.parts for value in ("x", "y", "score"))
@@ -95,7 +103,12 @@ class Study:
             for row in table.to_dict("records")
         ]
         wanted = [
-            (pose["frame"], pose["track"], points_of(pose).tolist(), [pose["score"] or np.nan] * len(scored))
+            (
+                pose["frame"],
+                pose["track"],
+                points_of(pose).tolist(),
+                [pose["score"] or np.nan] * len(scored),
+            )
             for pose in self.poses
         ]
         assert_same_rows(found, wanted)
@@ -106,7 +119,9 @@ class Study:
             positions = file["tracks"][:].transpose(0, 3, 2, 1)
             scores = file["point_scores"][:].transpose(0, 2, 1)
             occupied = np.argwhere(file["track_occupancy"][:]).tolist()
-            names, parts = ([name.decode() for name in file[key]] for key in ("track_names", "node_names"))
+            names, parts = (
+                [name.decode() for name in file[key]] for key in ("track_names", "node_names")
+            )
         assert parts == self.parts
         if self.tracks:
             assert names == self.tracks
@@ -117,10 +132,20 @@ class Study:
             assert {(frame, names[slot]) for frame, slot in occupied} == present
         else:
             assert_same_rows(
-                [(frame, positions[slot, frame].tolist(), scores[slot, frame, 0].item()) for frame, slot in occupied],
-                [(pose["frame"], points_of(pose).tolist(), pose["score"] or np.nan) for pose in self.poses],
+                [
+                    (frame, positions[slot, frame].tolist(), scores[slot, frame, 0].item())
+                    for frame, slot in occupied
+                ],
+                [
+                    (pose["frame"], points_of(pose).tolist(), pose["score"] or np.nan)
+                    for pose in self.poses
+                ],
             )
-        assert_warned("h5", "without a track", [pose for pose in self.poses if self.tracks and not pose["track"]])
+        assert_warned(
+            "h5",
+            "without a track",
+            [pose for pose in self.poses if self.tracks and not pose["track"]],
+        )
         assert_warned("h5", "with the same track", self.repeated)
         loaded = run_recipe("compute_speed")["poses"].position.loc[:, :, parts, names]
         assert_array_equal(loaded.values.transpose(3, 0, 2, 1), positions)
@@ -131,7 +156,9 @@ class Study:
         path = Path("cage.predictions.nwb")
         if self.crowded and not self.tracks:
             text = Path("nwb.txt").read_text("utf-8")
-            assert not path.exists() and text.startswith("No nwb file was written, because several animals")
+            assert not path.exists() and text.startswith(
+                "No nwb file was written, because several animals"
+            )
             assert ("--tracking" in text) != self.is_proofread, text
             return
         tracks = {pose["track"] or "untracked": pose["track"] for pose in self.poses}
@@ -159,7 +186,9 @@ class Study:
         counts = {one["animals"]: one["frames"] for one in video["animal_counts"] if one["animals"]}
         assert counts == Counter(Counter(pose["frame"] for pose in self.poses).values())
         assert video["tracks"] == len(self.tracks)
-        assert_allclose(video["missing_points"], np.isnan([*map(points_of, self.poses)]).mean(), atol=1e-4)
+        assert_allclose(
+            video["missing_points"], np.isnan([*map(points_of, self.poses)]).mean(), atol=1e-4
+        )
 
 
 for folder in sys.argv[2:]:

@@ -47,5 +47,7 @@ scene("omitted", 500, lambda at, places: places if 20 <= at < 300 else [])
 scene("proofread", 100, lambda _, places: places[:1])
 for frame in frames[-FRAMES:][START : START + 200]:
     poses = [np.array([[0, y], [40, y]]) for y in (0.0, 100.0)]
-    frame.instances += [sio.Instance.from_numpy(one, SKELETON, track) for one, track in zip(poses, TRACKS)]
+    frame.instances += [
+        sio.Instance.from_numpy(one, SKELETON, track) for one, track in zip(poses, TRACKS)
+    ]
 sio.Labels(frames).save(f"{sys.argv[1]}/predictions.slp", embed=False)

@@ -33,9 +33,13 @@ def film(
         stream = container.add_stream("libx264", 30, {"g": "50", "preset": "ultrafast"})
         stream.width = stream.height = SIZE
         for at, moment in enumerate(shown):
-            points = [point for animal in range(2 * (moment >= 0)) for point in pose(animal, moment)]
+            points = [
+                point for animal in range(2 * (moment >= 0)) for point in pose(animal, moment)
+            ]
             glows = (np.exp(-((x - px) ** 2 + (y - py) ** 2) / 14) for px, py in points)
-            image = light(at, 200 * sum(glows, np.zeros((SIZE, SIZE)))).clip(0, 255).astype(np.uint8)
+            image = (
+                light(at, 200 * sum(glows, np.zeros((SIZE, SIZE)))).clip(0, 255).astype(np.uint8)
+            )
             container.mux(stream.encode(av.VideoFrame.from_ndarray(image, format="gray")))
         container.mux(stream.encode())
     return sio.load_video(str(path))
@@ -62,7 +66,6 @@ def both(moment: int) -> list[Any]:
 shown = [-1 if 103 <= at <= 109 else 200 if 200 <= at <= 260 else at for at in range(FRAMES)]
 video = film("picture", shown)
 save("picture", [predicted(video, at, both(moment)) for at, moment in enumerate(shown)], [video])
-
 
 
 def scene(name: str, shown: list[int], light: Callable[[int, Any], Any], found: Any = None) -> None:

@@ -28,16 +28,22 @@ def film(name, blank=(), frozen=()):
     """The animal rests and is missed several times, which makes those frames suspects."""
     poses, x = [], 100
     with av.open(name, "w") as file:
-        stream = file.add_stream("libx264", 30, {"preset": "ultrafast", "g": "250"}, width=WIDTH, height=HEIGHT)
+        stream = file.add_stream(
+            "libx264", 30, {"preset": "ultrafast", "g": "250"}, width=WIDTH, height=HEIGHT
+        )
         for at in range(FRAMES):
             x += at % 100 < 70
             if at not in frozen:
-                scene = np.full((HEIGHT, WIDTH, 3), 180 if at in blank else (90, 60, 40), np.float32)
+                scene = np.full(
+                    (HEIGHT, WIDTH, 3), 180 if at in blank else (90, 60, 40), np.float32
+                )
                 cv2.circle(scene, (x, 180), 0 if at in blank else 15, (180, 180, 180), -1)
                 image = cv2.convertScaleAbs(scene + np.roll(NOISE[at : at + HEIGHT], 97 * at, 1))
                 points = np.array([[x, 170], [x, 190]])
             is_found = at not in blank and not 60 <= at % 100 < 65
-            poses.append([sio.PredictedInstance.from_numpy(points, SKELETON, np.ones(2))] * is_found)
+            poses.append(
+                [sio.PredictedInstance.from_numpy(points, SKELETON, np.ones(2))] * is_found
+            )
             file.mux(stream.encode(av.VideoFrame.from_ndarray(image, "rgb24")))
         file.mux(stream.encode())
     video = sio.load_video(name)
@@ -48,7 +54,9 @@ def film_quietly(name, frozen=()):
     """Has no noise, and an animal so small that its steps hardly change the mean. It rests twice."""
     poses, x = [], 100
     with av.open(name, "w") as file:
-        stream = file.add_stream("libx264", 30, {"preset": "ultrafast", "g": "250"}, width=WIDTH, height=HEIGHT)
+        stream = file.add_stream(
+            "libx264", 30, {"preset": "ultrafast", "g": "250"}, width=WIDTH, height=HEIGHT
+        )
         for at in range(FRAMES):
             x += at % 300 < 150
             if at not in frozen:
@@ -73,11 +81,22 @@ def survey(path, count, part):
 
 
 def measure():
-    order = {"range": [0, None], "source": "", "predictions": "one.slp", "names": "names.json", "record": "one.json"}
-    with mock.patch.object(OpenCvDecoder, "image", autospec=True, side_effect=OpenCvDecoder.image) as image:
+    order = {
+        "range": [0, None],
+        "source": "",
+        "predictions": "one.slp",
+        "names": "names.json",
+        "record": "one.json",
+    }
+    with mock.patch.object(
+        OpenCvDecoder, "image", autospec=True, side_effect=OpenCvDecoder.image
+    ) as image:
         measure_quality.main(json.dumps(order))
     picture = json.loads(Path("one.json").read_text())["videos"][0]["picture"]
-    return {**{fault: sorted(picture[fault]["ranges"]) for fault in ("blank", "frozen")}, "read": image.call_count}
+    return {
+        **{fault: sorted(picture[fault]["ranges"]) for fault in ("blank", "frozen")},
+        "read": image.call_count,
+    }
 
 
 def compare(frames):

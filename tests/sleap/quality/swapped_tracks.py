@@ -40,7 +40,9 @@ for at, frame in enumerate(scene("labelled", lambda at: [(at, 0), (at, 100)])[:1
     first = frame.instances[0]
     # In turn: a label that is drawn anew, one that is made from a prediction, and one from the other animal's.
     source = [None, *frame.instances][at % 3]
-    frame.instances.append(sio.Instance.from_numpy(first.numpy(), SKELETON, TRACKS[0], from_predicted=source))
+    frame.instances.append(
+        sio.Instance.from_numpy(first.numpy(), SKELETON, TRACKS[0], from_predicted=source)
+    )
 scene("single", lambda _: [(0, 0), (0, 5)], 1)
 scene("group", lambda at: [(0, 100 * row) for row in range(20 if at < 10 else 2)])
 sio.Labels(frames).save(f"{sys.argv[1]}/predictions.slp", embed=False)

@@ -37,13 +37,22 @@ def described(path):
     values["/@video_backend_metadata"] = json.dumps(backend, sort_keys=True)
     arrays = {name: np.asarray(value) for name, value in values.items()}
     return {
-        name: (types[name], types[name].metadata, one.shape, one.tolist() if one.dtype == object else one.tobytes())
+        name: (
+            types[name],
+            types[name].metadata,
+            one.shape,
+            one.tolist() if one.dtype == object else one.tobytes(),
+        )
         for name, one in arrays.items()
     }
 
 
 def contents(folder):
-    return {f"{path.name} {key}": value for path in folder.iterdir() for key, value in described(path).items()}
+    return {
+        f"{path.name} {key}": value
+        for path in folder.iterdir()
+        for key, value in described(path).items()
+    }
 
 
 def export(source, name, places):
@@ -56,13 +65,17 @@ def export(source, name, places):
     order["warnings"].touch()
     with contextlib.redirect_stdout(io.StringIO()) as said:
         for file_format in ("csv", "h5"):
-            sys.argv[1:] = [json.dumps({**order, "reading": "count", "file_format": file_format}, default=str)]
+            sys.argv[1:] = [
+                json.dumps({**order, "reading": "count", "file_format": file_format}, default=str)
+            ]
             exec(PROGRAM, {"__name__": "__main__"})  # noqa: S102 - the worker's own program
     return sorted(set(said.getvalue().splitlines())), contents(output)
 
 
 def differences(writer, ours, theirs):
-    return sorted(f"{writer}: {key}" for key in {*ours, *theirs} if ours.get(key) != theirs.get(key))
+    return sorted(
+        f"{writer}: {key}" for key in {*ours, *theirs} if ours.get(key) != theirs.get(key)
+    )
 
 
 answers = {}

@@ -34,18 +34,6 @@ def stack(dtype):
     return path
 
 
-
-
-
-
-
-
-
-
-
-
-
-
 def mirror(frames, *_):
     return [[plane[:, ::-1] for plane in planes] for planes in frames]
 
@@ -57,22 +45,42 @@ def steps_that_differ():
         frames = torch.from_numpy(pictures(3, 21, 30, RANDOM.choice([1, 3]))).permute(0, 3, 1, 2)
         count, size = RANDOM.integers(1, 6), tuple(RANDOM.integers(2, 40, 2).tolist())
         centres = torch.from_numpy(RANDOM.integers(-200, 300, (count, 2)) / 4).float()
-        given = (frames, make_centered_bboxes(centres, *size), torch.from_numpy(RANDOM.integers(3, size=count)), size)
+        given = (
+            frames,
+            make_centered_bboxes(centres, *size),
+            torch.from_numpy(RANDOM.integers(3, size=count)),
+            size,
+        )
         if not is_identical(crop_bboxes(*given), fast_pictures.cut_crops(*given)):
             differing.add("crops")
-        given = (torch.from_numpy(RANDOM.integers(5, size=RANDOM.integers(40))).int(), [(0, 1), (3, 1), (1, 2), (2, 4)], 5)
-        if not is_identical(pairs := paf.get_connection_candidates(*given), fast_grouping.list_candidates(*given)):
+        given = (
+            torch.from_numpy(RANDOM.integers(5, size=RANDOM.integers(40))).int(),
+            [(0, 1), (3, 1), (1, 2), (2, 4)],
+            5,
+        )
+        if not is_identical(
+            pairs := paf.get_connection_candidates(*given), fast_grouping.list_candidates(*given)
+        ):
             differing.add("candidates")
         scores = torch.from_numpy(RANDOM.integers(-3, 4, len(pairs[0])) / 3).float()
         if (pairs[0] == 0).sum() > 1:
             scores[0] = np.nan
-        if not is_identical(paf.match_candidates_sample(*pairs, scores, 4), fast_grouping.match_candidates(*pairs, scores, 4)):
+        if not is_identical(
+            paf.match_candidates_sample(*pairs, scores, 4),
+            fast_grouping.match_candidates(*pairs, scores, 4),
+        ):
             differing.add("matches")
         counts = RANDOM.choice([0, 1, 2, 3, 20], RANDOM.integers(1, 5)).tolist()
         scorer = paf.PAFScorer(list("abc"), [("a", "b"), ("b", "c")], 4)
         fields = torch.randn(len(counts), 4, 9, 13).permute(0, 2, 3, 1)
-        given = (fields, [60 * torch.rand(one, 2) for one in counts], [torch.randint(3, [one]).int() for one in counts])
-        if not is_identical(scorer.score_paf_lines(*given), fast_grouping.score_candidates(scorer, *given)):
+        given = (
+            fields,
+            [60 * torch.rand(one, 2) for one in counts],
+            [torch.randint(3, [one]).int() for one in counts],
+        )
+        if not is_identical(
+            scorer.score_paf_lines(*given), fast_grouping.score_candidates(scorer, *given)
+        ):
             differing.add("scores")
     return sorted(differing)
 
@@ -122,7 +130,9 @@ fed = {
 for size in "1235":
     for channels, scale in ((1, 0.7), (3, 0.5)):
         options = ("--batch_size", size, "--max_instances", "1")
-        fed[f"batch {size} {channels}"] = compare(PAIR, channels, scale, video(channels, 31, 40), *options)
+        fed[f"batch {size} {channels}"] = compare(
+            PAIR, channels, scale, video(channels, 31, 40), *options
+        )
 for dtype in ("uint8", "float32"):
     fed[dtype] = compare(PAIR, 1, 0.7, stack(dtype))
 fed["two videos"] = compare(PAIR, 1, 0.7, labels("two.slp", video(1), video(3, 83, 70)))
@@ -130,20 +140,43 @@ fed["range, tracked"] = compare(PAIR, 1, 0.7, video(1), "--frames", "3-25", "--t
 long, options = video(1, count=1_001), ("--batch_size", "24", "--max_instances", "2")
 streamed = {
     heads[-1]: compare(heads, 1, 1.0, long, *options)
-    for heads in (PAIR, ["centroid"], ["centroid", "multi_class_topdown"], ["multi_class_bottomup"], ["single_instance"])
+    for heads in (
+        PAIR,
+        ["centroid"],
+        ["centroid", "multi_class_topdown"],
+        ["multi_class_bottomup"],
+        ["single_instance"],
+    )
 }
 median = np.median([frame[0].points["score"].max() for frame in sio.load_slp("out.slp")])
 options += ("--no_empty_frames", "--peak_threshold", str(median))
 streamed["no empty frames"] = compare(["single_instance"], 1, 1.0, long, *options)
 assert len(sio.load_slp("out.slp")) < 900
-streamed["labels"] = compare(["single_instance"], 1, 1.0, labels("long.slp", video(1), long), "--video_index", "1")
+streamed["labels"] = compare(
+    ["single_instance"], 1, 1.0, labels("long.slp", video(1), long), "--video_index", "1"
+)
 faults = {
-    "channels": planted(frame_preparation, "stack_into", lambda _, batch, *__: np.copyto(batch, batch[..., ::-1]), PAIR),
-    "layout": planted(frame_preparation, "padded_like", lambda batch, *_: batch.mT.contiguous().mT, PAIR),
+    "channels": planted(
+        frame_preparation,
+        "stack_into",
+        lambda _, batch, *__: np.copyto(batch, batch[..., ::-1]),
+        PAIR,
+    ),
+    "layout": planted(
+        frame_preparation, "padded_like", lambda batch, *_: batch.mT.contiguous().mT, PAIR
+    ),
     "crops": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.roll(1, -1), PAIR),
     "crash": planted(fast_feeding, "match_candidates", lambda *_: 1 / 0, ["bottomup"]),
-    "mirrored after a black start": planted(frame_preparation, "resized_planes", mirror, PAIR, black=16),
-    "crops after a black start": planted(fast_feeding, "cut_crops", lambda crops, *_: crops.copy_(crops.roll(1, -1)), PAIR, black=16),
+    "mirrored after a black start": planted(
+        frame_preparation, "resized_planes", mirror, PAIR, black=16
+    ),
+    "crops after a black start": planted(
+        fast_feeding, "cut_crops", lambda crops, *_: crops.copy_(crops.roll(1, -1)), PAIR, black=16
+    ),
 }
-others = {"colour": colour_warnings(), "steps": steps_that_differ(), "threads": threads_after_lack_of_memory()}
+others = {
+    "colour": colour_warnings(),
+    "steps": steps_that_differ(),
+    "threads": threads_after_lack_of_memory(),
+}
 print(json.dumps({"fed": fed, "streamed": streamed, "faults": faults, **others}))

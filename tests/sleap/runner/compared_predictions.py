@@ -55,9 +55,18 @@ def labels(name, *paths, animals=2):
     skeleton.add_edges([("a", "b"), ("b", "c")])
 
     def poses():
-        return [sio.Instance.from_numpy(RANDOM.uniform(5, 20, (3, 2)), skeleton, one) for one in tracks[:animals]]
+        return [
+            sio.Instance.from_numpy(RANDOM.uniform(5, 20, (3, 2)), skeleton, one)
+            for one in tracks[:animals]
+        ]
 
-    sio.Labels([sio.LabeledFrame(one, at, poses()) for one in map(sio.load_video, paths) for at in range(18)]).save(name)
+    sio.Labels(
+        [
+            sio.LabeledFrame(one, at, poses())
+            for one in map(sio.load_video, paths)
+            for at in range(18)
+        ]
+    ).save(name)
     return name
 
 
@@ -71,20 +80,34 @@ def model(head, channels, scale):
     }
     trained_on = labels("train.slp", video(channels), animals=1 + (head != "single_instance"))
     colour = {"ensure_rgb": channels == 3, "ensure_grayscale": channels == 1}
-    config = ModelTrainer.get_model_trainer_from_config(OmegaConf.create({
-        "data_config": {"train_labels_path": [trained_on], "preprocessing": {**colour, "scale": scale, "crop_size": 32}},
-        "model_config": {
-            "backbone_config": {"unet": {"filters": 4, "max_stride": 8, "output_stride": 4}},
-            "head_configs": {head: {"confmaps": maps, **others.get(head, {})}},
-        },
-    })).config
+    config = ModelTrainer.get_model_trainer_from_config(
+        OmegaConf.create(
+            {
+                "data_config": {
+                    "train_labels_path": [trained_on],
+                    "preprocessing": {**colour, "scale": scale, "crop_size": 32},
+                },
+                "model_config": {
+                    "backbone_config": {
+                        "unet": {"filters": 4, "max_stride": 8, "output_stride": 4}
+                    },
+                    "head_configs": {head: {"confmaps": maps, **others.get(head, {})}},
+                },
+            }
+        )
+    ).config
     weights = LightningModel.get_lightning_model_from_config(config).state_dict()
     torch.manual_seed(1)
     for tensor in weights.values():
-        tensor.copy_(torch.rand(tensor.shape).sub(0.3) * 5 / tensor[0].numel() if tensor.ndim > 1 else 0)
+        tensor.copy_(
+            torch.rand(tensor.shape).sub(0.3) * 5 / tensor[0].numel() if tensor.ndim > 1 else 0
+        )
     (folder := Path(f"{head}-{channels}-{scale}")).mkdir()
     OmegaConf.save(config, folder / "training_config.yaml")
-    torch.save({"state_dict": weights, "pytorch-lightning_version": lightning.__version__}, folder / "best.ckpt")
+    torch.save(
+        {"state_dict": weights, "pytorch-lightning_version": lightning.__version__},
+        folder / "best.ckpt",
+    )
     return str(folder)
 
 
@@ -107,7 +130,9 @@ def predict(args, off="", fails_after=None):
     os.environ.update(SLEAP_RTC_SHORTCUTS_OFF=off, SLEAP_RTC_CORES="6")
     try:
         with contextlib.redirect_stdout(log := io.StringIO()), contextlib.redirect_stderr(log):
-            predict_exactly(["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args])
+            predict_exactly(
+                ["predict", "-o", "./out.slp", "--device", "cpu", "--peak_threshold", "0", *args]
+            )
     finally:
         undo_patches()
         TorchBackend.__call__ = plain_call
@@ -115,8 +140,15 @@ def predict(args, off="", fails_after=None):
     saved = sio.load_slp("out.slp")
     assert any(frame.instances for frame in saved), args
     with h5py.File("out.slp") as file:
-        tables = {name: repr(file[name][:].tolist()) for name in set(file) - {"metadata", "provenance_json"}}
-    return {"inputs": inputs, "count": saved.provenance["frame_selection"], **tables}, log.getvalue(), held
+        tables = {
+            name: repr(file[name][:].tolist())
+            for name in set(file) - {"metadata", "provenance_json"}
+        }
+    return (
+        {"inputs": inputs, "count": saved.provenance["frame_selection"], **tables},
+        log.getvalue(),
+        held,
+    )
 
 
 def arguments(heads, channels, scale, path, *options):
@@ -129,7 +161,9 @@ def compare(*case):
     assert "Preparing frames ahead" not in plain_log
     found, log, held = predict(arguments(*case))
     return {
-        "differences": sorted(name for name in {*expected, *found} if expected.get(name) != found.get(name)),
+        "differences": sorted(
+            name for name in {*expected, *found} if expected.get(name) != found.get(name)
+        ),
         "is_fed": "Preparing frames ahead" in log,
         "is_streamed": held == [0],
         "notices": [line for line in log.splitlines() if line.startswith("[shortcut_off]")],
@@ -138,7 +172,9 @@ def compare(*case):
 
 def planted(module, name, spoil, heads, *options, black=0):
     plain = getattr(module, name)
-    with mock.patch.object(module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))):
+    with mock.patch.object(
+        module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))
+    ):
         return compare(heads, 3, 0.5, video(3, black=black), *options)
 
 

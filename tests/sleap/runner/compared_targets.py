@@ -32,7 +32,9 @@ def targets_of(seed):
     is_odd = chance.random(points.shape) < chance.choice([0, 0.05, 0.3])
     points[is_odd] = chance.choice(ODDITIES, is_odd.sum())
     points[:, chance.random(animals) < 0.1] = np.nan
-    points = points.astype("f8" if chance.random() < 0.05 else "f4", order=chance.choice(["C", "F"]))
+    points = points.astype(
+        "f8" if chance.random() < 0.05 else "f4", order=chance.choice(["C", "F"])
+    )
     points = torch.from_numpy(points)
     # An edge from a part to itself is a limb without length.
     edges = torch.from_numpy(chance.integers(parts, size=(parts, 2)))
@@ -76,7 +78,9 @@ def compare(compute, seeds, off="", faulty=None):
     ):
         sparse_targets.use_sparse_targets()
         window.reset_mock()
-        differing = [seed for seed, one in zip(seeds, expected) if not is_identical(one, compute(seed))]
+        differing = [
+            seed for seed, one in zip(seeds, expected) if not is_identical(one, compute(seed))
+        ]
     undo_patches()
     assert random_states() == states, "A random number was drawn"
     return {"differing": differing, "is_used": window.called, "log": log.getvalue()}

@@ -36,7 +36,9 @@ def predictions(frames, tracks=(), parts=("tail", "Head", "ear.l"), length=None,
         pose.points["visible"] = RANDOM.random(len(parts)) < 0.8
         return pose
 
-    labels.labeled_frames = [sio.LabeledFrame(video, at, [*map(animal, frames[at])]) for at in frames]
+    labels.labeled_frames = [
+        sio.LabeledFrame(video, at, [*map(animal, frames[at])]) for at in frames
+    ]
     return labels
 
 
@@ -44,7 +46,9 @@ def corrected(labels, step=1):
     for frame in labels.labeled_frames[::step]:
         source = frame.instances[0]
         points = RANDOM.choice([1.5, 2.0, np.nan], (len(labels.skeleton), 2))
-        label = sio.Instance.from_numpy(points, labels.skeleton, source.track, from_predicted=source)
+        label = sio.Instance.from_numpy(
+            points, labels.skeleton, source.track, from_predicted=source
+        )
         label.points["visible"] = RANDOM.random(len(points)) < 0.8
         frame.instances.append(label)
     return labels
@@ -94,14 +98,18 @@ CASES = {
     "corrected and shuffled": corrected(
         predictions({int(at): [0, 1] for at in RANDOM.permutation(3_000)}, TWO), step=7
     ),
-    "a crowd": predictions({at: [-1] * 9 for at in range(220)}, parts=[f"p{at}" for at in range(400)]),
+    "a crowd": predictions(
+        {at: [-1] * 9 for at in range(220)}, parts=[f"p{at}" for at in range(400)]
+    ),
     "tracks of one name": predictions({at: [0, 1] for at in range(0, 20, 2)}, "aa"),
     "a symmetry": changed(lambda labels: labels.skeleton.add_symmetry("ear.l", "tail")),
     "images": changed(list_images),
     "an unused skeleton": changed(lambda labels: labels.skeletons.append(sio.Skeleton(["corner"]))),
     "two skeletons": changed(add_skeleton),
     "two videos": changed(lambda labels: labels.videos.append(sio.Video("/w/b.mp4"))),
-    "a frame twice": changed(lambda labels: labels.labeled_frames.append(sio.LabeledFrame(labels.video, 0))),
+    "a frame twice": changed(
+        lambda labels: labels.labeled_frames.append(sio.LabeledFrame(labels.video, 0))
+    ),
     "format 1.0": corrected(predictions({0: [0, 1]}, TWO)),
     "format 1.1": corrected(predictions({0: [0, 1]}, TWO)),
     "no frames": predictions({}, length=5),

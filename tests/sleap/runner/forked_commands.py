@@ -13,7 +13,13 @@ import tempfile
 import types
 
 gc.disable()
-for name in ("cli", "inference.run", "inference.predictor", "inference.loaders", "tracking.tracker"):
+for name in (
+    "cli",
+    "inference.run",
+    "inference.predictor",
+    "inference.loaders",
+    "tracking.tracker",
+):
     importlib.import_module(f"sleap_nn.{name}")
 gc.freeze()
 gc.enable()

@@ -46,7 +46,12 @@ def tracked(parts: int, line: list[str]) -> "str | None":
     except Exception:  # noqa: BLE001 - the test asks only whether it fails
         return None
     rows = [
-        (frame.frame_idx, pose.track and pose.track.name, pose.tracking_score, pose.numpy().tolist())
+        (
+            frame.frame_idx,
+            pose.track and pose.track.name,
+            pose.tracking_score,
+            pose.numpy().tolist(),
+        )
         for frame in sio.load_slp("result.slp", open_videos=False)
         for pose in frame
     ]

@@ -104,9 +104,13 @@ def hide_end(source, target, frames):
 def count_decoded(path, frames):
     """Returns how many frames are decoded to find the end, and how many seeks read `frames`."""
     video = open_exactly(path)
-    with mock.patch.object(OpenCvDecoder, "grab", autospec=True, side_effect=OpenCvDecoder.grab) as grab:
+    with mock.patch.object(
+        OpenCvDecoder, "grab", autospec=True, side_effect=OpenCvDecoder.grab
+    ) as grab:
         video.limit(LAST_FRAME)
-    with mock.patch.object(OpenCvDecoder, "seek", autospec=True, side_effect=OpenCvDecoder.seek) as seek:
+    with mock.patch.object(
+        OpenCvDecoder, "seek", autospec=True, side_effect=OpenCvDecoder.seek
+    ) as seek:
         assert [number_of(video.read(frame)) for frame in frames] == frames
     return {"frames": grab.call_count, "seeks": seek.call_count}
 
@@ -122,7 +126,12 @@ def count_unread(path):
     """Returns how many frames the quality check misses."""
     sio.Labels([sio.LabeledFrame(sio.load_video(path), 0)]).save("found.slp")
     Path("names.json").write_text("[]")
-    files = {"source": path, "predictions": "found.slp", "names": "names.json", "record": "quality.json"}
+    files = {
+        "source": path,
+        "predictions": "found.slp",
+        "names": "names.json",
+        "record": "quality.json",
+    }
     measure_quality.main(json.dumps({"range": [0, None], **files}))
     (video,) = json.loads(Path("quality.json").read_text())["videos"]
     return video["frames_expected"] - video["frames_read"]
@@ -152,8 +161,14 @@ os.chdir(sys.argv[1])
 for name, recipe in VIDEOS.items():
     write(name, *recipe)
 write("raw.h264", "libx264", {**B_FRAMES, "b_strategy": "0"}, "")
-subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-r", "25", "-i", "raw.h264", "-c", "copy", "wrapped.mp4"], check=True)
-subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-i", "plain.mp4", "-c", "copy", "-live", "1", "live.mkv"], check=True)
+subprocess.run(
+    [imageio_ffmpeg.get_ffmpeg_exe(), "-r", "25", "-i", "raw.h264", "-c", "copy", "wrapped.mp4"],
+    check=True,
+)
+subprocess.run(
+    [imageio_ffmpeg.get_ffmpeg_exe(), "-i", "plain.mp4", "-c", "copy", "-live", "1", "live.mkv"],
+    check=True,
+)
 damage("plain.mp4", "bad_packet.mp4", 0)
 damage("plain.mp4", "bad_frame.mp4", 4)
 hide_end("plain.mp4", "hidden_end.mp4", 6)
@@ -161,4 +176,15 @@ write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
 decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
-print(json.dumps({"misread": misread, "decoded": decoded, "unread": [count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")], "predictions": [predict(line) for line in sys.argv[2:]]}))
+print(
+    json.dumps(
+        {
+            "misread": misread,
+            "decoded": decoded,
+            "unread": [
+                count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")
+            ],
+            "predictions": [predict(line) for line in sys.argv[2:]],
+        }
+    )
+)

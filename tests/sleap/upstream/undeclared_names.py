@@ -67,8 +67,14 @@ def is_bare_patch(node, foreign, functions):
         return root_of(node) in foreign and ast.unparse(node) not in SETTINGS
     if isinstance(node, ast.Assign):
         value = node.value
-        is_function = isinstance(value, ast.Lambda) or ast.unparse(value) in functions or called(value) in WRAPPERS
-        return is_function and any(isinstance(one, ast.Attribute) and not is_own(one) for one in node.targets)
+        is_function = (
+            isinstance(value, ast.Lambda)
+            or ast.unparse(value) in functions
+            or called(value) in WRAPPERS
+        )
+        return is_function and any(
+            isinstance(one, ast.Attribute) and not is_own(one) for one in node.targets
+        )
     if called(node) == "vars":
         return root_of(node.args[0]) in foreign
     return bool(OTHER_MECHANISMS & {called(node), *words_of(node)})

@@ -65,7 +65,9 @@ def crossing(mouse: int, moment: float) -> tuple[np.ndarray, float]:
     return np.array([70 + 60 * moment, HEIGHT / 2 + across]), 0.0
 
 
-def locate(mouse: int, moment: float, offsets: list[tuple[float, float]], walk: Walk = placement) -> np.ndarray:
+def locate(
+    mouse: int, moment: float, offsets: list[tuple[float, float]], walk: Walk = placement
+) -> np.ndarray:
     """Converts distances ahead of a mouse and to its right into pixels. Its tail swings."""
     centre, heading = walk(mouse, moment)
     ahead, right = np.array(offsets, dtype=float).T
@@ -168,7 +170,9 @@ def write_crossing() -> None:
 
 def transpose(path: str, at: int | None) -> None:
     labels = sio.load_slp(path)
-    for first in [suggestion.frame_idx for suggestion in labels.suggestions] if at is None else [at]:
+    for first in (
+        [suggestion.frame_idx for suggestion in labels.suggestions] if at is None else [at]
+    ):
         for frame in labels.labeled_frames:
             if frame.frame_idx >= first:
                 one, other = frame.instances

@@ -124,15 +124,17 @@ def run_dialog(mode, target, *, fields=(), epochs=None, steps=None):
 
 def shrink_models(dialog, epochs, steps):
     for name in dialog.shown_tab_names:
-        dialog.tabs[name].set_fields_from_key_val_dict({
-            "trainer_config.max_epochs": epochs,
-            # From some starting weights, so short a training finds no animal.
-            "trainer_config.seed": 1,
-            "trainer_config.optimizer.lr": 0.003,
-            "trainer_config.early_stopping.stop_training_on_plateau": False,
-            "model_config.backbone_config.unet.filters": 8,
-            "model_config.backbone_config.unet.max_stride": 8,
-        })
+        dialog.tabs[name].set_fields_from_key_val_dict(
+            {
+                "trainer_config.max_epochs": epochs,
+                # From some starting weights, so short a training finds no animal.
+                "trainer_config.seed": 1,
+                "trainer_config.optimizer.lr": 0.003,
+                "trainer_config.early_stopping.stop_training_on_plateau": False,
+                "model_config.backbone_config.unet.filters": 8,
+                "model_config.backbone_config.unet.max_stride": 8,
+            }
+        )
 
     # The form has no fields for these.
     def configs(form):

@@ -12,7 +12,9 @@ import cv2
 import imageio_ffmpeg
 from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 
-SOURCE = "-f lavfi -i testsrc2=s=64x64:r=30:d=7,select='not(between(n,70,99))' -fps_mode passthrough"
+SOURCE = (
+    "-f lavfi -i testsrc2=s=64x64:r=30:d=7,select='not(between(n,70,99))' -fps_mode passthrough"
+)
 SOUND = "-f lavfi -i anullsrc=r=8000:cl=mono:d=7"
 FRAGMENTS = "-movflags frag_keyframe+empty_moov"
 X265 = "-c:v libx265 -x265-params log-level=none:keyint=24:min-keyint=24:scenecut=0:b-adapt=0"
@@ -53,13 +55,22 @@ RECIPES = {
     "split_closed_hevc.mkv": "-ss 1 -i closed_hevc.mkv -c copy -output_ts_offset 1",
 }
 SOUGHT = ("plain.mp4", "plain.mkv", "h264.avi", "fragments.mp4", "fragments.mov", "cmaf.mp4")
-CRASHED = ("plain.mp4", "live.mkv", "fragments.mp4", "fragments.mov", "sound_first.mp4", "mpeg4.avi")
+CRASHED = (
+    "plain.mp4",
+    "live.mkv",
+    "fragments.mp4",
+    "fragments.mov",
+    "sound_first.mp4",
+    "mpeg4.avi",
+)
 
 
 def cut_within_packet(name: str) -> None:
     with av.open(name) as file:
         packet = list(file.demux(video=0))[130]
-    Path(f"crashed_{name}").write_bytes(Path(name).read_bytes()[: packet.pos + packet.size * 3 // 4])
+    Path(f"crashed_{name}").write_bytes(
+        Path(name).read_bytes()[: packet.pos + packet.size * 3 // 4]
+    )
 
 
 def hide_end() -> None:
@@ -90,7 +101,9 @@ def sought_frames(name: str) -> "list[int | None]":
 
 os.chdir(sys.argv[1])
 for target, recipe in RECIPES.items():
-    subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), "-v", "error", *recipe.split(), target], check=True)
+    subprocess.run(
+        [imageio_ffmpeg.get_ffmpeg_exe(), "-v", "error", *recipe.split(), target], check=True
+    )
 for source in CRASHED:
     cut_within_packet(source)
 hide_end()

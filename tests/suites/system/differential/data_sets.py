@@ -75,7 +75,9 @@ def draw_files(chance: random.Random, names: list[str], is_crowded: bool) -> lis
                 [[8.0 + 5 * number + shift, 12 + 30 * animal], [44, 6 + 2 * frame + 30 * animal]]
                 for animal in range(animals)
             ]
-            for number, frame in sorted([own, *chance.sample(shared, chance.choice([0, 3, 4, 5, 6]))])
+            for number, frame in sorted(
+                [own, *chance.sample(shared, chance.choice([0, 3, 4, 5, 6]))]
+            )
         }
         files.append(LabelsFile(name, chance.choice(ACCESSES), poses))
     return files
@@ -142,7 +144,9 @@ def generate(seed: int) -> dict[str, Any]:
     }
     traits = {"several labels files", validation, *(file.access for file in files)}
     return {
-        "direct": [] if has_lone_frame else [{"args": ["train", "config.yaml"], "reading": "plain"}],
+        "direct": []
+        if has_lone_frame
+        else [{"args": ["train", "config.yaml"], "reading": "plain"}],
         "earlier": [{"args": [*labels, "--write-config", "defaults"], "ending": "succeeds"}],
         "remote": [*args, "--config", "config.yaml", "--run-name", "model"],
         "said": sorted(said),

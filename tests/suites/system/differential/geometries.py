@@ -47,7 +47,9 @@ def write_variant(source: Path, target: Path, channels: int, preprocessing: dict
 
 def draw_frames(job: Job, length: int, size: Any, zoom: float) -> list[Any]:
     """The animals walk one lap, which at the edge passes every side and corner."""
-    radius = {"at the edge": 0.75, "inside": 0.22}[job.pick(["at the edge", "at the edge", "inside"])]
+    radius = {"at the edge": 0.75, "inside": 0.22}[
+        job.pick(["at the edge", "at the edge", "inside"])
+    ]
     animals = 1 if "single-instance" in job.traits else 2
     has_gap = job.pick(["always present", "empty stretch"]) == "empty stretch"
     phase, images = job.chance.random(), []
@@ -70,7 +72,9 @@ def write_video(path: Path, images: list[Any], channels: int) -> None:
         for image in images:
             # On a flat background, a crop's padding or offset could be wrong unnoticed.
             pixels = image - noise.integers(6, size=image.shape)
-            pixels, layout = (pixels, "gray") if channels == 1 else (pixels[..., None] * TINT, "rgb24")
+            pixels, layout = (
+                (pixels, "gray") if channels == 1 else (pixels[..., None] * TINT, "rgb24")
+            )
             file.mux(stream.encode(av.VideoFrame.from_ndarray(pixels.astype(np.uint8), layout)))
         file.mux(stream.encode())
 
@@ -90,9 +94,13 @@ def generate(seed: int, trained: Path) -> dict[str, Any]:
     models = [Path("models", head).resolve() for head in PIPELINES[pipeline]]
     for model in models:
         settings: dict[str, Any] = {"max_width": width, "max_height": height, "scale": scale}
-        settings.update(ensure_rgb=channels < model_channels, ensure_grayscale=channels > model_channels)
+        settings.update(
+            ensure_rgb=channels < model_channels, ensure_grayscale=channels > model_channels
+        )
         if model.name == "centered_instance":
-            settings.update(scale=chance.choice([1.0, scale]), crop_size=chance.choice([48, 64, 51]))
+            settings.update(
+                scale=chance.choice([1.0, scale]), crop_size=chance.choice([48, 64, 51])
+            )
         write_variant(trained / model.name, model, model_channels, settings)
 
     batch = chance.choice([4, 4, 4, 4, 1, 3, 5, 8])

@@ -25,7 +25,9 @@ def describe(poses: Any) -> str:
 def describe_found(poses: Any) -> str:
     """sleap-io's NWB files put points in other rows, so only `summary.py` compares their times."""
     points = np.concatenate([poses.position.values, poses.confidence.values[:, None]], axis=1)
-    found = [sorted(part[np.isfinite(part[:, 0])].tolist()) for part in points[..., 0].transpose(2, 0, 1)]
+    found = [
+        sorted(part[np.isfinite(part[:, 0])].tolist()) for part in points[..., 0].transpose(2, 0, 1)
+    ]
     return f"{[len(part) for part in found]} {hashlib.sha256(str(found).encode()).hexdigest()[:16]}"
 
 

@@ -255,8 +255,14 @@ def kept_validation(paths: list[str]) -> list[str]:
                 if (identify(frame.image) in held) == (role == "val")
             ]
             copies.append(f"{path}.{role}.slp")
-            labels.save(copies[-1], embed="all" if labels.videos[0].filename == path else False, verbose=False)
-    return [f"data_config.{role}_labels_path={json.dumps(copies)}" for role, copies in files.items()]
+            labels.save(
+                copies[-1],
+                embed="all" if labels.videos[0].filename == path else False,
+                verbose=False,
+            )
+    return [
+        f"data_config.{role}_labels_path={json.dumps(copies)}" for role, copies in files.items()
+    ]
 
 
 def store_paths(labels: Path, videos: list[list[str]]) -> None:

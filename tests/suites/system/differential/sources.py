@@ -56,7 +56,9 @@ class Source:
             return noise.astype(np.float32)
         return (noise * np.iinfo(self.pixel_type).max).astype(self.pixel_type)
 
-    def write(self, folder: Path, name: str, is_large: bool = False, may_transpose: bool = True) -> Any:
+    def write(
+        self, folder: Path, name: str, is_large: bool = False, may_transpose: bool = True
+    ) -> Any:
         """Writes the recording, and returns it as a video of sleap-io."""
         is_transposed = may_transpose and self.kind == "channels_first.h5"
         pictures = self.pictures(name)
@@ -106,7 +108,9 @@ def write_norpix(path: Path, pictures: Any) -> None:
     struct.pack_into("<iI", header, 28, 5, len(header))
     layout = (WIDTH, HEIGHT, 8 * channels, 8, size, 100 if channels == 1 else 200, FRAMES, 0)
     struct.pack_into("<9Id", header, 548, *layout, size + 8, 30.0)
-    stamped = (one.tobytes() + struct.pack("<IHH", 1, 33 * at, 0) for at, one in enumerate(pictures))
+    stamped = (
+        one.tobytes() + struct.pack("<IHH", 1, 33 * at, 0) for at, one in enumerate(pictures)
+    )
     path.write_bytes(header + b"".join(stamped))
 
 

@@ -47,7 +47,9 @@ class LabelsFile:
         # The difference "HDF5 axes": sleap-nn alone gets the same pictures in the order that it can read.
         may_transpose = folder.name != "reference"
         videos = [
-            source.write(folder / "videos", f"{self.name}{number}", is_large and number == 0, may_transpose)
+            source.write(
+                folder / "videos", f"{self.name}{number}", is_large and number == 0, may_transpose
+            )
             for number, source in enumerate(self.sources)
         ]
         labels = label(videos, self.frames, animals)
@@ -149,7 +151,11 @@ def generate(seed: int) -> dict[str, Any]:
         "remote": ["train", *inputs, "--run-name", "model", "--verbose"],
         "said": [outcome] * is_packed,
         "traits": sorted(traits | {"package" for file in files if file.is_package}),
-        "differences": ["Worker settings", "Frame cache", *(corrected[one] for one in corrected if one in kinds)],
+        "differences": [
+            "Worker settings",
+            "Frame cache",
+            *(corrected[one] for one in corrected if one in kinds),
+        ],
     }
 
 

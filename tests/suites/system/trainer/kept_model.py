@@ -114,7 +114,9 @@ def server() -> Iterator[str]:
 
 
 def run_warm(folder: str, module: str, args: list[str]) -> tuple[int, str]:
-    program = f"import sys\nfrom sleap_rtc_worker.programs.{module} import main\nmain(*sys.argv[1:])"
+    program = (
+        f"import sys\nfrom sleap_rtc_worker.programs.{module} import main\nmain(*sys.argv[1:])"
+    )
     reuse = {"role": "model" if "--model_paths" in args else "results"}
     if module == "tracking_entry":
         # Only the long video is tracked in blocks, and it has no further option.

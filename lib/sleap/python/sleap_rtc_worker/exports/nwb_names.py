@@ -58,7 +58,9 @@ def tracks_with_namesakes(labels: Any) -> set[tuple[int, str]]:
         tracks = [pose.track for pose in frame.instances if pose.track is not None]
         # It calls an animal without a track "untracked".
         seen = {"untracked"} if len(tracks) < len(frame.instances) else set()
-        for track in (labels.tracks[index] for index in sorted({order[id(track)] for track in tracks})):
+        for track in (
+            labels.tracks[index] for index in sorted({order[id(track)] for track in tracks})
+        ):
             if track.name in seen:
                 found.add((id(track), track.name))
             seen.add(track.name)

@@ -39,7 +39,9 @@ def placeholder_frame(video: Any, tracks: Tracks) -> Any:
         first = next(iter(poses.values()))
         zeros = np.zeros((len(first.skeleton), 2))
         placeholders.append(
-            sio.PredictedInstance.from_numpy(zeros, first.skeleton, point_scores=zeros[:, 0], track=first.track)
+            sio.PredictedInstance.from_numpy(
+                zeros, first.skeleton, point_scores=zeros[:, 0], track=first.track
+            )
         )
     return sio.LabeledFrame(video, 0, placeholders)
 
@@ -65,7 +67,9 @@ def write_times(series: list[Any], times: Floats) -> None:
     if len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S:
         for one in series:
             del one["timestamps"]
-            one.create_dataset("starting_time", data=times[0]).attrs.update(rate=1 / steps[0], unit="seconds")
+            one.create_dataset("starting_time", data=times[0]).attrs.update(
+                rate=1 / steps[0], unit="seconds"
+            )
         return
     shared = resize(series[0], "timestamps", times.shape, (min(CHUNK_FRAMES, len(times)),), np.nan)
     shared[:] = times
@@ -80,7 +84,9 @@ def replace_placeholders(path: str, videos: list[tuple[Tracks, Any]]) -> None:
     with h5py.File(path, "r+", rdcc_nbytes=0) as file:
         modules = file["processing"]
         for index, (tracks, times) in enumerate(videos):
-            (module,) = (modules[name] for name in modules if name.startswith(f"SLEAP_VIDEO_{index:03}_"))
+            (module,) = (
+                modules[name] for name in modules if name.startswith(f"SLEAP_VIDEO_{index:03}_")
+            )
             all_series = []
             for name, poses in tracks.items():
                 parts = next(iter(poses.values())).skeleton.node_names

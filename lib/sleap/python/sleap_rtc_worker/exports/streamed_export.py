@@ -73,7 +73,10 @@ def part_columns(parts: list[str]) -> list[str]:
 
 
 def csv_header(parts: list[str]) -> str:
-    return csv_line(["track", "frame_idx", "instance.score", *sorted(part_columns(parts))]) + os.linesep
+    return (
+        csv_line(["track", "frame_idx", "instance.score", *sorted(part_columns(parts))])
+        + os.linesep
+    )
 
 
 def csv_numbers(values: Any) -> list[str]:
@@ -119,7 +122,9 @@ class StreamedPredictions:
 
         self._file = file = h5py.File(path, "r")
         is_current = 1.2 <= file["metadata"].attrs["format_id"] < slp.SLP_FORMAT_ID_LIMIT
-        has_tables = all(isinstance(file[name], h5py.Dataset) for name in ("frames", "instances", "pred_points"))
+        has_tables = all(
+            isinstance(file[name], h5py.Dataset) for name in ("frames", "instances", "pred_points")
+        )
         require(is_current and has_tables, "the predictions have another layout")
         has_others = any(len(file.get(name, ())) for name in ANNOTATIONS)
         require(not has_others, "there are other annotations than poses")
@@ -154,7 +159,9 @@ class StreamedPredictions:
             require((sizes == len(self._parts)).all(), "a pose does not fit its skeleton")
             # An animal without a track has -1, and so the last entry.
             is_used[rows["track"]] = True
-            self._animals_max = max(self._animals_max, int(np.unique(frame, return_counts=True)[1].max()))
+            self._animals_max = max(
+                self._animals_max, int(np.unique(frame, return_counts=True)[1].max())
+            )
         require(self._animals_max > 0, "no animal was found")
         self._last_frame = int(numbers[-1])
         self._used_tracks = np.flatnonzero(is_used[:-1])
@@ -174,9 +181,13 @@ class StreamedPredictions:
             yield np.repeat(frames["frame_idx"].astype(np.int64), counts)[shown], rows[shown]
 
     def _read_points(self, instances: Rows, are_labels: bool) -> Floats:
-        indexes = instances["point_id_start"].astype(np.int64)[:, None] + np.arange(len(self._parts))
+        indexes = instances["point_id_start"].astype(np.int64)[:, None] + np.arange(
+            len(self._parts)
+        )
         rows = take_rows(self._file["points" if are_labels else "pred_points"], indexes.ravel())
-        is_shown = np.logical_and(rows["visible"], ~np.isnan(rows["x"])) if are_labels else rows["visible"]
+        is_shown = (
+            np.logical_and(rows["visible"], ~np.isnan(rows["x"])) if are_labels else rows["visible"]
+        )
         x, y = (np.where(is_shown, rows[axis], np.nan) for axis in "xy")
         scores = np.full(len(rows), np.nan) if are_labels else rows["score"]
         return np.stack([x, y, scores], axis=1).reshape(*indexes.shape, 3)
@@ -189,7 +200,9 @@ class StreamedPredictions:
             for are_labels in np.unique(is_label):
                 is_chosen = is_label == are_labels
                 points[is_chosen] = self._read_points(instance[is_chosen], are_labels)
-            yield Block(frame, np.arange(len(frame)) - np.searchsorted(frame, frame), instance, points)
+            yield Block(
+                frame, np.arange(len(frame)) - np.searchsorted(frame, frame), instance, points
+            )
 
     def find_conflicts(self, conflicts: TrackConflicts) -> None:
         # Poses without a track are only left out beside those with one.
@@ -238,7 +251,9 @@ class StreamedPredictions:
         tracks, parts = (1, len(names)), len(self._parts)
         shapes = ((*tracks, parts, 2), (*tracks, parts), tracks, tracks)
         arrays = (np.zeros(tracks, np.uint8), *map(np.zeros, shapes), names, 0)
-        with patched("sleap_io.io.analysis_h5:to_analysis_arrays", lambda *_args, **_options: arrays):
+        with patched(
+            "sleap_io.io.analysis_h5:to_analysis_arrays", lambda *_args, **_options: arrays
+        ):
             sio.save_analysis_h5(self.labels, path)
 
     def _stretches(self, chunk: int) -> Iterator[tuple[int, Integers, Rows, Floats]]:

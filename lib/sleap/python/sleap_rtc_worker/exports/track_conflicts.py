@@ -35,7 +35,9 @@ class PoseTally:
             (str(first) if first == last else f"{first}-{last}") + (video and f" of {video}")
             for video, first, last in self._ranges[:RANGES_MAX]
         ]
-        noun = "frame" if sum(last - first + 1 for _, first, last in self._ranges) == 1 else "frames"
+        noun = (
+            "frame" if sum(last - first + 1 for _, first, last in self._ranges) == 1 else "frames"
+        )
         more = " and others" if len(self._ranges) > RANGES_MAX else ""
         return f"{noun} {', '.join(texts)}{more} (counted from 0)"
 
@@ -74,7 +76,10 @@ class TrackConflicts:
 
     def warnings(self) -> list[str]:
         verb = "has" if self._format == "csv" else "lacks"
-        kinds = ((self.untracked, "without a track"), (self.repeated, "with the same track as another"))
+        kinds = (
+            (self.untracked, "without a track"),
+            (self.repeated, "with the same track as another"),
+        )
         return [
             f"The {self._format} file {verb} {tally.poses()} {kind}, in {tally.frames()}. "
             "In SLEAP, give each pose its own track or delete it, and export again."

@@ -38,12 +38,6 @@ COMPARED_JUMPS = 8
 TRUSTED_FRAMES_MAX = 10_000
 
 
-
-
-
-
-
-
 class ExactVideo:
     """The frames of one video before `stop`."""
 
@@ -88,7 +82,10 @@ class ExactVideo:
         packets = sorted(itertools.islice(probe.packet_times(key_times), stop + EXTRA_PACKETS))
         # Reading past the end is slow, and needless if the header and the packets agree on it.
         end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
-        decoded = [*start, *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start))]
+        decoded = [
+            *start,
+            *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start)),
+        ]
         hidden = count_hidden_start(self.path)
         # OpenCV counts the packets' times from the first one, even if an edit list hides that.
         shift = packets[hidden] - decoded[0] if 0 < hidden < len(packets) else 0
@@ -100,7 +97,11 @@ class ExactVideo:
             self._times = times
         # Without usable times, counting means decoding everything. That needs a reason. Unordered
         # times are one: FFmpeg gives them to a raw stream with B-frames, and hides its first packets.
-        is_plausible = not (self._times or hidden) and len(packets) == self.claimed > 0 and decoded == sorted(decoded)
+        is_plausible = (
+            not (self._times or hidden)
+            and len(packets) == self.claimed > 0
+            and decoded == sorted(decoded)
+        )
         if len(packets) == stop + EXTRA_PACKETS or is_plausible:
             self.stop = min(stop, len(packets))
             return
@@ -163,7 +164,10 @@ class ExactVideo:
         """A seek decodes from the last key frame that is at least `NEAR_FRAMES` before its goal."""
         if frame - self._position <= NEAR_FRAMES:
             return False
-        here, there = (bisect.bisect(self._key_times, self._times[at]) for at in (self._position, frame - NEAR_FRAMES))
+        here, there = (
+            bisect.bisect(self._key_times, self._times[at])
+            for at in (self._position, frame - NEAR_FRAMES)
+        )
         return there > here or not self._key_times
 
     def _seek_past(self, time: float) -> bool:
@@ -258,7 +262,9 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
         return np.stack([read_frame(backend, frame) for frame in frames])
 
     def count_frames(plain: Any) -> property:
-        return property(lambda backend: video.stop if is_ours(backend.filename) else plain.fget(backend))
+        return property(
+            lambda backend: video.stop if is_ours(backend.filename) else plain.fget(backend)
+        )
 
     patch("sleap_io.io.video_reading:MediaVideo._read_frame", lambda _plain: read_frame)
     intercept("sleap_io.io.video_reading:MediaVideo._read_frames")(read_frames)
@@ -276,13 +282,3 @@ def note_length(video: ExactVideo, wanted_stop: int) -> None:
         video.note("The video's header does not give its length.")
     elif video.stop > video.claimed:
         video.note(f"The video continues after the {video.claimed} frames that its header says.")
-
-
-
-
-
-
-
-
-
-

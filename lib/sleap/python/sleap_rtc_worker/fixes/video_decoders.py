@@ -112,7 +112,9 @@ def shows_every_packet(path: str) -> bool:
             # Older codecs have packets without a picture.
             if container.streams.video[0].codec_context.name not in ("h264", "hevc"):
                 return False
-            return not any(packet.is_discard or packet.is_corrupt for packet in container.demux(video=0))
+            return not any(
+                packet.is_discard or packet.is_corrupt for packet in container.demux(video=0)
+            )
     except (av.error.FFmpegError, AttributeError):
         # Only OpenCV reads it, or this PyAV lacks the flags.
         return False

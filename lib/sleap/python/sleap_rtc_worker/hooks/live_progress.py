@@ -32,7 +32,9 @@ def preview_png(path: Path) -> bytes:
     with Image.open(path) as image:
         data = path.read_bytes() if image.format == "PNG" else b""
         side = min(max(image.size), LIVE_PREVIEW_SIDE_MAX)
-        while not 0 < len(data) <= LIVE_PREVIEW_BYTES_MAX or max(image.size) > LIVE_PREVIEW_SIDE_MAX:
+        while (
+            not 0 < len(data) <= LIVE_PREVIEW_BYTES_MAX or max(image.size) > LIVE_PREVIEW_SIDE_MAX
+        ):
             image.thumbnail((side, side))
             image.save(buffer := io.BytesIO(), "PNG")
             data, side = buffer.getvalue(), side * 2 // 3

@@ -16,7 +16,9 @@ from ..upstream.patching import Function, intercept, once_per_program
 
 
 class BatchSink(Protocol):
-    def take(self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]) -> Iterable[Any]:
+    def take(
+        self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]
+    ) -> Iterable[Any]:
         """Returns the batches that it leaves to sleap-nn."""
 
     def taken(self) -> Size:
@@ -51,7 +53,9 @@ def hook_prediction() -> PredictionHook:
         # sleap-nn's reader thread stops only when the loop is closed. After an error, Python would
         # otherwise exit while that thread is inside OpenCV, and abort.
         with contextlib.closing(loop(predictor, *args, **options)) as batches:
-            yield from hook.sink.take(predictor, provider, videos, batches) if hook.sink else batches
+            yield from (
+                hook.sink.take(predictor, provider, videos, batches) if hook.sink else batches
+            )
 
     @intercept("sleap_nn.inference.predictor:Predictor._log_inference_summary")
     def summarize(plain: Function, predictor: Any, **options: Any) -> None:

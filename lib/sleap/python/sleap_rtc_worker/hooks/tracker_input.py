@@ -41,7 +41,9 @@ def record_tracker_input(command: str, beside: str) -> None:
             array.array("i", rows).tofile(file)
         writer = os.getpid()
 
-    def track(plain: Function, tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None) -> Any:
+    def track(
+        plain: Function, tracker: Any, untracked_instances: Any, frame_idx: int, image: Any = None
+    ) -> Any:
         record((UNKNOWN_VIDEO, frame_idx, len(untracked_instances), 0, 0, 0))
         return plain(tracker, untracked_instances, frame_idx, image)
 

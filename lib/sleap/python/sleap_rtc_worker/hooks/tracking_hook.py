@@ -35,7 +35,9 @@ def hook_tracking() -> TrackingHook:
         return tracked
 
     @intercept("sleap_nn.inference.predictor:apply_tracking")
-    def track_or_divert(plain: Function, labels: Any, config: Any, *args: Any, **options: Any) -> Any:
+    def track_or_divert(
+        plain: Function, labels: Any, config: Any, *args: Any, **options: Any
+    ) -> Any:
         if hook.divert and hook.divert(labels, config):
             return labels
         return track(plain, labels, config, *args, **options)

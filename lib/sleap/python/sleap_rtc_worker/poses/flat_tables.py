@@ -9,7 +9,14 @@ from typing import Any
 import numpy as np
 
 # All other columns are integers.
-COLUMN_TYPES = {"x": float, "y": float, "score": float, "tracking_score": float, "visible": bool, "complete": bool}
+COLUMN_TYPES = {
+    "x": float,
+    "y": float,
+    "score": float,
+    "tracking_score": float,
+    "visible": bool,
+    "complete": bool,
+}
 
 
 def read_rows(table: Any, start: int = 0, stop: "int | None" = None) -> Any:

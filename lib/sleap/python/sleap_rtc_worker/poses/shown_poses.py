@@ -44,7 +44,13 @@ def keep_shown(frames: Sequence[Any]) -> None:
         return numbers.setdefault(id(item), len(numbers))
 
     rows = [
-        (at, number(x), PREDICTED if hasattr(x, "score") else LABELLED, number(x.track), number(x.from_predicted))
+        (
+            at,
+            number(x),
+            PREDICTED if hasattr(x, "score") else LABELLED,
+            number(x.track),
+            number(x.from_predicted),
+        )
         for at, x in poses
     ]
     for frame in labelled:

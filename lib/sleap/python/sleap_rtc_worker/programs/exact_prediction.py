@@ -37,8 +37,6 @@ def run_sleap_nn(args: Sequence[str]) -> None:
             raise
 
 
-
-
 @contextlib.contextmanager
 def using_shortcuts(args: Sequence[str]) -> Iterator[None]:
     with contextlib.ExitStack() as stack:
@@ -112,7 +110,11 @@ def predict_exactly(
 
 
 def predict_readable(
-    args: Sequence[str], video: ExactVideo, wanted: Sequence[int], stop: int, on_attempt: Callable[[ExactVideo], None]
+    args: Sequence[str],
+    video: ExactVideo,
+    wanted: Sequence[int],
+    stop: int,
+    on_attempt: Callable[[ExactVideo], None],
 ) -> None:
     while True:
         note_length(video, stop)

@@ -126,7 +126,9 @@ def prepare_frames(labels: Any, file_format: str) -> None:
     labels.labeled_frames.sort(key=lambda frame: frame.frame_idx)
     if file_format in LABEL_SCORES:
         for frame in labels.labeled_frames:
-            frame.instances = [as_prediction(pose, LABEL_SCORES[file_format]) for pose in frame.instances]
+            frame.instances = [
+                as_prediction(pose, LABEL_SCORES[file_format]) for pose in frame.instances
+            ]
 
 
 def uses_tracks(frames: list[Any]) -> bool:
@@ -188,13 +190,21 @@ def frame_times(order: Order, video: Any, frames: list[int]) -> "tuple[Any, str 
         return times + step * (numbers - frames[-1]).clip(0), None
     if not fps:
         return numbers, "are frame numbers, because the video has no frame rate"
-    return numbers / fps, "assume an even frame rate, because the frames' own times are not available"
+    return (
+        numbers / fps,
+        "assume an even frame rate, because the frames' own times are not available",
+    )
 
 
-def export_nwb(order: Order, labels: Any, conflicts: TrackConflicts, is_proofread: bool) -> "str | None":
+def export_nwb(
+    order: Order, labels: Any, conflicts: TrackConflicts, is_proofread: bool
+) -> "str | None":
     """Returns why the file could not be written, if it could not."""
     has_several = len(labels.videos) > 1
-    videos = [(labels.find(video), name_of(order, video) if has_several else "") for video in labels.videos]
+    videos = [
+        (labels.find(video), name_of(order, video) if has_several else "")
+        for video in labels.videos
+    ]
     if not any(frame.instances for frame in labels.labeled_frames):
         return NothingToExport("no animal was found")
     unidentified = TrackConflicts("nwb")
@@ -250,7 +260,9 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
         metadata = {**given, **facts[id(video)]}
         return plain(table, labels, track, video, metadata, *rest, **options)
 
-    labels.labeled_frames = [placeholder_frame(video, tracks) for video, (tracks, _) in zip(labels.videos, series)]
+    labels.labeled_frames = [
+        placeholder_frame(video, tracks) for video, (tracks, _) in zip(labels.videos, series)
+    ]
     nwb_predictions.write_nwb(labels, path)
     replace_placeholders(path, series)
     if renamed:
@@ -261,7 +273,11 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
 
 def save_csv(labels: Any, path: str, video: Any) -> None:
     # Tracks without poses remain if a proofreader has deleted them all. sleap-io would write no columns.
-    if labels.tracks and labels.skeletons and not any(frame.instances for frame in labels.find(video)):
+    if (
+        labels.tracks
+        and labels.skeletons
+        and not any(frame.instances for frame in labels.find(video))
+    ):
         with open(path, "w", encoding="utf-8", newline="") as file:
             file.write(csv_header(labels.skeletons[0].node_names))
     else:
@@ -322,10 +338,14 @@ def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | N
     return None
 
 
-def export(order: Order, labels: Any, conflicts: TrackConflicts) -> "Iterator[tuple[str, str | None]]":
+def export(
+    order: Order, labels: Any, conflicts: TrackConflicts
+) -> "Iterator[tuple[str, str | None]]":
     """Yields the name of each file's video, if there are several, and why the file is missing."""
     # Tracking such a file again could discard a person's work.
-    is_proofread = bool(labels.tracks) or any(frame.has_user_instances for frame in labels.labeled_frames)
+    is_proofread = bool(labels.tracks) or any(
+        frame.has_user_instances for frame in labels.labeled_frames
+    )
     prepare_frames(labels, order.file_format)
     if order.file_format == "nwb":
         yield "", export_nwb(order, labels, conflicts, is_proofread)
@@ -348,7 +368,9 @@ def export(order: Order, labels: Any, conflicts: TrackConflicts) -> "Iterator[tu
             yield name, NothingToExport("the predictions have no frames to export")
 
 
-def export_all(order: Order, source: str, conflicts: TrackConflicts) -> "Iterable[tuple[str, str | None]]":
+def export_all(
+    order: Order, source: str, conflicts: TrackConflicts
+) -> "Iterable[tuple[str, str | None]]":
     if order.file_format in SAVERS:
         try:
             streamed = StreamedPredictions(source)

@@ -27,7 +27,9 @@ def selected_labels(order: AccuracyOrder) -> Any:
         if order.ranges is not None:
             ranges = order.ranges
             frames = [one for one in frames if any(a <= one.frame_idx <= b for a, b in ranges)]
-    return sio.Labels([sio.LabeledFrame(one.video, one.frame_idx, one.user_instances) for one in frames])
+    return sio.Labels(
+        [sio.LabeledFrame(one.video, one.frame_idx, one.user_instances) for one in frames]
+    )
 
 
 def obstacle(labels: Any, predictions: Any) -> str | None:
@@ -40,7 +42,9 @@ def obstacle(labels: Any, predictions: Any) -> str | None:
         return "a frame is labelled twice, because the labels list its video twice"
     poses = [pose for frame in predictions for pose in frame.instances]
     if not poses:
-        has_shapes = any(getattr(one, kind, []) for one in predictions for kind in ("masks", "bboxes"))
+        has_shapes = any(
+            getattr(one, kind, []) for one in predictions for kind in ("masks", "bboxes")
+        )
         return "the model predicts no poses" if has_shapes else None
     predicted = poses[0].skeleton.node_names
     if has_same_parts(predicted, labelled):
@@ -54,7 +58,9 @@ def has_same_parts(names: list[str], others: list[str]) -> bool:
 
 def points_of(pose: Any, skeleton: Any) -> Any:
     names = pose.skeleton.node_names
-    return pose.numpy()[[names.index(name) for name in skeleton.node_names] if len(names) > 1 else [0]]
+    return pose.numpy()[
+        [names.index(name) for name in skeleton.node_names] if len(names) > 1 else [0]
+    ]
 
 
 def aligned(labels: Any, predictions: Any) -> tuple[Any, Any]:
@@ -73,10 +79,14 @@ def aligned(labels: Any, predictions: Any) -> tuple[Any, Any]:
     predicted = []
     for frame in labels:
         video = videos[identity(frame.video)]
-        poses = [sio.Instance.from_numpy(points_of(pose, skeleton), skeleton=skeleton) for pose in frame]
+        poses = [
+            sio.Instance.from_numpy(points_of(pose, skeleton), skeleton=skeleton) for pose in frame
+        ]
         labelled.append(sio.LabeledFrame(video, frame.frame_idx, poses))
         poses = [
-            sio.PredictedInstance.from_numpy(points_of(pose, skeleton), skeleton=skeleton, score=pose.score)
+            sio.PredictedInstance.from_numpy(
+                points_of(pose, skeleton), skeleton=skeleton, score=pose.score
+            )
             for pose in found.get((identity(frame.video), frame.frame_idx), [])
         ]
         predicted.append(sio.LabeledFrame(video, frame.frame_idx, poses))
@@ -111,7 +121,9 @@ def measure(order: AccuracyOrder) -> dict[str, Any]:
     options = CENTROID_OPTIONS if len(parts) == 1 else {}
     evaluator = Evaluator(*aligned(labels, predictions), **options)
     if len(evaluator.frame_pairs) != len(labels):
-        raise ValueError(f"sleap-nn has paired {len(evaluator.frame_pairs)} of {len(labels)} frames")
+        raise ValueError(
+            f"sleap-nn has paired {len(evaluator.frame_pairs)} of {len(labels)} frames"
+        )
     return {"body_parts": parts, "labelled_frames": len(labels), **plain(evaluator.evaluate())}
 
 

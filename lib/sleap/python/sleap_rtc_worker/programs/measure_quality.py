@@ -32,70 +32,14 @@ TRACK_NAME_MAX = 100
 RECORD_BYTES_MAX = 16 * 1024**2
 
 
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-def measure_video(video: Any, listed: Integers, animals: Animals, offered: Integers, order: QualityOrder, track_names: list[str]) -> VideoMeasures:
+def measure_video(
+    video: Any,
+    listed: Integers,
+    animals: Animals,
+    offered: Integers,
+    order: QualityOrder,
+    track_names: list[str],
+) -> VideoMeasures:
     """`video` is None if it must not be opened. `listed` has the frames in the predictions."""
     exact = None if video is None else open_exactly(video.filename)
     coverage, frames = measure_coverage(video, exact, listed, order)
@@ -133,7 +77,11 @@ def record_text(videos: list[VideoRecord], places_max: int = PLACES_MAX) -> str:
     for swaps in filter(None, (video["possible_swaps"] for video in videos)):
         swaps["places"] = [place for place in swaps["places"] if place["rank"] <= places_max]
     text = json.dumps({"format": 1, "videos": videos}, allow_nan=False)
-    return text if len(text) <= RECORD_BYTES_MAX or places_max == 0 else record_text(videos, places_max // 2)
+    return (
+        text
+        if len(text) <= RECORD_BYTES_MAX or places_max == 0
+        else record_text(videos, places_max // 2)
+    )
 
 
 def main(text: str) -> None:
@@ -175,7 +123,9 @@ def main(text: str) -> None:
         )
         video.open_backend = True
         name = paths[0].replace("\\", "/").split("/")[-1]
-        measures = measure_video(video if is_given else None, listed, own, offered, order, track_names)
+        measures = measure_video(
+            video if is_given else None, listed, own, offered, order, track_names
+        )
         records.append({"name": name, "index": index, **measures})
     if not records:
         return print("There are no predicted frames to measure")

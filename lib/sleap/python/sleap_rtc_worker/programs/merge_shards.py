@@ -88,7 +88,9 @@ def read_provenance(path: str) -> Any:
 def write_provenance(path: str, provenance: dict[str, Any]) -> None:
     with h5py.File(path, "r+") as file:
         metadata = json.loads(file["metadata"].attrs["json"])
-        file["metadata"].attrs["json"] = np.bytes_(json.dumps({**metadata, "provenance": provenance}))
+        file["metadata"].attrs["json"] = np.bytes_(
+            json.dumps({**metadata, "provenance": provenance})
+        )
         if "provenance_json" in file:
             del file["provenance_json"]
             file["provenance_json"] = np.bytes_(json.dumps(provenance))
@@ -105,7 +107,9 @@ def merged_provenance(shards: list[Shard]) -> dict[str, Any]:
     listed = [
         {
             "frames": [shard["start"], shard["stop"] - 1],
-            **{key: record[key] for key in ("device", "inference_runtime_seconds") if key in record},
+            **{
+                key: record[key] for key in ("device", "inference_runtime_seconds") if key in record
+            },
         }
         for shard, record in zip(shards, records, strict=True)
     ]

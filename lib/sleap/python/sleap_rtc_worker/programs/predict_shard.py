@@ -59,7 +59,15 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> ShardRecor
                 raise
         video.read(stop)
         colour.warn(args)
-    return {"length": video.claimed, "start": start, "stop": stop, "first": marks_of(video, start), "next": marks_of(video, stop), "notes": video.notes, "survey": survey}
+    return {
+        "length": video.claimed,
+        "start": start,
+        "stop": stop,
+        "first": marks_of(video, start),
+        "next": marks_of(video, stop),
+        "notes": video.notes,
+        "survey": survey,
+    }
 
 
 def predict_shard(text: str, *options: str) -> None:

@@ -52,7 +52,9 @@ def filter_before_tracking() -> None:
     import click
 
     require_names("prediction_filters")
-    hook_tracking().before.append(lambda labels: apply_filters(labels, click.get_current_context().params))
+    hook_tracking().before.append(
+        lambda labels: apply_filters(labels, click.get_current_context().params)
+    )
 
 
 def main(*args: str) -> None:

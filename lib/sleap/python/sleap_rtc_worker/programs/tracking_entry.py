@@ -39,8 +39,6 @@ def open_if_maybe_long(args: Sequence[str]) -> "ExactVideo | None":
     return open_exactly(path, int(index) if index and path.endswith(".slp") else None)
 
 
-
-
 def predict_and_track(order: TrackingOrder, args: Sequence[str]) -> None:
     video = open_if_maybe_long(args) if sys.platform == "linux" else None
     if video is not None and video.claimed >= LONG_FRAMES_MIN and can_install("parallel_tracking"):

@@ -35,7 +35,9 @@ class JsonDefaults:
 
 def run_in_new_python(args: list[str]) -> int:
     """Signals reach it through this process's group."""
-    print("[shortcut_crash] The job's shared Python process has ended; starting a new one", flush=True)
+    print(
+        "[shortcut_crash] The job's shared Python process has ended; starting a new one", flush=True
+    )
     pid = os.posix_spawn(sys.executable, [sys.executable, *args], os.environ, setsigmask=())
     return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 

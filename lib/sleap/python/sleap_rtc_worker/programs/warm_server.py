@@ -115,7 +115,9 @@ def serve_clients(
     unanswered = 0
     while True:
         is_quiet = pool.links and not pool.must_poll and unanswered == 0
-        readable = select.select([*sources, *pool.links], [], [], RARE_POLL_S if is_quiet else POLL_S)[0]
+        readable = select.select(
+            [*sources, *pool.links], [], [], RARE_POLL_S if is_quiet else POLL_S
+        )[0]
         if WORKER in readable:
             order = os.read(WORKER, 1)
             pool.allow_reuse(order == b"1")

@@ -19,7 +19,9 @@ def usual_count(counts: Integers) -> int:
     return int(found[len(found) // 2]) if len(found) > 0 else 0
 
 
-def count_stretches(counts: Integers, frames: Integers, is_usable: Mask, stated: int = 0) -> list[AnimalCount]:
+def count_stretches(
+    counts: Integers, frames: Integers, is_usable: Mask, stated: int = 0
+) -> list[AnimalCount]:
     """Returns the frames that have each number of animals, however briefly."""
     usual = usual_count(counts)
     # The frames that have the stated number of animals stay apart, however rare they are.
@@ -37,7 +39,9 @@ def count_stretches(counts: Integers, frames: Integers, is_usable: Mask, stated:
     ]
 
 
-def measure_animals(animals: Animals, frames: Integers, is_usable: Mask, stated: int) -> AnimalMeasures:
+def measure_animals(
+    animals: Animals, frames: Integers, is_usable: Mask, stated: int
+) -> AnimalMeasures:
     """No animal counts as lost in a frame that is not usable. `stated` is the user's number, or 0."""
     is_usable = is_usable if is_usable.any() else ~is_usable
     positions = np.searchsorted(frames, animals.frame)

@@ -46,7 +46,9 @@ def describe_poses(instances: Rows, table: Any) -> Floats:
     score = np.where(is_found, points["score"][rows], np.nan) if has_scores else None
     found = is_found.sum(axis=1)
     means = [
-        found * np.nan if values is None else np.nansum(values, axis=1) / np.where(found, found, np.nan)
+        found * np.nan
+        if values is None
+        else np.nansum(values, axis=1) / np.where(found, found, np.nan)
         for values in (x, y, score)
     ]
     spans = [np.fmax.reduce(values, axis=1) - np.fmin.reduce(values, axis=1) for values in (x, y)]
@@ -69,7 +71,9 @@ def hidden_predictions(file: Any) -> Integers:
     """Returns the sorted IDs of the predictions that a person's labels replace."""
     ids = [block["frame_id"][block["instance_type"] == LABELLED] for block in instance_blocks(file)]
     labelled = np.unique(np.concatenate(ids))
-    poses = np.concatenate([block[is_among(block["frame_id"], labelled)] for block in instance_blocks(file)])
+    poses = np.concatenate(
+        [block[is_among(block["frame_id"], labelled)] for block in instance_blocks(file)]
+    )
     return np.sort(np.delete(poses["instance_id"], shown_rows(poses)))
 
 

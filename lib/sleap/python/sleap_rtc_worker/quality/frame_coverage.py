@@ -50,10 +50,14 @@ def with_omitted_frames(listed: Integers) -> Integers:
     if len(gaps) == 0 or np.median(gaps) > 0:
         return listed
     short = np.flatnonzero((gaps > 0) & (gaps <= OMITTED_FRAMES_MAX))
-    return np.sort(np.concatenate([listed, *(np.arange(listed[at] + 1, listed[at + 1]) for at in short)]))
+    return np.sort(
+        np.concatenate([listed, *(np.arange(listed[at] + 1, listed[at + 1]) for at in short)])
+    )
 
 
-def measure_coverage(video: Any, exact: ExactVideo | None, listed: Integers, order: QualityOrder) -> tuple[CoverageMeasures, Integers]:
+def measure_coverage(
+    video: Any, exact: ExactVideo | None, listed: Integers, order: QualityOrder
+) -> tuple[CoverageMeasures, Integers]:
     """Also returns the predicted frames. `listed` has those in the file, which may omit empty ones."""
     start, end = order.range or (0, int(listed[-1]))
     end = LAST_FRAME if end is None else end

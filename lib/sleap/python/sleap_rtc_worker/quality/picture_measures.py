@@ -33,7 +33,9 @@ GRAIN_MIN = 0.3
 def take_samples(
     read: Callable[[int], Any], frames: Integers, positions: set[int], surveyed: dict[int, Sample]
 ) -> dict[int, Sample]:
-    gray = functools.lru_cache(1)(lambda at: gray_of(read(int(frames[at]))) if at < len(frames) else None)
+    gray = functools.lru_cache(1)(
+        lambda at: gray_of(read(int(frames[at]))) if at < len(frames) else None
+    )
     samples = dict(surveyed)
     for at in sorted(positions):
         if (image := gray(at)) is not None:
@@ -66,12 +68,14 @@ def find_frozen(samples: dict[int, Sample], blank: Mask, is_leap: Mask, counts: 
     Either the animals leap or vanish when it ends, or the frames around it have noise that it lacks.
     """
     taken = list(samples.items())
-    differences = np.array([
-        np.abs(one.thumbnail - other.thumbnail).max()
-        if one.thumbnail.shape == other.thumbnail.shape and not blank[at]
-        else np.inf
-        for (_, one), (at, other) in zip(taken, taken[1:])
-    ])
+    differences = np.array(
+        [
+            np.abs(one.thumbnail - other.thumbnail).max()
+            if one.thumbnail.shape == other.thumbnail.shape and not blank[at]
+            else np.inf
+            for (_, one), (at, other) in zip(taken, taken[1:])
+        ]
+    )
     frozen = np.zeros(len(blank), bool)
     # The wider tolerance alone would join a freeze to the rest that follows it.
     runs = runs_of(differences <= FROZEN_LEVELS) + runs_of(differences <= KEY_FRAME_LEVELS)
@@ -103,7 +107,9 @@ def best_lit(samples: dict[int, Sample], blank: Mask, counts: Integers) -> list[
     return [samples[at] for at in [at for at in lit if counts[at] > 0] or lit]
 
 
-def measure_picture(read: Callable[[int], Picture | None], survey: Survey, frames: Integers, animals: Animals) -> tuple[PictureMeasures | None, Mask]:
+def measure_picture(
+    read: Callable[[int], Picture | None], survey: Survey, frames: Integers, animals: Animals
+) -> tuple[PictureMeasures | None, Mask]:
     """Also returns which frames are usable. The others are blank or frozen, and have no animal."""
     positions = np.searchsorted(frames, animals.frame)
     counts = np.bincount(positions, minlength=len(frames))

@@ -58,7 +58,9 @@ def glance_at(image: Picture) -> Any:
 
     size = [min(GLANCE_PX, side) for side in image.shape[1::-1]]
     is_reversed = image.strides[-1] < 0
-    few = cv2.resize(image[..., ::-1] if is_reversed else image, size, interpolation=cv2.INTER_NEAREST)
+    few = cv2.resize(
+        image[..., ::-1] if is_reversed else image, size, interpolation=cv2.INTER_NEAREST
+    )
     return gray_of(few[..., ::-1] if is_reversed else few)
 
 
@@ -72,7 +74,10 @@ def judge_glance(glance: Picture, following: Any) -> dict[Literal["shown", "ordi
     darkest, brightest, *_ = cv2.minMaxLoc(cv2.blur(glance[middle], (GLANCE_BLUR_PX,) * 2))
     # Noise must not pass for features.
     is_shown = brightest - darkest > 2 * (FLAT_LEVELS + change)
-    is_changing = change > 2 * FROZEN_CHANGE or cv2.norm(glance[middle], following[middle], cv2.NORM_INF) > MOVING_LEVELS
+    is_changing = (
+        change > 2 * FROZEN_CHANGE
+        or cv2.norm(glance[middle], following[middle], cv2.NORM_INF) > MOVING_LEVELS
+    )
     return {"shown": is_shown, "ordinary": is_shown and is_changing}
 
 

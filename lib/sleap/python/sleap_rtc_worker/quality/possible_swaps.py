@@ -62,18 +62,24 @@ def rival_steps(position: Integers, track: Integers, point: Centres, counts: Int
         for number in range(counts[position[rows] - 1].max()):
             rows = rows[counts[position[rows] - 1] > number]
             rivals = starts[position[rows] - 1] + number
-            apart = np.where(track[rivals] == track[rows], np.inf, np.abs(point[rows] - point[rivals]))
+            apart = np.where(
+                track[rivals] == track[rows], np.inf, np.abs(point[rows] - point[rivals])
+            )
             nearest[rows] = np.minimum(nearest[rows], apart)
     return nearest
 
 
-def doubtful_steps(seen: Sightings, frames: Integers, expected: Integers, body: "float | None") -> Doubts:
+def doubtful_steps(
+    seen: Sightings, frames: Integers, expected: Integers, body: "float | None"
+) -> Doubts:
     position, track, point, before, _ = seen
     counts = np.bincount(position, minlength=len(frames))
     step = np.abs(point - point[before])
     # A job may predict only every nth frame.
     stride = np.median(np.diff(frames)) if len(frames) > 1 else 1
-    is_back = (frames[position] - frames[position[before]] > stride) | (before == np.arange(len(before)))
+    is_back = (frames[position] - frames[position[before]] > stride) | (
+        before == np.arange(len(before))
+    )
     ordinary = step[~is_back] if not is_back.all() else np.zeros(1)
     size = body or BODY_STEPS * float(ordinary.mean()) or 1.0
     hop = size * np.where(counts < expected, UNRIVALLED_HOP_BODIES, HOP_BODIES)[position - 1]
@@ -91,7 +97,9 @@ def doubtful_steps(seen: Sightings, frames: Integers, expected: Integers, body: 
 def describe_place(steps: Doubts, frames: Integers, names: list[str], rank: int) -> SwapPlace:
     order = np.argsort(-steps.odds, kind="stable")
     named = order[steps.odds[order] >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
-    tracks = dict.fromkeys(np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist())
+    tracks = dict.fromkeys(
+        np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist()
+    )
     tracks.pop(-1, None)
     likely = dict.fromkeys(frames[steps.position[order[steps.odds[order] >= LIKELY_ODDS]]].tolist())
     place: SwapPlace = {
@@ -134,5 +142,9 @@ def find_possible_swaps(
         steps = Doubts._make(column[starts[at] : stops[at]] for column in doubts)
         places.append(describe_place(steps, frames, names, rank))
     places.sort(key=lambda place: place["range"])
-    record: PossibleSwaps = {"count": len(starts), "frames": int((lasts - firsts + 1).sum()), "places": places}
+    record: PossibleSwaps = {
+        "count": len(starts),
+        "frames": int((lasts - firsts + 1).sum()),
+        "places": places,
+    }
     return record, likely_swaps(doubts)

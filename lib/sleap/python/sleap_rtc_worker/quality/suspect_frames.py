@@ -30,7 +30,9 @@ def find_pauses(animals: Animals, positions: Integers, counts: Integers) -> tupl
     still = [(first, last + 1) for first, last in runs_of(steps <= STILL_PX * counts[1:], 2)]
     # An animal that comes or goes changes the sums too.
     steps = np.pad(np.where(np.diff(counts) == 0, steps, 0), (0, LASTING_FRAMES))
-    large = np.flatnonzero(steps >= max(LEAP_PX, LEAP_SHARE * (summary(animals.size, np.median) or 0)))
+    large = np.flatnonzero(
+        steps >= max(LEAP_PX, LEAP_SHARE * (summary(animals.size, np.median) or 0))
+    )
     following = np.mean([steps[large + ahead] for ahead in range(1, LASTING_FRAMES)], axis=0)
     is_leap = np.zeros(len(counts), bool)
     is_leap[large] = steps[large] > LEAP_STEPS * following
@@ -65,14 +67,20 @@ def may_prove_freeze(positions: set[int], is_leap: Mask, counts: Integers, surve
     """Returns whether samples at these positions could give `find_frozen` the evidence that it needs."""
     is_abrupt = is_leap | np.append((counts[:-1] > 0) & (counts[1:] == 0), False)
     # A key frame changes one frame of a frozen picture, but not two in a row.
-    can_end = any(is_abrupt[at] and not survey.ordinary[max(0, at - 2) : at].all() for at in positions)
+    can_end = any(
+        is_abrupt[at] and not survey.ordinary[max(0, at - 2) : at].all() for at in positions
+    )
     return can_end or any(sample.is_noisy for sample in survey.samples.values())
 
 
 def positions_to_decode(still: Runs, is_leap: Mask, counts: Integers, survey: Survey) -> set[int]:
     """Returns the suspects, and the evenly spaced frames that have no surveyed one nearby."""
     reach, surveyed = len(counts) / SAMPLES, set(survey.samples)
-    lacking = {at for at in even_positions(len(counts)) if all(abs(at - known) > reach for known in surveyed)}
+    lacking = {
+        at
+        for at in even_positions(len(counts))
+        if all(abs(at - known) > reach for known in surveyed)
+    }
     suspects = suspect_positions(still, is_leap, counts, survey.ordinary)
     # In a strongly compressed video, every rest is a suspect, although most can never count as frozen.
     if not lacking and not may_prove_freeze(suspects | surveyed, is_leap, counts, survey):

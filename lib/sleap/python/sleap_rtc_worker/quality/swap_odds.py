@@ -67,14 +67,18 @@ def link_cost(seen: Sightings, earlier: Integers, later: Integers, size: float) 
     return cost
 
 
-def rival_pairs(seen: Sightings, rows: Integers, size: float) -> Iterator[tuple[Integers, Integers]]:
+def rival_pairs(
+    seen: Sightings, rows: Integers, size: float
+) -> Iterator[tuple[Integers, Integers]]:
     """Yields blocks of indexes into `rows`, each beside the latest sighting of another track nearby."""
     positions, points, own = seen.position[rows], seen.point[rows], seen.before[rows]
     reach = np.abs(points - seen.point[own]) + RIVAL_BODIES * size
     for start in range(0, len(seen.position), PAIRS_MAX):
         block = np.arange(start, min(start + PAIRS_MAX, len(seen.position)))
         since, after = seen.position[block], seen.after[block]
-        waits = np.where(after == block, RIVAL_FRAMES, seen.position[after] - since).clip(0, RIVAL_FRAMES)
+        waits = np.where(after == block, RIVAL_FRAMES, seen.position[after] - since).clip(
+            0, RIVAL_FRAMES
+        )
         at, stop = (np.searchsorted(positions, one, "right") for one in (since, since + waits))
         while (is_left := at < stop).any():
             block, at, stop = block[is_left], at[is_left], stop[is_left]

@@ -68,7 +68,9 @@ def find_jumps(animals: Animals, frames: Integers, usual: int, body: float | Non
     return {**clusters(events), "peak": most, "steps": len(steps)}
 
 
-def find_dropped(animals: Animals, offered: Integers, frames: Integers) -> tuple[Dropped | None, Integers]:
+def find_dropped(
+    animals: Animals, offered: Integers, frames: Integers
+) -> tuple[Dropped | None, Integers]:
     """Also returns the number of detections in each frame before tracking."""
     positions = np.searchsorted(frames, animals.frame)
     detected = np.bincount(positions, minlength=len(frames))
@@ -84,7 +86,9 @@ def find_dropped(animals: Animals, offered: Integers, frames: Integers) -> tuple
     return dropped, detected
 
 
-def find_swaps(animals: Animals, detected: Integers, frames: Integers, body: float | None, names: list[str]) -> PossibleSwaps | None:
+def find_swaps(
+    animals: Animals, detected: Integers, frames: Integers, body: float | None, names: list[str]
+) -> PossibleSwaps | None:
     is_placed = (animals.track >= 0) & np.isfinite(animals.x)
     if not is_placed.any():
         return None
@@ -100,7 +104,9 @@ def find_swaps(animals: Animals, detected: Integers, frames: Integers, body: flo
     return swaps
 
 
-def measure_tracks(animals: Animals, offered: Integers, frames: Integers, found: AnimalMeasures, names: list[str]) -> TrackMeasures:
+def measure_tracks(
+    animals: Animals, offered: Integers, frames: Integers, found: AnimalMeasures, names: list[str]
+) -> TrackMeasures:
     """`offered` has the rows of `read_tracker_input`, and `names` those of all tracks."""
     usual = found["animals_per_frame"]
     body = found["body_px"]

@@ -18,7 +18,9 @@ def is_identical(one: Any, other: Any) -> bool:
         return one.device == other.device and is_identical(one.cpu().numpy(), other.cpu().numpy())
     if (one.shape, one.dtype) != (other.shape, other.dtype):
         return False
-    return bool(one.size == 0 or (one.strides == other.strides and one.tobytes() == other.tobytes()))
+    return bool(
+        one.size == 0 or (one.strides == other.strides and one.tobytes() == other.tobytes())
+    )
 
 
 def checked(

@@ -102,12 +102,23 @@ def replace_steps() -> None:
     def is_empty(tensor: Any, *_args: Any) -> bool:
         return len(tensor) == 0
 
-    patch("sleap_nn.inference.layers.topdown:crop_bboxes", checked(SHORTCUT, cut_crops, crop_kind, CHECKED_BATCHES))
-    patch("sleap_nn.inference.ops.paf:PAFScorer.score_paf_lines", checked(SHORTCUT, score_candidates, has_peaks))
-    patch("sleap_nn.inference.ops.paf:match_candidates_sample", checked(SHORTCUT, match_candidates, is_empty))
+    patch(
+        "sleap_nn.inference.layers.topdown:crop_bboxes",
+        checked(SHORTCUT, cut_crops, crop_kind, CHECKED_BATCHES),
+    )
+    patch(
+        "sleap_nn.inference.ops.paf:PAFScorer.score_paf_lines",
+        checked(SHORTCUT, score_candidates, has_peaks),
+    )
+    patch(
+        "sleap_nn.inference.ops.paf:match_candidates_sample",
+        checked(SHORTCUT, match_candidates, is_empty),
+    )
 
 
-def feed_ahead(loop: Function, predictor: Any, provider: Any, report: "Function | None", layer: Any) -> Iterator[Any]:
+def feed_ahead(
+    loop: Function, predictor: Any, provider: Any, report: "Function | None", layer: Any
+) -> Iterator[Any]:
     if not is_pose_layer(layer) or _safe_len(provider) < BATCHES_MIN:
         yield from loop(predictor, provider, report, layer)
         return

@@ -14,7 +14,9 @@ from scipy.optimize import linear_sum_assignment
 from sleap_nn.inference.ops import paf
 
 
-def list_candidates(peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: int) -> tuple[Any, Any]:
+def list_candidates(
+    peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: int
+) -> tuple[Any, Any]:
     """Returns what `get_connection_candidates` does: the edge and the two peaks of each pair."""
     peaks: list[list[int]] = [[] for _ in range(nodes)]
     node_of = peak_nodes.tolist()
@@ -29,18 +31,29 @@ def list_candidates(peak_nodes: Any, edges: Sequence[tuple[int, int]], nodes: in
     )
 
 
-def score_candidates(scorer: Any, fields: Any, peaks: list[Any], peak_nodes: list[Any]) -> tuple[Any, ...]:
+def score_candidates(
+    scorer: Any, fields: Any, peaks: list[Any], peak_nodes: list[Any]
+) -> tuple[Any, ...]:
     """Returns what `PAFScorer.score_paf_lines` does, but finds the lines of all frames in one call."""
-    edges, pairs = zip(*(list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes))
+    edges, pairs = zip(
+        *(list_candidates(nodes, scorer.edge_inds, scorer.n_nodes) for nodes in peak_nodes)
+    )
     firsts = itertools.accumulate(map(len, peaks), initial=0)
     all_pairs = torch.cat([own + first for own, first in zip(pairs, firsts)])
     lines = paf.make_line_subs(
-        torch.cat(peaks), all_pairs, torch.cat(edges), scorer.n_points, scorer.pafs_stride, fields.shape[1:3]
+        torch.cat(peaks),
+        all_pairs,
+        torch.cat(edges),
+        scorer.n_points,
+        scorer.pafs_stride,
+        fields.shape[1:3],
     )
     longest = scorer.max_edge_length_ratio * max(fields.shape[1:]) * scorer.pafs_stride
     # The sums stay separate for each frame, because their rounding may depend on their number.
     scores = [
-        paf.score_paf_lines(fields[at][own.unbind(-1)], peaks[at], pairs[at], longest, scorer.dist_penalty_weight)
+        paf.score_paf_lines(
+            fields[at][own.unbind(-1)], peaks[at], pairs[at], longest, scorer.dist_penalty_weight
+        )
         for at, own in enumerate(lines.split(list(map(len, pairs))))
     ]
     return list(edges), list(pairs), scores

@@ -30,7 +30,9 @@ def stack_into(batch: Any, pictures: Sequence[Any]) -> None:
 
 def planes_of(frame: Any) -> Sequence[Any]:
     pixels = frame.numpy()
-    planes: Sequence[Any] = pixels if pixels.strides[-1] == 1 else cv2.split(pixels.transpose(1, 2, 0))
+    planes: Sequence[Any] = (
+        pixels if pixels.strides[-1] == 1 else cv2.split(pixels.transpose(1, 2, 0))
+    )
     return planes
 
 
@@ -67,9 +69,16 @@ def cut_crops(frames: Any, boxes: Any, owners: Any, crop_size: tuple[int, int]) 
     corners = (corners + half.astype(corners.dtype)).astype(np.int64) - half
     crops = np.zeros((len(corners), channels, height, width), pixels.dtype)
     for crop, owner, (x, y) in zip(crops, owners.tolist(), corners.tolist()):
-        left, top, right, bottom = max(x, 0), max(y, 0), min(x + width, columns), min(y + height, rows)
+        left, top, right, bottom = (
+            max(x, 0),
+            max(y, 0),
+            min(x + width, columns),
+            min(y + height, rows),
+        )
         if left < right and top < bottom:
-            crop[:, top - y : bottom - y, left - x : right - x] = pixels[owner, :, top:bottom, left:right]
+            crop[:, top - y : bottom - y, left - x : right - x] = pixels[
+                owner, :, top:bottom, left:right
+            ]
     # sleap-nn's crops are channels-last if that needs no copy.
     strides = (channels * height * width, 1 if channels == 1 else height * width, width, 1)
     return torch.from_numpy(crops).as_strided(crops.shape, strides)

@@ -58,7 +58,11 @@ def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterat
 
     def stack_plainly(pictures: list[Any]) -> Any:
         batch = np.stack([picture[..., [0]] if is_grey else picture for picture in pictures])
-        layouts[shapes_of(pictures)] = {"shape": batch.shape, "dtype": batch.dtype, "strides": batch.strides}
+        layouts[shapes_of(pictures)] = {
+            "shape": batch.shape,
+            "dtype": batch.dtype,
+            "strides": batch.strides,
+        }
         return batch
 
     def stack_frames(pictures: list[Any]) -> Any:
@@ -87,8 +91,12 @@ class Preparation:
         # The layout and the scales of sleap-nn's results, by the shape of the frames.
         self._inputs: dict[tuple[int, ...], tuple[Any, Any]] = {}
         self._sources: dict[tuple[int, ...], tuple[Any, Any]] = {}
-        self._input = checked(SHORTCUT, self._network_input, kind_of, CHECKED_BATCHES)(self._plain_input)
-        self._source = checked(SHORTCUT, self._crop_source, kind_of, CHECKED_BATCHES)(self._plain_source)
+        self._input = checked(SHORTCUT, self._network_input, kind_of, CHECKED_BATCHES)(
+            self._plain_input
+        )
+        self._source = checked(SHORTCUT, self._crop_source, kind_of, CHECKED_BATCHES)(
+            self._plain_source
+        )
 
     def layer_for(self, images: Any) -> Any:
         """Returns a copy of the layer that has already prepared these images."""
@@ -97,7 +105,11 @@ class Preparation:
         is_exact = frames.dtype == torch.uint8 and frames.shape[1] in (1, 3)
         prepared = (self._input if is_exact else self._plain_input)(frames)
         info = self._inputs[shape_of(frames)][1]
-        first = patched_copy("sleap_nn.inference.layers.base:InferenceLayer.preprocess", self._first, (prepared, info))
+        first = patched_copy(
+            "sleap_nn.inference.layers.base:InferenceLayer.preprocess",
+            self._first,
+            (prepared, info),
+        )
         if self._first is self._layer:
             return first
         if has_size(frames, self._crop_source_size):
@@ -105,7 +117,11 @@ class Preparation:
         else:
             source = (self._source if is_exact else self._plain_source)(frames)
             scales = self._sources[shape_of(frames)][1]
-        layer = patched_copy("sleap_nn.inference.layers.topdown:TopDownLayer._sizematch_like_centroid_layer", self._layer, (source, scales))
+        layer = patched_copy(
+            "sleap_nn.inference.layers.topdown:TopDownLayer._sizematch_like_centroid_layer",
+            self._layer,
+            (source, scales),
+        )
         layer.centroid_layer = first
         return layer
 
@@ -131,5 +147,7 @@ class Preparation:
         return source
 
     def _crop_source(self, frames: Any) -> Any:
-        planes = resized_planes(frames, lambda one: apply_sizematcher(one, *self._crop_source_size)[0])
+        planes = resized_planes(
+            frames, lambda one: apply_sizematcher(one, *self._crop_source_size)[0]
+        )
         return padded_like(self._sources[shape_of(frames)][0], planes)

@@ -90,8 +90,18 @@ def has_compared_options(tracker: Any) -> bool:
 
 
 def scoring_options(tracker: Any) -> tuple[object, ...]:
-    names = ("features", "scoring_method", "scoring_reduction", "robust_best_instance", "oks_stddev")
-    return (type(tracker), type(tracker.candidate), *(getattr(tracker, name, None) for name in names))
+    names = (
+        "features",
+        "scoring_method",
+        "scoring_reduction",
+        "robust_best_instance",
+        "oks_stddev",
+    )
+    return (
+        type(tracker),
+        type(tracker.candidate),
+        *(getattr(tracker, name, None) for name in names),
+    )
 
 
 def collect_garbage_rarely() -> None:
@@ -122,7 +132,9 @@ def score_frames_at_once() -> None:
 
     def compare(scores: Any, tracker: Any, current: Any, candidates: Any) -> None:
         nonlocal tested
-        if not np.array_equal(scores, score_frame(tracker, current, candidates, count), equal_nan=True):
+        if not np.array_equal(
+            scores, score_frame(tracker, current, candidates, count), equal_nan=True
+        ):
             decide(False, "has failed its self-test")
             turn_off("fast_scoring", "its scores differ from sleap-nn's")
         elif np.isfinite(scores).any() and (tested := tested + 1) == TESTED_FRAMES:

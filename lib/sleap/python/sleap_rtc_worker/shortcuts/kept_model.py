@@ -45,7 +45,9 @@ class KeptModel:
         self._read_config = loaders._load_training_config
         patch("sleap_nn.system_info:get_nvidia_driver_version", functools.cache)
         patch("sleap_nn.system_info:get_package_info", functools.cache)
-        patch("sleap_nn.inference.loaders:_load_training_config", lambda _plain: self._shared_config)
+        patch(
+            "sleap_nn.inference.loaders:_load_training_config", lambda _plain: self._shared_config
+        )
         intercept("sleap_nn.inference.loaders:_load_lightning_module")(self._load)
         keep_patches()
 

@@ -49,7 +49,9 @@ def use_sparse_targets() -> None:
             maps[sample, part, rows, columns] = near[0, 0]
         return maps
 
-    def sparse_fields(xv: Any, yv: Any, edge_sources: Any, edge_destinations: Any, sigma: float) -> Any:
+    def sparse_fields(
+        xv: Any, yv: Any, edge_sources: Any, edge_destinations: Any, sigma: float
+    ) -> Any:
         if edge_sources.dtype != torch.float32:
             return plain_fields(xv, yv, edge_sources, edge_destinations, sigma)
         # sleap-nn takes the Gaussian of the squared distance.

@@ -53,7 +53,9 @@ class SpoolWriter:
         hook_tracking().divert = self.take_rest
         hook_prediction().sink = self
 
-    def take(self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]) -> Iterator[Any]:
+    def take(
+        self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]
+    ) -> Iterator[Any]:
         """Passes on the frames of one video as they are predicted."""
         if predictor.tracker_config is None or len(videos or []) != 1:
             return batches
@@ -72,7 +74,9 @@ class SpoolWriter:
         except (TypeError, AttributeError, pickle.PicklingError) as error:
             if any(record.kind == POSES for record in self._spool.records()):
                 raise
-            print(f"[patch_skipped] The job keeps its GPU while it tracks: {error}", file=sys.stderr)
+            print(
+                f"[patch_skipped] The job keeps its GPU while it tracks: {error}", file=sys.stderr
+            )
             return False
         self._has_rest = True
         return True
@@ -88,7 +92,9 @@ class SpoolWriter:
         pending: list[PackedFrame] = []
         last, remaining = -1, iter(batches)
         for batch in remaining:
-            frames = pack_frames(predictor.to_labels([batch], videos=videos, keep_empty_frames=True))
+            frames = pack_frames(
+                predictor.to_labels([batch], videos=videos, keep_empty_frames=True)
+            )
             indexes = [last, *(index for index, _ in frames or [])]
             if frames is None or indexes != sorted(indexes):
                 yield batch

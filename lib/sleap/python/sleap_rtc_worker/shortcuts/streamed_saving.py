@@ -35,7 +35,9 @@ class TableSink:
         self._files = files
         self._tables: FrameTables | None = None
 
-    def take(self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]) -> Iterable[Any]:
+    def take(
+        self, predictor: Any, provider: Any, videos: Any, batches: Iterator[Any]
+    ) -> Iterable[Any]:
         # A damaged video is predicted twice.
         self._tables = None
         if _safe_num_frames(provider) < STREAMED_FRAMES_MIN or not fits_tables(predictor):
@@ -43,8 +45,13 @@ class TableSink:
         print("Saving the frames in blocks, as they are predicted", flush=True)
         # Each block would get new tracks for the classes of an ID model.
         tracks = predictor._multiclass_tracks()
-        patch("sleap_nn.inference.predictor:Predictor._multiclass_tracks", lambda _plain: lambda _predictor: tracks)
-        opening = temporary_tables(self._output, predictor.to_labels([], videos), self._keeps_empty_frames)
+        patch(
+            "sleap_nn.inference.predictor:Predictor._multiclass_tracks",
+            lambda _plain: lambda _predictor: tracks,
+        )
+        opening = temporary_tables(
+            self._output, predictor.to_labels([], videos), self._keeps_empty_frames
+        )
         tables = self._tables = self._files.enter_context(opening)
         count = max(1, SPOOLED_FRAMES // predictor.batch_size)
         blocks = iter(lambda: [batch.cpu() for batch in itertools.islice(batches, count)], [])
@@ -57,7 +64,9 @@ class TableSink:
         return []
 
     def taken(self) -> Size:
-        return Size() if self._tables is None else Size(len(self._tables), self._tables.animal_count)
+        return (
+            Size() if self._tables is None else Size(len(self._tables), self._tables.animal_count)
+        )
 
     def save(self, plain: Function, labels: Any, *args: Any, **options: Any) -> None:
         if self._tables is None:

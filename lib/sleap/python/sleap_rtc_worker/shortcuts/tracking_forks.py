@@ -29,7 +29,9 @@ PR_SET_PDEATHSIG = 1
 ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 PROGRAM = "import sys, sleap_rtc_worker.programs.spooled_prediction as program\nprogram.main(*sys.argv[1:])"
 UNTRACKED_NAME = "untracked.slp"
-TRACKER_KILLED = "[shortcut_crash] The tracker was killed, probably for lack of memory. It runs again alone."
+TRACKER_KILLED = (
+    "[shortcut_crash] The tracker was killed, probably for lack of memory. It runs again alone."
+)
 
 
 def import_for_forks() -> None:
@@ -162,7 +164,9 @@ class Tracking:
         sys.exit(code)
 
 
-def track_beside(predict: Callable[[Spool], None], args: Sequence[str], allows_blocks: bool) -> None:
+def track_beside(
+    predict: Callable[[Spool], None], args: Sequence[str], allows_blocks: bool
+) -> None:
     """Runs `predict`, which fills a spool, and tracks its frames. `args` are those of sleap-nn."""
     # A signal to the job ends all three processes at once.
     for number in ENDING_SIGNALS:

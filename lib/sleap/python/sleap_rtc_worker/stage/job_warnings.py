@@ -7,5 +7,7 @@ WARNINGS_NAME = "sleap-rtc-warnings.txt"
 
 
 def warn_beside(predictions: str, line: str) -> None:
-    with open(os.path.join(os.path.dirname(predictions), WARNINGS_NAME), "a", encoding="utf-8") as file:
+    with open(
+        os.path.join(os.path.dirname(predictions), WARNINGS_NAME), "a", encoding="utf-8"
+    ) as file:
         print(line, file=file)

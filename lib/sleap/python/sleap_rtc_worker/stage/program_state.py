@@ -1,8 +1,6 @@
 """Says whether the current program's process is reused, and lets the program end that."""
 
 
-
-
 class ProcessState:
     def __init__(self) -> None:
         # Whether further programs may run in this process after the current one.
@@ -19,10 +17,6 @@ PROCESS = ProcessState()
 
 class NeedsOwnFork(Exception):
     """Starts a program again in a new fork. One that has used CUDA or threads cannot fork safely."""
-
-
-
-
 
 
 def retire_process(reason: str) -> None:

@@ -51,7 +51,9 @@ def has_version(feature: str) -> bool:
         return True
     installed = getattr(importlib.import_module(module_of(feature)), "__version__", None)
     if isinstance(versions, list):
-        return installed in versions and (FEATURES[feature].package != "sleap-nn" or is_from_archive())
+        return installed in versions and (
+            FEATURES[feature].package != "sleap-nn" or is_from_archive()
+        )
     is_older = installed is not None and release_of(installed) < release_of(versions)
     return is_older == versions.startswith("<")
 

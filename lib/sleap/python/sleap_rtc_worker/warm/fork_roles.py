@@ -26,7 +26,12 @@ def choose_role(reuse: "Reuse | None") -> "tuple[Role, str | None]":
     """Also returns the option that keeps a prediction from reusing its model, if any."""
     # If the imports have failed, the program must report that, and not the server.
     is_imported = "sleap_nn.inference.loaders" in sys.modules
-    if reuse is None or not is_imported or not has_version("kept_model") or is_turned_off("kept_model"):
+    if (
+        reuse is None
+        or not is_imported
+        or not has_version("kept_model")
+        or is_turned_off("kept_model")
+    ):
         return Role.SINGLE, None
     if name := missing_name("kept_model"):
         return Role.SINGLE, f"a sleap-nn that lacks {name}"
