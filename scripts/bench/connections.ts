@@ -1,6 +1,5 @@
 /** Measures whether a server grows with the number of connections that it has served. Linux only. */
 
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { SILENT_LOG } from "../../lib/base/log.ts";
@@ -10,8 +9,8 @@ import { LoadTally } from "../../lib/load/load_tally.ts";
 import { LoadWorker } from "../../lib/load/load_worker.ts";
 import { createRoom } from "../../lib/remote/room/room_api.ts";
 import { HANG_MS } from "../../tests/suites/system/harness/condition.ts";
-import { rounded } from "../../tests/support/statistics.ts";
-import type { Bench, Measurement } from "./bench.ts";
+import type { Bench } from "./bench.ts";
+import { heldResources } from "./lab/process_usage.ts";
 
 const ROOMS = 10;
 /** A worker's, an HTTP request's, and two that break off. */
@@ -54,7 +53,7 @@ export const bench: Bench = {
         }
       }));
       const connections = round * visits * ROOMS * CONNECTIONS_PER_VISIT;
-      yield { connections, ...await usageOf(program), ...tally.errorCounts() };
+      yield { connections, ...await heldResources(program), ...tally.errorCounts() };
     }
   },
 };
@@ -84,16 +83,4 @@ async function request(
   const bytes = new Uint8Array(4096);
   const answer = new TextDecoder().decode(bytes.subarray(0, await connection.read(bytes) ?? 0));
   if (!answer.startsWith(`HTTP/1.1 ${status}`)) throw new Error(`${path} answered: ${answer}`);
-}
-
-async function usageOf(program: Program): Promise<Measurement> {
-  const from = program.lines.length;
-  await program.say("");
-  const memory = await program.line(({ event }) => event === "memory", "memory", HANG_MS, from);
-  return {
-    heap_mb: rounded(Number(memory["heapUsed"]) / 1e6),
-    rss_mb: rounded(Number(memory["rss"]) / 1e6),
-    descriptors: readdirSync(`/proc/${program.pid}/fd`).length,
-    threads: readdirSync(`/proc/${program.pid}/task`).length,
-  };
 }

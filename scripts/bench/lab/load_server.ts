@@ -1,7 +1,6 @@
 /**
  * Runs a signaling server whose limits admit a whole load test from one address, until its standard
- * input closes. Arguments: the data folder, and the number of workers. With V8's `--expose-gc`, each
- * line of input makes it collect its garbage and print its memory.
+ * input closes. Arguments: the data folder, and the number of workers.
  */
 
 import { writeSync } from "node:fs";
@@ -11,6 +10,7 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { guardAgainstBrokenConnections } from "../../../lib/os/broken_connection.ts";
 import { SIGNALING_LIMITS } from "../../../signaling/guard/limits.ts";
 import { startSignaling } from "../../../signaling/server.ts";
+import "./memory_probe.ts";
 
 const [dataFolder, workers] = z.tuple([z.string(), z.coerce.number()]).parse(Deno.args);
 // A worker that rejoins has two sockets for a moment.
@@ -31,8 +31,5 @@ const server = await startSignaling(
   SILENT_LOG,
 );
 writeSync(process.stdout.fd, `${JSON.stringify({ event: "ready", url: server.url })}\n`);
-for await (const _request of Deno.stdin.readable) {
-  Reflect.get(globalThis, "gc")();
-  writeSync(process.stdout.fd, `${JSON.stringify({ event: "memory", ...Deno.memoryUsage() })}\n`);
-}
+await Deno.stdin.readable.pipeTo(new WritableStream());
 await server.stop();
