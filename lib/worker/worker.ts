@@ -201,6 +201,8 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       return await testWithSpace(jobService.cleaner, () => tryTrainer(trial));
     },
     isBusy: (slot) => slots.isBusy(slot),
+    isUnused: (slot) =>
+      slots.work?.[slot]?.status === "available" && !jobService.keptModels.isOn(slot),
     runner: selfTest.runner.name,
     versions,
     clock: systemClock,
@@ -261,9 +263,11 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
     queueRefusal: (client, { job_id, spec }, slot) =>
       books.refusalOf(client, spec) ?? peer.refusalOf(client, job_id, slot),
     status: (work) => {
+      // Repeated tests must not keep an idle worker from exiting.
+      const isOnlyTest = slots.jobIds.length === 0 && trainerWatch?.isCatchingUp;
       slots.work = work;
       publishWork(work);
-      management.noteActivity();
+      if (!isOnlyTest) management.noteActivity();
     },
     cpuJobs: (jobs) => {
       slots.cpuJobs = jobs;

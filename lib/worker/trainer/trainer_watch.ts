@@ -4,11 +4,21 @@
  *
  * A test tries each installed version. If only some fail, the worker stops offering those instead.
  * A shortcut that fails stays off for that slot and version, because its fault may be intermittent.
+ *
+ * A slot whose test was skipped, or ended without a verdict, takes jobs although its shortcuts were not
+ * compared. It is tested later, when no job wants it.
  */
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { Log } from "../../base/log.ts";
-import { type Clock, formatDuration, MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
+import {
+  type Clock,
+  formatDuration,
+  HOUR_MS,
+  MINUTE_MS,
+  msBetween,
+  SECOND_MS,
+} from "../../base/time.ts";
 import { pause } from "../../os/pause.ts";
 import { declaredProperties } from "../../protocol/worker/property.ts";
 import type { Properties } from "../../protocol/worker/worker.ts";
@@ -22,6 +32,11 @@ import type { TrialResult } from "./trainer_trial.ts";
  */
 const AGAIN_MS = 10 * SECOND_MS;
 const AGAIN_MS_MAX = 10 * MINUTE_MS;
+/** The same for a test without a verdict. Lower: more jobs arrive during a test, and wait for it. */
+export const CATCH_UP_MS = 5 * MINUTE_MS;
+const CATCH_UP_MS_MAX = 6 * HOUR_MS;
+/** How often a slot whose test is due is checked for being unused. */
+export const UNUSED_POLL_MS = 10 * SECOND_MS;
 /** Number of jobs that fail with a machine error before the worker tests itself. */
 const SUSPICIONS_MAX = 2;
 /** The same for unrecognized errors in a row on one slot. Tests follow at each doubling. */
@@ -39,6 +54,8 @@ export interface TrainerWatchOptions {
   readonly slots: readonly (string | undefined)[];
   readonly attempt: (slot: number, ended: AbortSignal, version: Version) => Promise<TrialResult>;
   readonly isBusy: (slot: number) => boolean;
+  /** Whether a slot is available, and no batch is between two of its tasks there. */
+  readonly isUnused: (slot: number) => boolean;
   /** The runner whose trainer it is. */
   readonly runner: string;
   /** The installed versions; at least one. */
@@ -63,6 +80,8 @@ interface Slot {
   readonly passed: Map<Version, string | undefined>;
   /** Resolves with the first result of a test that has taken the slot from service. */
   testing?: Promise<void> | undefined;
+  /** Set while it is owed a test that reaches a verdict. */
+  catchUp?: "waiting" | "testing" | undefined;
   /** Jobs that failed with a machine's error since its last test or successful job. */
   suspicions: number;
   /** Jobs that failed in any way since its last successful job. */
@@ -98,6 +117,11 @@ export class TrainerWatch {
   /** Whether a slot is being tested, or the trainer works on none. */
   get isInDoubt(): boolean {
     return this.fault !== undefined || this.#slots.some(({ testing }) => testing !== undefined);
+  }
+
+  /** Whether a test is running that makes up for a skipped one, or one without a verdict. */
+  get isCatchingUp(): boolean {
+    return this.#slots.some(({ catchUp }) => catchUp === "testing");
   }
 
   /** Why a version must get no jobs, although others work. */
@@ -141,8 +165,11 @@ export class TrainerWatch {
     });
   }
 
-  /** Tests all idle slots at once. Resolves when each has a result. */
+  /** Tests all idle slots at once, and untested busy ones later. Resolves when each idle one has a result. */
   async testIdle(): Promise<void> {
+    for (const slot of this.#slots) {
+      if (this.#options.isBusy(slot.position)) this.#scheduleCatchUp(slot);
+    }
     await Promise.all(this.#idle().map((slot) => this.#test(slot)));
   }
 
@@ -243,8 +270,34 @@ export class TrainerWatch {
         changed(slot.position, false);
       }
       if (isFirst) reported();
-      if (fault === undefined) return;
+      if (fault === undefined) return this.#scheduleCatchUp(slot);
       await pause(delayMs, ended);
+    }
+  }
+
+  #lacksVerdict({ passed, broken }: Slot): boolean {
+    return this.#options.versions.some((version) => !passed.has(version) && !broken.has(version));
+  }
+
+  #scheduleCatchUp(slot: Slot): void {
+    if (slot.catchUp !== undefined || !this.#lacksVerdict(slot)) return;
+    const running: Promise<void> = this.#catchUp(slot).finally(() => {
+      slot.catchUp = undefined;
+      this.#running.delete(running);
+    });
+    this.#running.add(running);
+  }
+
+  async #catchUp(slot: Slot): Promise<void> {
+    const ended = this.#ended.signal;
+    const isOwed = (): boolean => !ended.aborted && this.#lacksVerdict(slot);
+    for (let delayMs = CATCH_UP_MS; isOwed(); delayMs = Math.min(2 * delayMs, CATCH_UP_MS_MAX)) {
+      slot.catchUp = "waiting";
+      await pause(delayMs, ended);
+      while (isOwed() && !this.#options.isUnused(slot.position)) await pause(UNUSED_POLL_MS, ended);
+      if (!isOwed()) return;
+      slot.catchUp = "testing";
+      await this.#test(slot);
     }
   }
 
@@ -314,7 +367,8 @@ export class TrainerWatch {
     const reason = (error ?? "").slice(0, FAULT_LENGTH_MAX);
     // An unknown error may be the test's own, unless the same test has passed before.
     if (result.state === "works" && (!slot.passed.has(version) || isOutOfGpuMemory(reason))) {
-      const next = "the worker still accepts jobs, because they may not be affected";
+      const later = slot.passed.has(version) ? "" : ", and will test again when it is idle";
+      const next = `the worker still accepts jobs, because they may not be affected${later}`;
       log.write("warning", `${name} failed its self-test${on}: ${reason}; ${next}`, event);
       return undefined;
     }

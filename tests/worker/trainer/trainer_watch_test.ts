@@ -3,8 +3,13 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { systemClock } from "../../../lib/os/clock.ts";
 import type { TrialResult } from "../../../lib/worker/trainer/trainer_trial.ts";
-import { TrainerWatch } from "../../../lib/worker/trainer/trainer_watch.ts";
+import {
+  CATCH_UP_MS,
+  TrainerWatch,
+  UNUSED_POLL_MS,
+} from "../../../lib/worker/trainer/trainer_watch.ts";
 import { until } from "../../support/condition.ts";
+import { holdTimers } from "../../support/held_timers.ts";
 
 const WORKS: TrialResult = { state: "works", device: "cuda:0" };
 const ECC: TrialResult = { state: "fails", reason: "ECC" };
@@ -20,6 +25,7 @@ function watched(results: (TrialResult | Error)[], againMs = 600_000) {
       return result instanceof Error ? Promise.reject(result) : Promise.resolve(result);
     },
     isBusy: (slot) => busy.has(slot),
+    isUnused: (slot) => !busy.has(slot),
     runner: "sleap-nn",
     versions: ["0.3.5"],
     clock: systemClock,
@@ -36,6 +42,7 @@ Deno.test("a failing version is withdrawn, and the slot only if all fail", async
     slots: [undefined],
     attempt: (_slot, _ended, version) => Promise.resolve(failing.has(version) ? ECC : WORKS),
     isBusy: () => false,
+    isUnused: () => true,
     runner: "sleap-nn",
     versions: ["0.3.5", "0.3.4"],
     clock: systemClock,
@@ -64,6 +71,7 @@ Deno.test("a failed shortcut stays off for its GPU and version, which stay in se
       return Promise.resolve({ state: "works", device: "cuda:0", shortcutFaults });
     },
     isBusy: () => false,
+    isUnused: () => true,
     runner: "sleap-nn",
     versions: ["0.3.5", "0.3.4"],
     clock: systemClock,
@@ -171,4 +179,40 @@ Deno.test("a patch that has turned itself off is a warning, and no fault", async
   await watch.testIdle();
   equal(watch.fault, undefined);
   match(watch.logged.at(-1) ?? "", /^warning sleap-nn 0.3.5 works, but .*"Tracking in blocks/);
+});
+
+for (const lastError of ["CUDA out of memory", "No space left on device", "ValueError: sigma"]) {
+  Deno.test(`a test that ends with "${lastError}" is repeated, ever more rarely`, async () => {
+    using first = holdTimers(CATCH_UP_MS);
+    using second = holdTimers(2 * CATCH_UP_MS);
+    using third = holdTimers(4 * CATCH_UP_MS);
+    const results: TrialResult[] = [{ ...WORKS, lastError }];
+    await using watch = watched(results);
+    await watch.testIdle();
+    equal(first.pending, 1);
+    first.fire();
+    await until("the longer delay", () => second.pending === 1);
+    deepEqual([watch.tested, watch.isInDoubt, watch.isCatchingUp], [[0, 0], false, false]);
+    results[0] = { ...WORKS, shortcutFaults: [{ shortcut: "kept_model", reason: "it hangs" }] };
+    second.fire();
+    await until("the verdict", () => watch.tested.length === 3 && !watch.isCatchingUp);
+    deepEqual(watch.failedShortcuts([0], "0.3.5"), ["kept_model"]);
+    deepEqual([first.pending, second.pending, third.pending], [0, 0, 0]);
+  });
+}
+
+Deno.test("a GPU that is busy at startup is tested once it is unused", async () => {
+  using delay = holdTimers(CATCH_UP_MS);
+  using poll = holdTimers(UNUSED_POLL_MS);
+  await using watch = watched([WORKS, WORKS]);
+  watch.busy.add(1);
+  await watch.testIdle();
+  equal(delay.pending, 1);
+  delay.fire();
+  await until("the wait for the job", () => poll.pending === 1);
+  deepEqual(watch.tested, [0]);
+  watch.busy.clear();
+  poll.fire();
+  await until("the test", () => watch.tested.length === 2);
+  deepEqual(watch.tested, [0, 1]);
 });
