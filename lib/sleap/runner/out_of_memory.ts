@@ -19,6 +19,9 @@ const MAYBE_OUT_OF_MEMORY =
 /** Stands for the batch size in {@linkcode BatchRetry.args}. */
 export const BATCH_SIZE_SLOT = "{batch_size}";
 
+/** The {@linkcode BatchRetry.step} of a shard. */
+export const SHARD_STEP = "A shard";
+
 /** How a stage is repeated with half the batch size if it runs out of GPU memory. */
 export interface BatchRetry {
   /** Names the stage, as the start of a sentence. */
@@ -52,6 +55,11 @@ export function namesGpuMemory(error: string): boolean {
   return OUT_OF_MEMORY.test(error);
 }
 
+/** Returns the arguments that give a stage another batch size. */
+export function batchSizeArgs({ args }: BatchRetry, size: number): string[] {
+  return args.map((arg) => arg.replace(BATCH_SIZE_SLOT, String(size)));
+}
+
 /** Returns the line of a job's output that announces a retry. */
 export function retryNotice(from: number, to: number): string {
   return `Out of GPU memory at batch size ${from}. Starting again with batch size ${to}.`;
@@ -60,4 +68,12 @@ export function retryNotice(from: number, to: number): string {
 /** Returns the warning among the results. Clients of earlier releases parse it. */
 export function reductionWarning({ step, from, to }: BatchReduction): string {
   return `${step} ran out of GPU memory at batch size ${from}, and was repeated with batch size ${to}.`;
+}
+
+/** The same for a task that has started with the size that an earlier task of its job found. */
+export function inheritedWarning(reduction: BatchReduction): string {
+  // The merge reports equal warnings once, and this one does not say which shard it was.
+  if (reduction.step === SHARD_STEP) return reductionWarning(reduction);
+  const step = `${reduction.step} used a smaller batch, because an earlier one`;
+  return reductionWarning({ ...reduction, step });
 }

@@ -2,6 +2,7 @@
 
 import { frameRanges } from "../../base/frames.ts";
 import { CPU_PREDICTION_ARGS } from "./cpu_device.ts";
+import { SHARD_STEP } from "./out_of_memory.ts";
 import { WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
 import { pythonCommand, type RunnerPaths } from "./runner_command.ts";
@@ -79,6 +80,6 @@ export function shardStage(
   });
   const args = predictionOptionArgs({ ...spec, frames: undefined, options: untracked });
   // A retry keeps the batch size in `order`, which decides where the shards join.
-  const retry = predictionRetry(spec, output, "A shard");
+  const retry = predictionRetry(spec, output, SHARD_STEP);
   return { title: "Predicting", command: command(order, args), retry };
 }

@@ -12,6 +12,7 @@ import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { ownEntries } from "../../files/jobs/own_entries.ts";
 import type { RunFolder, RunMark } from "../../files/jobs/run_folder.ts";
 import type { BackgroundTasks } from "../../os/background_tasks.ts";
+import { outlastHiccup } from "../../os/disk/hiccup.ts";
 import { acceptsWrites } from "../../os/disk_space.ts";
 import { readMemory } from "../../os/memory.ts";
 import { pause } from "../../os/pause.ts";
@@ -39,10 +40,12 @@ import { WORKER_STOPPED } from "../core/jobs/verdict.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import type { Gpu } from "../gpu/gpu.ts";
 import { endsRun, type GpuOutage } from "../gpu/gpu_outage.ts";
+import { peekOutcomes } from "../trainer/outcome_file.ts";
 import { PythonPackage } from "../trainer/python_package.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { SupervisorPool } from "../trainer/supervisor_process.ts";
 import { type WarmJob, WarmSlot } from "../trainer/warm_slot.ts";
+import { BatchSizes, type PlacedTask } from "./batch_sizes.ts";
 import { awaitHandover } from "./gpu_handover.ts";
 import { type JobGpu, uuidsIn } from "./job_gpu.ts";
 import type { JobPreparation } from "./job_preparation.ts";
@@ -123,6 +126,7 @@ export class JobExecutor {
   /** The warm slots of the runs from before a restart, until those are adopted. */
   readonly #recoveredWarm = new Map<JobId, WarmSlot>();
   readonly #supervisors = new SupervisorPool();
+  readonly #batchSizes = new BatchSizes();
   readonly #onCpu = new Set<JobId>();
   readonly #memory = new MemoryAdmission(() => ({
     availableBytes: readMemory().availableBytes,
@@ -302,10 +306,12 @@ export class JobExecutor {
   }
 
   /** Asks for a CPU slot once the run's GPUs are free, unless it has `ended` by then. */
-  #handOver(folder: JobFolder, pid: number, ended: AbortSignal): void {
+  #handOver(task: PlacedTask, folder: JobFolder, pid: number, ended: AbortSignal): void {
     const { jobId, run } = folder;
     this.#mark(jobId, run, "gpu_unneeded");
     this.#tasks.begin("Cannot release a job's GPU", jobId, async () => {
+      // The job's next task may start long before this one has a verdict.
+      this.#batchSizes.learn(task, await outlastHiccup(() => peekOutcomes(folder.output)));
       const isReady = await awaitHandover({
         isGpuFree: async () =>
           this.keptModels.isKeptFor(jobId) ||
@@ -335,6 +341,7 @@ export class JobExecutor {
     const reader = borrowResultReader(job);
     const executables = this.#executablesOn(slots, boundVersion(spec));
     const { gpuUuids = [] } = executables;
+    const task: PlacedTask = { job, spec, gpuUuids };
     const mayFork = PLATFORM.forksTrainers && kindTraits(spec.kind).predicts &&
       !isShortcutOff(executables, "warm_fork");
     const warmJob = mayFork ? { id: job, hasSiblings } : undefined;
@@ -362,6 +369,7 @@ export class JobExecutor {
       from,
       labels: reader.labels,
       warm: warm[0],
+      batchSize: this.#batchSizes.sizeFor(task),
       trainerChanges: this.#options.trainerChanges,
       // On Windows, the last processes of a run end only with its supervisor.
       supervisors: hasSiblings && PLATFORM.processTrees === "group" ? this.#supervisors : undefined,
@@ -377,7 +385,7 @@ export class JobExecutor {
         remarked: remark,
         gpuUnneeded: (pid) => {
           if (isExport) this.#mark(jobId, folder.run, "on_cpu");
-          else if (!this.#onCpu.has(jobId)) this.#handOver(folder, pid, ended.signal);
+          else if (!this.#onCpu.has(jobId)) this.#handOver(task, folder, pid, ended.signal);
         },
         askedForMemory: (request) =>
           this.#memory.ask({ jobId, folder: folder.run, remark }, request),
@@ -399,6 +407,7 @@ export class JobExecutor {
       this.#dispatch({ type: "gpu_use", jobId, isNeeded: true });
       const isOnCpu = this.#onCpu.delete(jobId);
       const hasSucceeded = verdict?.type === "done" && !verdict.isStoppedEarly;
+      if (hasSucceeded) this.#batchSizes.learn(task, verdict.outcomes ?? []);
       // A run without a trainer has no release of its own to check.
       const keepsModel = (hasSucceeded || run.trainer === undefined) &&
         this.keptModels.isKeptFor(jobId);

@@ -54,6 +54,7 @@ import { KILL_AFTER_MS } from "../trainer/stop_timing.ts";
 import type { SupervisorPool } from "../trainer/supervisor_process.ts";
 import type { TrainerChanges } from "../trainer/trainer_changes.ts";
 import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
+import { markSmallestBatch, reduceBatches } from "./batch_sizes.ts";
 import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
 import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
@@ -105,6 +106,8 @@ export interface JobRunOptions {
   readonly labels: ForeignLabels;
   /** Provides a process that the run may share with the other tasks of its job. */
   readonly warm?: WarmSlot | undefined;
+  /** Set if an earlier task of its job has needed this smaller batch. */
+  readonly batchSize?: number | undefined;
   /** Set if its supervisor may go on to another run. */
   readonly supervisors?: SupervisorPool | undefined;
   /** If absent, the trainer is assumed to stay as it is. */
@@ -269,7 +272,8 @@ export class JobRun {
     const { executables, pythonPackage, sandbox, clock, warm, handlers } = this.#options;
     const folder = this.#folder;
     try {
-      const own = stagesOf(runnerJobOf(spec), paths, executables);
+      const requested = stagesOf(runnerJobOf(spec), paths, executables);
+      const own = await reduceBatches(requested, this.#options.batchSize, folder);
       this.#needsGpu = own.some(({ isCpuOnly }) => !isCpuOnly);
       const shared = await warm?.attach(own, folder, handlers.remarked);
       const gpus = await takeGpus(shared?.modelHolder);
@@ -432,7 +436,9 @@ export class JobRun {
       if (judged.type === "failed" || isPinnedPrediction) return this.#lost(change);
     }
     if (judged.type !== "cancelled") await this.#warnOfChangedInputs();
-    if (judged.type !== "finished") return judged;
+    if (judged.type !== "finished") {
+      return kindTraits(spec.kind).predicts ? markSmallestBatch(judged, outcomes) : judged;
+    }
     if (change !== undefined) {
       await this.#warnInResults(`${change}, so parts of this job may have run on either version`);
     }

@@ -18,7 +18,7 @@ import { AT_SMALLEST_BATCH } from "../../protocol/compat/sentences.ts";
 import { announcement } from "../../protocol/job/stage_outcome.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { ALONE_VARIABLE } from "../../sleap/runner/memory_request.ts";
-import { BATCH_SIZE_SLOT, retryNotice } from "../../sleap/runner/out_of_memory.ts";
+import { batchSizeArgs, retryNotice } from "../../sleap/runner/out_of_memory.ts";
 import { STOP_REQUEST_VARIABLE } from "../../sleap/runner/python_entry.ts";
 import { GPU_UNNEEDED, type OptionalStage } from "../../sleap/runner/runner.ts";
 import { stageOrderSchema } from "../../sleap/runner/stage_order.ts";
@@ -162,7 +162,7 @@ async function runStage(
       // The supervisor of an earlier release's job reads only the sentence.
       output.err(retry.outcomes === undefined ? notice : announcement(notice, { code: "retry" }));
       await prepareRetry?.(size);
-      smaller = retry.args.map((arg) => arg.replace(BATCH_SIZE_SLOT, String(size)));
+      smaller = batchSizeArgs(retry, size);
       // A signal that came meanwhile would not reach the next attempt.
       if (isEnding()) return { code: 1, signal: null };
     }

@@ -91,8 +91,11 @@ Deno.test("e2e: jobs that run out of GPU memory continue with a smaller batch", 
 
     await test.step("a batch", async () => {
       const track = run("track", "clip1.mp4", "clip2.mp4", ...model, ...two, "--output", "batch");
-      assert.match(warningsOf(await ended(track)), /^clip1.mp4: The prediction ran out .*\nclip2/);
-      assert.match(warningsOf(await said(track, "predicted")), /^The prediction ran out/);
+      assert.match(
+        warningsOf(await ended(track)),
+        /^clip1.mp4: The prediction ran out .*\nclip2.mp4: The prediction used a smaller batch/,
+      );
+      assert.match(warningsOf(await said(track, "predicted")), /^The prediction .*ran out/);
       assert.deepEqual(
         await reductions("batch/*.provenance.json"),
         Array(2).fill("The prediction 2 1"),

@@ -7,6 +7,7 @@ import type { JobId } from "../../../lib/base/id.ts";
 import { systemClock } from "../../../lib/os/clock.ts";
 import { readProcFile } from "../../../lib/os/platform/proc_file.ts";
 import { WARNINGS_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { reductionsIn } from "../../../lib/sleap/runner/warning_outcome.ts";
 import type { Gpu, GpuSource } from "../../../lib/worker/gpu/gpu.ts";
 import { JobGpu } from "../../../lib/worker/jobs/job_gpu.ts";
 import { until } from "../../support/condition.ts";
@@ -316,3 +317,33 @@ gpuTest(
     match(warningsOf(scene, task(9)), /^The csv .* was stopped\.\nThe h5 .* was stopped\.\n$/);
   },
 );
+
+/** Like sleap-nn, it takes the last batch size. The third video needs more memory than the others. */
+const SMALL_GPU = `${FILES["sleap_nn/cli.py"]}
+roomy_cli = cli
+def cli():
+    size = int(sys.argv[-sys.argv[::-1].index("--batch_size")])
+    print("size", size, flush=True)
+    if size > (16 if "t3/" in " ".join(sys.argv) else 32):
+        sys.exit("torch.OutOfMemoryError: CUDA out of memory")
+    roomy_cli()
+`;
+
+for (const cpuSlotCount of [0, 1]) {
+  const when = cpuSlotCount === 0 ? "has ended" : "is in a CPU slot";
+  gpuTest(`a batch size is inherited from a task that ${when}`, async (scene, client) => {
+    const sizes = (id: JobId) => scene.log(id).filter((line) => line.startsWith("size "));
+    // As an earlier release's client reads them, without the codes.
+    const reductions = (id: JobId) =>
+      reductionsIn(warningsOf(scene, id).split("\n")).map(({ from, to }) => [from, to]);
+    if (cpuSlotCount === 0) await calls(scene, client, task(1), 64);
+    else await scene.start(client, task(9), 64);
+    await until("the slot", () => scene.lab.statuses.at(-1) === "available");
+    equal(await calls(scene, client, task(2), 64), 2);
+    deepEqual([sizes(task(2)), reductions(task(2))], [["size 32"], [[64, 32]]]);
+    match(warningsOf(scene, task(2)), /^The prediction used a smaller batch, because an earlier/);
+    await calls(scene, client, task(3), 64);
+    deepEqual(sizes(task(3)), ["size 32", "size 16"]);
+    deepEqual(reductions(task(3)), [[64, 32], [32, 16]]);
+  }, { cpuSlotCount, files: { "sleap_nn/cli.py": SMALL_GPU } });
+}
