@@ -94,7 +94,7 @@ export async function installService(
     onSlow: () => host.tell(`Waiting for ${name} to be ready. Ctrl-C ends only this wait.`),
   });
   const folder = (await workerIn(text))?.folder;
-  // A worker with another folder does not reattach to the earlier one's trainers.
+  // The service does this itself, unless its status file has moved too.
   if (earlierFolder && folder && folder !== earlierFolder) {
     await endLeftTrainers(earlierFolder, host);
   }

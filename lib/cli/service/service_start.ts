@@ -48,5 +48,25 @@ export async function startService(
       warnOfError(error);
     }
   };
-  return { command: rest, io: { ...io, reportService } };
+  const reportServiceWorker = async (next: NonNullable<StatusChange["worker"]>): Promise<void> => {
+    // The status keeps the earlier folder until then, in case this process is ended first.
+    if (worker !== undefined && worker.folder !== next.folder) {
+      await leaveFolder(worker.folder, next.folder, warn);
+    }
+    reportService({ phase: { type: "starting" }, worker: next });
+  };
+  return { command: rest, io: { ...io, reportService, reportServiceWorker } };
+}
+
+/** A worker does not reattach to the trainers in another folder, and `service install` may have exited. */
+async function leaveFolder(from: string, to: string, warn: (text: string) => void): Promise<void> {
+  const { endTrainersAfterMove } = await import("../../service/left_trainers.ts");
+  const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
+  try {
+    await endTrainersAfterMove({ from, to }, { tell: warn, warn, pause });
+  } catch (error) {
+    warn(
+      `Cannot check ${from} for running trainers: ${errorMessage(error)}. End any that are left.`,
+    );
+  }
 }

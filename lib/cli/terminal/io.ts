@@ -103,6 +103,8 @@ export interface Io extends Writers {
   reached?(milestone: JobMilestone): void;
   /** Present in a service: records its state for `service` and `drain`. */
   reportService?(change: StatusChange): void;
+  /** Present in a service: records its worker, after ending the trainers in any earlier folder. */
+  reportServiceWorker?(worker: NonNullable<StatusChange["worker"]>): Promise<void>;
   /** Present with `--detach`: the command hands its job over instead of following it. */
   readonly detacher?: Detacher;
 }

@@ -96,7 +96,7 @@ export async function serveRoom(
     });
     const request = { gpus: flags.gpus, config, home, identity, listWorkers };
     const { name, folder } = await claimPlace(request, log);
-    io.reportService?.({ phase: { type: "starting" }, worker: { name, folder } });
+    await io.reportServiceWorker?.({ name, folder });
     const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
     const sandbox = await openSandbox(config, { env: io.env, log }, {
       self: selfPlaces(io.env),

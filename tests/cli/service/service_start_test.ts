@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { enter } from "../../../lib/cli/dispatch.ts";
 import { openLog } from "../../../lib/cli/option/log_option.ts";
 import { startService } from "../../../lib/cli/service/service_start.ts";
+import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { awaitStart } from "../../../lib/service/service_readiness.ts";
 import { readServiceStatus, writeServiceStatus } from "../../../lib/service/service_status.ts";
 import { until, withFolder } from "../../support/condition.ts";
@@ -71,3 +72,36 @@ Deno.test("service: lines get a priority only if the journal reads them", ON_LIN
     match(io.errLines.join(), start);
   }
 });
+
+Deno.test(
+  "service: a worker with a new folder ends the trainers in its old one",
+  ON_LINUX,
+  () =>
+    withFolder(async (root) => {
+      const path = join(root, "status.json");
+      const workerIn = (name: string) => ({ name: "box", folder: join(root, name) });
+      const job = join(root, "old", "jobs", "job-aaaaaaaaaaaa");
+      const run = new RunFolder(join(job, "run"));
+      await Deno.mkdir(run.requestsFolder, { recursive: true });
+      await Deno.writeTextFile(join(job, "job.json"), "{}");
+      await Deno.symlink("old", join(root, "link"));
+      using supervisor = new DisposableStack();
+      supervisor.use(await run.lock());
+      const io = fakeIo();
+      const start = async (name: string) => {
+        const service = await startService(["--status-file", path, "worker"], io);
+        await service.io.reportServiceWorker?.(workerIn(name));
+      };
+      for (const name of ["old", "old", "link"]) await start(name);
+      equal(await run.stopRequest(), undefined);
+
+      const moved = start("new");
+      await until("the stop request", () => existsSync(run.stopRequestFile));
+      equal(await run.stopRequest(), "quit");
+      deepEqual((await readServiceStatus(path))?.worker, workerIn("link"));
+      supervisor.dispose();
+      await moved;
+      deepEqual((await readServiceStatus(path))?.worker, workerIn("new"));
+      match(io.errLines.join(), /^Ended the run of job-a{12}\./);
+    }),
+);
