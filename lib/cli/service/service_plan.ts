@@ -11,7 +11,13 @@ import { mountPointOf } from "../../os/mount_point.ts";
 import { runtimeCacheVariables } from "../../os/runtime_cache.ts";
 import { selfCommand, selfPlaces } from "../../os/self_command.ts";
 import { USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
-import { type Config, ConfigError, installationFolder, loadConfig } from "../../settings/config.ts";
+import {
+  type Config,
+  ConfigError,
+  installationFolder,
+  loadConfig,
+  VARIABLES,
+} from "../../settings/config.ts";
 import { LOCAL_CONFIG } from "../../settings/config_file.ts";
 import { isSavedUser, roomAccessOf, roomSetting } from "../../settings/room_access.ts";
 import { expandPathArguments } from "../option/path_arguments.ts";
@@ -38,16 +44,32 @@ const FOLDER_VARIABLES = [
 const WORKER_VARIABLES = [
   ...["PATH", "LD_LIBRARY_PATH", "SLEAP_RTC_SERVER", "SLEAP_RTC_ROOM_ID", "ENABLE_ROOM_REGISTRY"],
   ...["CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES"],
+  "SLEAP_RTC_SHORTCUTS",
+  "SLEAP_RTC_STANDBY",
+  "SLEAP_RTC_LOG",
+  "SLEAP_NN_DISABLE_MPS",
 ];
 const SERVER_VARIABLES = [
   ...["AWS_REGION", "AWS_DEFAULT_REGION", "SLEAP_RTC_DYNAMODB_TABLE", "ENABLE_ROOM_REGISTRY"],
   ...["COGNITO_REGION", "COGNITO_USER_POOL_ID", "COGNITO_APP_CLIENT_ID"],
+  "SLEAP_RTC_LOG",
 ];
 const ROOM_SECRETS = ["SLEAP_RTC_INVITE", "SLEAP_RTC_ROOM_TOKEN", "SLEAP_RTC_ROOM_SECRET"];
 /** Never copied. A proxy's URL may contain a password. */
 const OTHER_SECRETS = [
   ...["SLEAP_RTC_REDIS_PASSWORD", "AWS_SECRET_ACCESS_KEY", "WANDB_API_KEY", "SLEAP_RTC_WEBHOOK"],
   ...["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy"],
+];
+/** Reported if they are set but not copied. A new setting may be a secret, so it starts out here. */
+const SETTING_VARIABLES: readonly string[] = [
+  ...Object.values(VARIABLES),
+  "SLEAP_RTC_HOME",
+  "SLEAP_RTC_CONFIG",
+  "SLEAP_RTC_NOTIFY",
+  "SSL_CERT_FILE",
+  "SSL_CERT_DIR",
+  "NO_PROXY",
+  "no_proxy",
 ];
 /** Folders that systemd hides from a dynamic account. */
 const HIDDEN = /^\/(home|root|run\/user|tmp|var\/tmp)\//;
@@ -92,13 +114,14 @@ export async function planService(
       "An option contains a password, and other users can read service files. For --cluster, use SLEAP_RTC_REDIS_PASSWORD.",
     );
   }
-  warnOfOmissions(request, host);
+  warnOfOverlap(request, host);
   warnOfPrivilegedPort(request, host);
   const isSystemUnit = manager === "systemd" && scope === "system";
   const denial = isSystemUnit ? await selinuxProblem(selfCommand().executable, host) : undefined;
   const problems = denial === undefined ? [] : [denial];
   if (kind === "signal" && isSystemUnit && runAs === undefined) {
     const plan = planSandboxedServer(request, host);
+    warnOfOmissions(request, SERVER_VARIABLES, host);
     return { ...plan, problems: [...problems, ...plan.problems] };
   }
   const sudoUser = scope === "system" && host.uid === 0 ? host.env("SUDO_USER") : undefined;
@@ -118,6 +141,7 @@ export async function planService(
     ...pick(kind === "signal" ? SERVER_VARIABLES : WORKER_VARIABLES, host),
   };
   if (environment["PATH"]) environment["PATH"] = withoutNodeShim(environment["PATH"]);
+  warnOfOmissions(request, Object.keys(environment), host);
   let args = mapPaths(request, host, (_option, path) => path);
   if (worker !== undefined) {
     if (!worker.leaveJobs && worker.drainTimeout === undefined) args.push("--leave-jobs");
@@ -327,10 +351,13 @@ function warnOfPrivilegedPort(request: ServiceRequest, host: Host): void {
   );
 }
 
-function warnOfOmissions(id: ServiceId, host: Host): void {
-  const settings = [...FOLDER_VARIABLES, ...WORKER_VARIABLES, ...SERVER_VARIABLES]
-    .filter((name) => id.manager === "windows" && name !== "PATH");
-  const omitted = [...OTHER_SECRETS, ...settings].filter((name) => host.env(name));
+function warnOfOmissions(id: ServiceId, copied: readonly string[], host: Host): void {
+  // A Windows task has no environment of its own.
+  const settings = id.manager === "windows"
+    ? [...FOLDER_VARIABLES, ...WORKER_VARIABLES, ...SERVER_VARIABLES, ...SETTING_VARIABLES]
+    : SETTING_VARIABLES.filter((name) => !copied.includes(name));
+  const omitted = [...new Set([...OTHER_SECRETS, ...settings])]
+    .filter((name) => name !== "PATH" && host.env(name));
   if (omitted.length > 0) {
     const how = {
       systemd: `in ${resolve(servicePath(id, host), "../../../sleap-rtc", `${id.kind}.env`)}`,
@@ -339,6 +366,9 @@ function warnOfOmissions(id: ServiceId, host: Host): void {
     }[id.manager];
     host.warn(`Not copied into the service: ${omitted.join(", ")}. Set what it needs ${how}.`);
   }
+}
+
+function warnOfOverlap(id: ServiceId, host: Host): void {
   const parts = ["worker", "signal"] as const;
   const isPart = parts.some((kind) => kind === id.kind);
   for (const kind of id.kind === "up" ? parts : isPart ? ["up"] as const : []) {

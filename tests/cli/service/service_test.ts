@@ -8,6 +8,7 @@ import { findDrainedFolder } from "../../../lib/cli/service/drained_folder.ts";
 import { RunFolder } from "../../../lib/files/jobs/run_folder.ts";
 import { renderService, type Service, statusFileIn } from "../../../lib/service/service_file.ts";
 import { type StatusChange, writeServiceStatus } from "../../../lib/service/service_status.ts";
+import { VARIABLES } from "../../../lib/settings/config.ts";
 import { loadIdentity } from "../../../lib/settings/credentials.ts";
 import { MaintenanceNote } from "../../../lib/worker/maintenance_note.ts";
 import { holdWorkerFolder } from "../../../lib/worker/worker_folder.ts";
@@ -473,4 +474,32 @@ test("drain finds a service's worker, unless this user's own is meant", async (o
   deepEqual([await find(), await find(undefined, true)], [folder, own]);
   using _running = await holdWorkerFolder(own, 0);
   equal(await find(), own);
+});
+
+test("each setting in the environment is either copied or reported", async (on) => {
+  const others = ["HOME", "CONFIG", "LOG", "NOTIFY"].map((name) => `SLEAP_RTC_${name}`);
+  const names = [...Object.values(VARIABLES), ...others];
+  for (const name of names) on.env[name] = join(on.host.root, `${name}.value`);
+  await on.standIn("getent", "echo ben:x:7:7::/people/ben:/bin/sh");
+  const requests: Partial<ServiceRequest>[] = [
+    { kind: "up" },
+    { kind: "up", manager: "launchd" },
+    { kind: "up", manager: "windows" },
+    { kind: "up", scope: "system", runAs: "ben" },
+    { kind: "signal", scope: "system" },
+  ];
+  for (const request of requests) {
+    const service = await on.plan(request);
+    const reported = on.warnings.splice(0).join().split(/\W/);
+    for (const name of names) {
+      const isCopied = service.manager !== "windows" && service.environment[name] === on.env[name];
+      equal(reported.includes(name), !isCopied, `${name} in ${JSON.stringify(request)}`);
+    }
+    doesNotMatch(renderService(service), /(INVITE|TOKEN|SECRET|WEBHOOK|NOTIFY)\.value/);
+  }
+  on.env["SLEAP_RTC_SHORTCUTS"] = "false";
+  match(
+    renderService(await on.plan({ kind: "worker" })),
+    /^Environment=SLEAP_RTC_SHORTCUTS=false$/m,
+  );
 });
