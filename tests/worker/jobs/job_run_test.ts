@@ -1,4 +1,4 @@
-/** Tests ending a run whose preparation hangs, whose trainer is writing its result, or ignores its GPU. */
+/** Tests ending a run whose preparation hangs or fails, whose trainer is writing its result, or ignores its GPU. */
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -278,4 +278,32 @@ for (const [what, spec, error, wanted] of readerErrors) {
         match(warning, /still contain the worker's paths/);
       }),
   );
+}
+
+const preparationErrors: [code: string, attempts: number, wanted: Verdict["type"]][] = [
+  ["EIO", 2, "done"],
+  ["ESTALE", 2, "done"],
+  ["EACCES", 1, "failed"],
+];
+for (const [code, wantedAttempts, wanted] of preparationErrors) {
+  Deno.test(`job run: after one ${code} in its preparation, a job ends as ${wanted}`, {
+    ignore: Deno.build.os === "windows",
+  }, () =>
+    withFolder(async (folder) => {
+      const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
+      await Deno.mkdir(job.output, { recursive: true });
+      const trainer = join(folder, "sleap-nn");
+      await Deno.writeTextFile(trainer, `#!/bin/sh\ntouch '${job.output}/best.ckpt'\n`, {
+        mode: 0o755,
+      });
+      await using labels = new ForeignLabels();
+      let attempts = 0;
+      const prepare = () => {
+        attempts++;
+        if (attempts > 1) return Promise.resolve(job.pathsWith(new Map()));
+        return Promise.reject(Object.assign(new Error("The share failed"), { code }));
+      };
+      const verdict = await startRun(job, SPEC, { labels, trainer, prepare }).verdict;
+      deepEqual([verdict?.type, attempts], [wanted, wantedAttempts]);
+    }));
 }
