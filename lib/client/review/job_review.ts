@@ -15,10 +15,10 @@ import type { Review, ReviewOptions } from "./review_types.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import type { SubmittedJobs } from "./prediction_origin.ts";
 import {
-  absentVideoWarnings,
   newProjectPath,
   reviewExists,
   reviewWriteError,
+  unavailableVideoWarnings,
   unpredictedWarnings,
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
@@ -64,7 +64,7 @@ export async function reviewJob(
   }
   const useful = countDistinctDoubts(chosen, ({ entry }) => entry);
   if (useful < chosen.length / 2) warnings.push(surplusWarning(useful, chosen.length));
-  warnings.push(...absentVideoWarnings(chosen.map(({ path }) => path), dirname(file)));
+  warnings.push(...unavailableVideoWarnings(chosen.map(({ path }) => path), dirname(file)));
   return {
     file,
     frames: chosen.map(({ path: video, frame, reason }) => ({ video, frame, reason })),

@@ -9,7 +9,7 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "../study/study_state.ts";
 import { locate } from "../study/core/video_search.ts";
-import { isVisibleSync } from "../../os/disk/existence.ts";
+import { probeSync } from "../../os/disk/probe.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
 const SAVED_LABELS = /^labels_(gt\.(train|val)|(train|val)_gt).*\.slp$/;
@@ -19,6 +19,13 @@ export type SubmittedJobs = Pick<
   LocalStore,
   "submission" | "tasks" | "publishedFolders" | "predictions"
 >;
+
+/** The result of the search for a model's labels. */
+export interface TrainingLabels {
+  readonly paths: readonly string[];
+  /** The places that may hide further labels, each with the reason. */
+  readonly unreadable: ReadonlyMap<string, string>;
+}
 
 /** Returns the request that made the predictions at `path`, if its record is still next to them. */
 export async function requestOf(path: string): Promise<RequestInfo | undefined> {
@@ -50,11 +57,22 @@ export async function trainingLabels(
   { models, model_job: job }: RequestInfo,
   history: SubmittedJobs,
   near: string,
-): Promise<string[]> {
+): Promise<TrainingLabels> {
   await using study = new StudyState(history.predictions);
+  const unreadable = new Map<string, string>();
+  const visit = (path: string): boolean => {
+    const found = probeSync(path);
+    if (found.state === "unknown") unreadable.set(path, found.reason);
+    return found.state === "present";
+  };
+  const find = async (file: { readonly path: string }): Promise<string | undefined> => {
+    const { place, unreadAt } = await study.decide(locate, file, near);
+    if (unreadAt !== undefined) visit(unreadAt);
+    return place;
+  };
   const folders: string[] = [];
   for (const file of models.files) {
-    folders.push(dirname((await study.decide(locate, file, near)).place ?? file.path));
+    folders.push(dirname(await find(file) ?? file.path));
   }
   const trainings: (RequestInfo | undefined)[] = [];
   if (job !== undefined && isJobId(job)) {
@@ -66,7 +84,8 @@ export async function trainingLabels(
     }
   }
   const saved: string[] = [];
-  for (const folder of new Set(folders.filter((path) => isVisibleSync(path)))) {
+  for (const folder of new Set(folders)) {
+    if (!visit(folder)) continue;
     const names = (await namesIn(folder)).filter((name) => SAVED_LABELS.test(name));
     saved.push(...names.map((name) => join(folder, name)));
     const record = await readProvenance(join(folder, PROVENANCE_NAME)) ??
@@ -74,10 +93,8 @@ export async function trainingLabels(
     if (record && kindTraits(record.request.options["kind"]).trains) trainings.push(record.request);
   }
   for (const { path } of trainings.flatMap((training) => training?.inputs.files ?? [])) {
-    const project = /\.slp$/i.test(path)
-      ? (await study.decide(locate, { path }, near)).place
-      : undefined;
+    const project = /\.slp$/i.test(path) ? await find({ path }) : undefined;
     if (project !== undefined) saved.push(project);
   }
-  return [...new Set(saved)];
+  return { paths: [...new Set(saved)], unreadable };
 }

@@ -18,6 +18,7 @@ import {
   hasModel,
   requestOf,
   type SubmittedJobs,
+  type TrainingLabels,
   trainingLabels,
 } from "./prediction_origin.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
@@ -92,7 +93,7 @@ export async function reviewableFrames(
   );
 }
 
-async function readLabelled(paths: readonly string[], warnings: string[]) {
+async function readLabelled({ paths, unreadable }: TrainingLabels, warnings: string[]) {
   const files = [];
   for (const path of paths) {
     try {
@@ -103,7 +104,12 @@ async function readLabelled(paths: readonly string[], warnings: string[]) {
       warnings.push(`The review may repeat frames of ${path}: ${error.message}`);
     }
   }
-  if (files.length === 0) {
+  for (const [path, reason] of [...unreadable].slice(0, 1)) {
+    warnings.push(
+      `Cannot read ${path} (${reason}), so the review may repeat frames that the model was trained on.`,
+    );
+  }
+  if (paths.length === 0 && unreadable.size === 0) {
     warnings.push(
       "The model's labels are not on this computer, so the review may repeat frames that it was " +
         "trained on.",

@@ -20,9 +20,9 @@ import { versionProblem } from "../study/study_warnings.ts";
 import { assignCopies } from "./copy_names.ts";
 import { type CopyOutcome, CopyWriter } from "./copy_writer.ts";
 import {
-  absentVideoWarnings,
   newProjectPath,
   reviewWriteError,
+  unavailableVideoWarnings,
   unpredictedWarnings,
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
@@ -233,7 +233,7 @@ async function copyWarnings(
       `Frames were dropped in ${count(uneven.length, "video")}, such as ${first}, so SLEAP may ` +
       "show poses on other pictures after a jump. If it does, re-encode the video and track it again."
     ),
-    ...absentVideoWarnings(written.flatMap(({ videos }) => videos), "."),
+    ...unavailableVideoWarnings(written.flatMap(({ videos }) => videos), "."),
   ];
 }
 

@@ -223,3 +223,31 @@ Deno.test({
       deepEqual(await reviewWith("published.slp", { model_job: id }), [60, 20, 0]);
     }),
 });
+
+Deno.test("a review tells an unreadable video or model from an absent one", {
+  ignore: Deno.build.os === "windows",
+}, () =>
+  withFolder(async (folder) => {
+    const predictions = join(folder, "predictions.slp");
+    await Deno.copyFile(PREDICTIONS, predictions);
+    const path = join(folder, "model/best.ckpt");
+    const request = {
+      submitted_at: "",
+      sleap_rtc_version: "",
+      worker_videos: [],
+      options: {},
+      inputs: { files: [] },
+      videos: { files: [] },
+      models: { files: [{ path, bytes: 0, modified: null, fingerprint: "", sha256: null }] },
+    };
+    const record = { format: 1, job_id: "job-1", request, worker: { id: "" }, results: [] };
+    await Deno.writeTextFile(provenancePathOf(predictions), JSON.stringify(record));
+    const absent = await review(join(folder, "absent.slp"), 3, row(predictions));
+    match(absent.warnings.join(), /labels are not on this computer.*1 video not found here/);
+
+    for (const name of ["model", "videos"]) await Deno.symlink("unmounted", join(folder, name));
+    const { frames, warnings } = await review(join(folder, "unknown.slp"), 3, row(predictions));
+    deepEqual([frames.length, warnings.length], [3, 2]);
+    match(warnings[0] ?? "", /^Cannot read .*model.* \(a link leads .*may repeat frames/);
+    match(warnings[1] ?? "", /^Cannot read 1 video, such as .*arena\.mp4 \(a link leads /);
+  }));
