@@ -5,7 +5,12 @@ import { csvCell } from "../text/csv.ts";
 import type { SweepRow } from "../remote/run/sweep_row.ts";
 import { readText, TextFileError, type TextKind } from "../os/disk/text_file.ts";
 import { splitSettings } from "../sleap/config/saved_training.ts";
-import { overallFigures } from "../sleap/labels/core/metrics_overview.ts";
+import {
+  measuredSets,
+  missedFilesWarnings,
+  missedSetNames,
+  overallFigures,
+} from "../sleap/labels/core/metrics_overview.ts";
 import { CONFIG_TEXT, TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import { TrainingLogParser } from "../sleap/runner/training_log.ts";
@@ -37,6 +42,7 @@ interface MeasuredRun {
   readonly order: readonly number[];
   /** Equal for runs with the same validation frames. */
   readonly split: string;
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -53,11 +59,15 @@ export async function rankSweep(
   for (const run of runs) measured.push(await measure(run, onUnreadable));
   const trained = measured.filter(({ row }) => row.failure === null);
   const ranked = [...Map.groupBy(trained, ({ row }) => row.type).values()].flatMap((rivals) => {
-    const warning = new Set(rivals.map(({ split }) => split)).size > 1 ? OTHER_FRAMES : null;
+    const shared = new Set(rivals.map(({ split }) => split)).size > 1 ? [OTHER_FRAMES] : [];
     return [...Map.groupBy(rivals, ({ row }) => withoutSeed(row.setting)).values()]
       .map((repeats) => ({ repeats, order: meanOrder(repeats) })).toSorted(compareOrders)
       .flatMap(({ repeats }, at) =>
-        repeats.toSorted(compareOrders).map(({ row }) => ({ ...row, rank: at + 1, warning }))
+        repeats.toSorted(compareOrders).map(({ row, warnings }) => ({
+          ...row,
+          rank: at + 1,
+          warning: [...shared, ...warnings].join(" ") || null,
+        }))
       );
   });
   return [...ranked, ...measured.map(({ row }) => row).filter(({ failure }) => failure !== null)];
@@ -88,7 +98,18 @@ async function measure(
       test_error_median_px: test?.error_median_px ?? null,
       warning: null,
     },
-    order: [-(map ?? 0), -f1, error_median_px ?? Infinity, val_loss ?? Infinity],
+    warnings: [
+      ...missedFilesWarnings(missedSetNames(sets), `The error of ${run.setting}`),
+      ...missedFilesWarnings(test?.missed_files, `The test error of ${run.setting}`),
+    ],
+    // The error covers only the animals that were found, so missing a hard file would lower it.
+    order: [
+      -(map ?? 0),
+      -f1,
+      -measuredSets(sets).length,
+      error_median_px ?? Infinity,
+      val_loss ?? Infinity,
+    ],
     split: splitSettings(await read(TRAINING_CONFIG, CONFIG_TEXT) ?? "") ?? run.job_id,
   };
 }

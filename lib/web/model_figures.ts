@@ -4,12 +4,14 @@ import { formatPixels, formatRate } from "../text/amount.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import {
   distinctSets,
+  missedFilesWarnings,
+  missedSetNames,
   overallFigures,
   setName,
   validationText,
   withoutParts,
 } from "../sleap/labels/core/metrics_overview.ts";
-import type { ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
+import type { Accuracy, ModelFigures, ModelMetrics } from "../sleap/labels/core/metrics_row.ts";
 import { type Overlap, overlapWarning } from "../sleap/labels/core/validation_overlap.ts";
 import type { PageMetrics } from "./page/job_model.ts";
 
@@ -33,22 +35,24 @@ export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
     const files = row.validation_file === null ? [] : [row.validation_file];
     return shown(name, { ...row, frames: row.validation_frames }, files, overlap);
   });
-  const all = shown("all files", withoutParts(total, sets), total.validation_files, overlap);
+  const pooled = { ...withoutParts(total, sets), missed_files: missedSetNames(sets) };
+  const all = shown("all files", pooled, total.validation_files, overlap);
   return [...second ? [all] : [], ...each, ...tested];
 }
 
 function shown(
   name: string,
-  measured: ModelFigures,
+  measured: Omit<Accuracy, "files">,
   files: readonly string[],
   overlap: Overlap,
 ): PageMetrics {
+  const warnings = [overlapWarning(overlap), ...missedFilesWarnings(measured.missed_files)];
   const figures: PageMetrics["figures"] = [
     ["Median error", formatPixels(measured.error_median_px) + REMARKS[overlap]],
     ["95th percentile", formatPixels(measured.error_p95_px)],
     ...otherFigures(measured),
     ["Error measured on", validationText(measured.frames, files)],
-    ["Warning", overlapWarning(overlap) ?? ""],
+    ["Warning", warnings.filter(Boolean).join(" ")],
   ];
   return {
     setName: cleanText(name),

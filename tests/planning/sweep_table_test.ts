@@ -11,7 +11,10 @@ import { Scene } from "./labels_scene.ts";
 type ValidationSet = readonly [frames: number, error?: number, map?: number];
 
 /** Ranks runs by their settings. Each is trained on a file for each of its sets. */
-async function rank(runs: Record<string, readonly ValidationSet[]>, data = "") {
+async function rank(
+  runs: Record<string, readonly ValidationSet[]>,
+  { data = "", savesLabels = true } = {},
+) {
   const rows: Awaited<ReturnType<typeof rankSweep>> = [];
   await withFolder(async (root) => {
     const results = [];
@@ -26,7 +29,7 @@ async function rank(runs: Record<string, readonly ValidationSet[]>, data = "") {
       );
       for (const [at, [count, error, map]] of sets.entries()) {
         const frames = [...Array(count).keys()];
-        await scene.labels(`labels_gt.val.${at}.slp`, { frames });
+        if (savesLabels) await scene.labels(`labels_gt.val.${at}.slp`, { frames });
         const distance_metrics = {
           p50: error,
           dists: frames.map(() => [error]),
@@ -64,8 +67,35 @@ Deno.test("sweep: runs are ranked on all their validation frames, found or not",
     ]],
   );
   deepEqual([rows[0]?.validation_frames, rows[0]?.validation_file], [4, "0.slp; 1.slp"]);
-  deepEqual(rows.map(({ warning }) => warning), [null, null, null]);
+  deepEqual(rows.map(({ warning }) => warning), [
+    null,
+    null,
+    "The error of blind in the study leaves out 1.slp, where it found no animals or has no metrics.",
+  ]);
 });
+
+for (const savesLabels of [true, false]) {
+  for (const map of [0.5, 0]) {
+    Deno.test(`sweep: missing a file never wins (mAP ${map}, saved labels: ${savesLabels})`, async () => {
+      const precise: ValidationSet[] = [[1, 1, map], [1, 1, map], [1, 1, map]];
+      const rows = await rank({
+        nothing: [[1], [1], [1]],
+        first: precise.with(0, [1]),
+        middle: precise.with(1, [1]),
+        last: precise.with(2, [1]),
+        complete: [[1, 2, map], [1, 2, map], [1, 2, map]],
+      }, { savesLabels });
+      deepEqual(rows.map(({ setting }) => setting), [
+        "complete",
+        "first",
+        "middle",
+        "last",
+        "nothing",
+      ]);
+      match(sweepLines(rows).join(), /first leaves out 0.*middle leaves out 1.*last leaves out 2/);
+    });
+  }
+}
 
 const REPEATS = {
   "epochs=1 trainer_config.seed=1": [[2, 1, 0.9]],
@@ -89,7 +119,7 @@ Deno.test("sweep: repeats over seeds share a rank, and are shown as ranges", asy
 });
 
 Deno.test("sweep: seeds do not change given validation labels", async () => {
-  const rows = await rank(REPEATS, "val_labels_path: [val.slp]");
+  const rows = await rank(REPEATS, { data: "val_labels_path: [val.slp]" });
   deepEqual(new Set(rows.map(({ warning }) => warning)), new Set([null]));
 });
 

@@ -3,6 +3,8 @@
 import { count, formatPixels, formatRate } from "../../text/amount.ts";
 import {
   distinctSets,
+  missedFilesWarnings,
+  missedSetNames,
   setName,
   UNMEASURED_REASON,
   validationText,
@@ -32,12 +34,13 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
     const { model, type, all_sets: total, test } = first;
     const isAmbiguous = all.some((other) => other.type === type && other.model !== model);
     const name = type === null || isAmbiguous ? `the model in ${model}` : `the ${type} model`;
-    const block = (frames: string, figures: ModelFigures) => [
+    const block = (frames: string, figures: ModelFigures, missed?: readonly string[]) => [
       `Quality of ${name} on ${frames}:`,
       ...figureLines(figures).map((line) => `  ${line}`),
+      ...missedFilesWarnings(missed).map((warning) => `  Warning: ${warning}`),
     ];
     const tested = test
-      ? block(`the test labels ${validationText(undefined, test.files)}`, test)
+      ? block(`the test labels ${validationText(undefined, test.files)}`, test, test.missed_files)
       : [];
     if (first.validation_set === null) {
       return [`No metrics for ${name}. ${MISSING[first.missing_reason ?? "unknown"]}`, ...tested];
@@ -47,7 +50,9 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
       ...sets.flatMap((set) =>
         block(framesText(set, sets), { ...set, frames: set.validation_frames })
       ),
-      ...total ? block("all its validation frames", withoutParts(total, sets)) : [],
+      ...total
+        ? block("all its validation frames", withoutParts(total, sets), missedSetNames(sets))
+        : [],
       ...warning === undefined ? [] : [`  Warning: ${warning}`],
       ...tested,
     ];

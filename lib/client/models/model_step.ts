@@ -10,7 +10,11 @@ import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
 import { readModelQuality } from "../../planning/model_quality.ts";
-import { overallFigures } from "../../sleap/labels/core/metrics_overview.ts";
+import {
+  measuredSets,
+  missedSetNames,
+  overallFigures,
+} from "../../sleap/labels/core/metrics_overview.ts";
 import type { ModelMetrics } from "../../sleap/labels/core/metrics_row.ts";
 import { readModelInfo, type TrainedModelFolder } from "../../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
@@ -70,7 +74,8 @@ export async function describeStep(
     validationFiles: error?.validation_files ?? [],
     testErrorMedianPx: metrics[0]?.test?.error_median_px ?? undefined,
     overlap: metrics[0]?.validation_overlap ?? "none",
-    unmatchedParts: errorMedianPx === undefined ? [] : unmatchedParts(metrics),
+    unmatchedParts: unmatchedParts(measuredSets(metrics)),
+    missedSets: missedSetNames(metrics),
     isUnmeasured: !isDownload && metrics.length > 0 &&
       metrics.every((set) => foundNothing(set, jobId !== undefined)),
   };

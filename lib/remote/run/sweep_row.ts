@@ -28,6 +28,6 @@ export interface SweepRow {
   /** On the test labels of its configuration. They do not affect the rank. */
   readonly test_map: number | null;
   readonly test_error_median_px: number | null;
-  /** Why its rank is uncertain. */
+  /** Why its rank or its figures are uncertain. */
   readonly warning: string | null;
 }

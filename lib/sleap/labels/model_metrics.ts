@@ -11,7 +11,12 @@ import { readSavedTraining, type SavedTraining } from "../config/saved_training.
 import { writerVersion } from "../config/writer_version.ts";
 import { compareVersions } from "../runner/sleap_nn_version.ts";
 import { distinctSets } from "./core/metrics_overview.ts";
-import type { ModelFigures, ModelMetrics, ValidationFigures } from "./core/metrics_row.ts";
+import type {
+  Accuracy,
+  ModelFigures,
+  ModelMetrics,
+  ValidationFigures,
+} from "./core/metrics_row.ts";
 import {
   type EvaluatedSet,
   figuresOf,
@@ -62,6 +67,10 @@ export async function readModelMetrics(
   return all;
 }
 
+interface NumberedSet extends EvaluatedSet {
+  readonly number: number;
+}
+
 /** Reads the metrics in one model's folder. */
 class ModelReader {
   readonly #results: ResultFiles;
@@ -82,8 +91,8 @@ class ModelReader {
     const model = { model: name, type: type ?? null };
     const validation_overlap = overlapOf(training, await this.#context.recordOf(name, type));
     const tests = await this.#sets("test", [...files.keys()]);
-    const test = tests.length > 0 && { test: { files, ...pooledFigures(tests, skeleton) } };
-    const sets = (await this.#sets("val", this.#numbers(/^labels_gt\.val\.(\d+)\.slp$/))).map((
+    const test = tests.length > 0 && { test: testFigures(tests, training) };
+    const sets = (await this.#sets("val", this.#validationNumbers(training))).map((
       set,
     ) => ({ ...set, model: name, validation_file: validationFiles(training)[set.number] ?? null }));
     if (sets.length === 0) {
@@ -100,6 +109,14 @@ class ModelReader {
     }));
   }
 
+  /** Returns the validation sets that sleap-nn has saved, or else those of the configuration. */
+  #validationNumbers(training: SavedTraining): number[] {
+    const saved = this.#numbers(/^labels_gt\.val\.(\d+)\.slp$/);
+    if (saved.length > 0) return saved;
+    // sleap-nn evaluates at most one set for each training file.
+    return [...validationFiles(training).keys()].slice(0, training.trainingFiles.length);
+  }
+
   /**
    * Returns the sets of a split, or none if no metrics can be read. Each of the `expected` ones counts
    * even without metrics, or a model would be judged only where it has found animals.
@@ -107,7 +124,7 @@ class ModelReader {
   async #sets(
     split: "val" | "test",
     expected: readonly number[],
-  ): Promise<(EvaluatedSet & { readonly number: number })[]> {
+  ): Promise<NumberedSet[]> {
     const saved = new Map<number, SavedMetrics>();
     const present = this.#numbers(new RegExp(`^metrics\\.${split}\\.(\\d+)\\.json$`));
     for (const number of present) {
@@ -152,6 +169,15 @@ class ModelReader {
       return void this.#context.unread(error.message);
     }
   }
+}
+
+function testFigures(sets: readonly NumberedSet[], training: SavedTraining): Accuracy {
+  const { skeleton, testFiles: files } = training;
+  const figures = { files, ...pooledFigures(sets, skeleton) };
+  const missed = sets.filter(({ saved }) => (saved.distance_metrics?.p50 ?? null) === null)
+    .flatMap(({ number }) => files[number] ?? []);
+  if (figures.error_median_px === null || missed.length === 0) return figures;
+  return { ...figures, missed_files: missed };
 }
 
 function onValidation({ frames, ...figures }: ModelFigures): ValidationFigures {

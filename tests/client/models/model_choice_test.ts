@@ -348,6 +348,24 @@ test("the body parts that a model never found stand beside its error", async (pr
   match(table, /^\* Warning for a: Its error leaves out .*never found.*: tail, wing\.$/m);
 });
 
+test("a validation file that a model has missed stands beside its error", async (project) => {
+  project.train(FIRST, "a.bottomup.n=22");
+  const folder = join(project.folder, "models", "a.bottomup.n=22");
+  await Deno.writeTextFile(
+    join(folder, "training_config.yaml"),
+    `model_config: { head_configs: { bottomup: {} } }
+data_config:
+  train_labels_path: [night.slp, day.slp]
+  skeletons: [{ nodes: [{ name: head }, { name: tail }] }]`,
+  );
+  const metrics = { distance_metrics: { p50: 1, dists: [[1, null]] } };
+  await Deno.writeTextFile(join(folder, "metrics.val.0.json"), "{}");
+  await Deno.writeTextFile(join(folder, "metrics.val.1.json"), JSON.stringify(metrics));
+  const [row] = (await project.local.list(project.folder)).map((model) => localRow(model));
+  match(String(row?.warnings), /^Its error leaves out night\.slp, where/);
+  deepEqual(row?.unmatchedParts, ["tail"]);
+});
+
 test("a model's folder wins, and an unknown name is a bad input even without a room", async (project) => {
   project.published = [publication("mice", "one")];
   await Deno.mkdir("mice");

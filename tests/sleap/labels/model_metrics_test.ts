@@ -173,6 +173,23 @@ Deno.test("model metrics: each set names its file, and the total pools their poi
   ]);
 });
 
+Deno.test("model metrics: a total names the validation and test files that it leaves out", async () => {
+  const files = "train_labels_path: [day.slp, night.slp], test_file_path: [dusk.slp, noon.slp]";
+  const { rows, lines } = await read({
+    ...modelWith(`data_config: { ${files} }`, [[0, 1]]),
+    "metrics.test.1.json": saved("close-metrics.json"),
+  });
+  for (const shown of [lines.join(), JSON.stringify(pageMetricsOf(rows))]) {
+    match(shown, /leaves out night\.slp, where.*leaves out dusk\.slp, where/);
+  }
+});
+
+Deno.test("model metrics: a validation file that sleap-nn does not evaluate is not missed", async () => {
+  const files = "train_labels_path: [a.slp], val_labels_path: [b.slp, c.slp]";
+  const { rows } = await read(modelWith(`data_config: { ${files} }`, [[0, 1]]));
+  deepEqual(rows.map(({ validation_file }) => validation_file), ["b.slp"]);
+});
+
 Deno.test("model metrics: a repeated file counts once, and equal names get their paths", async () => {
   const trainedOn = "train_labels_path: [/a/labels.slp, /b/labels.slp]";
   const repeated = await read(

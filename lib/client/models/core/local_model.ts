@@ -3,7 +3,10 @@
 import type { JobId } from "../../../base/id.ts";
 import type { TrainingOutcome } from "../../../remote/core/job_state.ts";
 import { areSameStage, isSecondStep } from "../../../sleap/config/model_pipeline.ts";
-import { UNMEASURED_REASON } from "../../../sleap/labels/core/metrics_overview.ts";
+import {
+  missedFilesWarnings,
+  UNMEASURED_REASON,
+} from "../../../sleap/labels/core/metrics_overview.ts";
 import { type Overlap, overlapWarning } from "../../../sleap/labels/core/validation_overlap.ts";
 
 /** One trained model in its folder. */
@@ -37,6 +40,8 @@ export interface ModelStep {
   readonly overlap: Overlap;
   /** The body parts that it found in none of its validation sets, or that have no labels there. */
   readonly unmatchedParts?: readonly string[];
+  /** The names of the validation sets that its error leaves out. */
+  readonly missedSets?: readonly string[];
   /** Whether its evaluation found nothing to measure. */
   readonly isUnmeasured: boolean;
 }
@@ -95,6 +100,9 @@ export function modelWarnings({ steps, errorMedianPx, overlap }: LocalModel): st
       `${steps.length > 1 ? `Its ${type} model` : "It"} has no metrics. ${UNMEASURED_REASON}`
     ),
     ...flattering === undefined ? [] : [flattering],
+    ...steps.flatMap(({ type, missedSets }) =>
+      missedFilesWarnings(missedSets, steps.length > 1 ? `Its ${type} model's error` : "Its error")
+    ),
   ];
 }
 

@@ -19,6 +19,29 @@ export function unmatchedPartsWarnings(parts: readonly string[] = []): string[] 
   ];
 }
 
+/** Returns a warning if a model's error says nothing about some labels files. */
+export function missedFilesWarnings(
+  files: readonly string[] = [],
+  subject: string = "Its error",
+): string[] {
+  if (files.length === 0) return [];
+  return [
+    `${subject} leaves out ${someNames(files)}, where it found no animals or has no metrics.`,
+  ];
+}
+
+/** Returns the sets of one model that its overall error rests on. */
+export function measuredSets(rows: readonly ModelMetrics[]): ModelMetrics[] {
+  return distinctSets(rows).filter((row) => row.error_median_px !== null);
+}
+
+/** Names the sets of one model that its overall error leaves out, if it has such an error. */
+export function missedSetNames(rows: readonly ModelMetrics[]): string[] {
+  if (measuredSets(rows).length === 0) return [];
+  return distinctSets(rows).filter((row) => row.error_median_px === null)
+    .map((row) => setName(row, rows) ?? `validation set ${row.validation_set}`);
+}
+
 /** A model's figures on all its validation frames. */
 export interface OverallFigures extends TotalFigures {
   readonly validation_files: readonly string[];
@@ -40,8 +63,7 @@ export function overallFigures(rows: readonly ModelMetrics[]): OverallFigures | 
   if (first === undefined) return undefined;
   const { validation_frames, error_median_px, error_p95_px, map, precision, recall } =
     first.all_sets ?? first;
-  const validation_files = distinctSets(rows).filter((row) => row.error_median_px !== null)
-    .flatMap((row) => row.validation_file ?? []);
+  const validation_files = measuredSets(rows).flatMap((row) => row.validation_file ?? []);
   const error = { validation_frames, error_median_px, error_p95_px };
   return { ...error, map, precision, recall, validation_files };
 }

@@ -24,6 +24,8 @@ export interface ModelFigures {
 /** Figures on labels that were not used for validation. */
 export interface Accuracy extends ModelFigures {
   readonly files: readonly string[];
+  /** Set if the error was measured in some of them, but not in these. */
+  readonly missed_files?: readonly string[];
 }
 
 /** The accuracy of a prediction on labelled frames. */
