@@ -12,6 +12,7 @@ import { asUsageError, type PreparedJob } from "../planning/input_option.ts";
 import { mispackedModelWarnings } from "../planning/mispacked_model.ts";
 import { checkOptions } from "../planning/option_check.ts";
 import { predictLineSpelling, readPredictLine } from "../planning/predict_line.ts";
+import { translateTrackOptions } from "../planning/track_translation.ts";
 import { prepareTracking, type TrackingOptions } from "../planning/tracking_request.ts";
 import { modelFilesOf } from "../planning/training_models.ts";
 import { selectModels } from "../sleap/labels/model_folder.ts";
@@ -21,17 +22,22 @@ import type { FlagSpelling } from "../sleap/runner/option_group.ts";
 import { ACCURACY_NAME, QUALITY_NAME, WARNINGS_NAME } from "../sleap/runner/result_files.ts";
 import { PREDICTIONS_NAME } from "../sleap/runner/training_field.ts";
 import { AnalysisNames } from "./analysis_names.ts";
+import { readTrackedInput } from "./tracked_input.ts";
 import type { TrainerCall } from "./trainer_call.ts";
 
 /**
- * @param command `predict` or `track`. They differ in the default output name.
+ * @param command `predict` or `track`. They differ in the default output name, and in how they track.
  * @param args The arguments after the command.
  * @throws {UsageError} If they are invalid.
  */
 export async function predictCall(command: string, args: readonly string[]): Promise<TrainerCall> {
   const { flags, output } = readPredictLine(args);
   const named = output || await defaultOutput(command, flags);
-  return await predictionCall(flags, named, predictLineSpelling(flags.only));
+  const spelling = predictLineSpelling(flags.only);
+  if (command !== "track") return await predictionCall(flags, named, spelling);
+  const input = await readTrackedInput(flags);
+  const { options, warnings } = translateTrackOptions(flags.options, input, spelling);
+  return { ...await predictionCall({ ...flags, options }, named, spelling), warnings };
 }
 
 /**

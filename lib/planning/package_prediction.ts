@@ -6,7 +6,8 @@ import { UsageError } from "../base/usage_error.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
-import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
+import { modelInputs, readModelOutput, selectModels } from "../sleap/labels/model_folder.ts";
+import type { PackageDetails } from "../sleap/labels/training_package.ts";
 import { PREDICTION_SCRIPT, predictionCommands } from "../sleap/runner/exported_prediction.ts";
 import { frameFields } from "../sleap/runner/frame_selection.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
@@ -14,6 +15,7 @@ import { PREDICTIONS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 import { detectionFault, trackerFault } from "../sleap/runner/tracker_fault.ts";
 import { optionFields } from "../sleap/runner/tracking_option.ts";
 import { predictLineSpelling, readPredictLine } from "./predict_line.ts";
+import { type TrackedInput, translateTrackOptions } from "./track_translation.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
 
 const SCRIPT = { what: "inference script", bytesMax: 1024 * 1024 };
@@ -24,8 +26,14 @@ export interface PackagePrediction {
   readonly predictions: readonly Readonly<Record<string, unknown>>[];
   /** The files of models that the package does not train. */
   readonly files: readonly InputFile[];
-  /** One sentence per command, which says whether it runs. */
+  /** One sentence per command, which says whether it runs, and its warnings. */
   readonly notes: readonly string[];
+}
+
+/** What a package trains. */
+export interface PackageTraining {
+  readonly labels: PackageDetails;
+  readonly modelTypes: readonly string[];
 }
 
 /**
@@ -36,6 +44,7 @@ export interface PackagePrediction {
 export async function packagePrediction(
   bundle: InputBundle,
   modelFiles: ModelFiles,
+  training: PackageTraining,
 ): Promise<PackagePrediction | undefined> {
   const script = bundle.others.find(({ path }) => basename(path) === PREDICTION_SCRIPT);
   if (script === undefined) return undefined;
@@ -49,15 +58,25 @@ export async function packagePrediction(
   for (const [index, words] of commands.entries()) {
     const name = `command ${index + 1} of ${commands.length} in ${PREDICTION_SCRIPT}`;
     try {
-      const flags = readCommand(words, basename(bundle.labels.local));
+      const { flags, isTrack } = readCommand(words, basename(bundle.labels.local));
       if (!isDeepStrictEqual(flags.models, (chosen[0] ?? flags).models)) {
         throw new UsageError("It uses other models than the first.");
       }
       if (chosen.length === PREDICTIONS_MAX) {
         throw new UsageError(`A training makes at most ${PREDICTIONS_MAX} predictions.`);
       }
-      chosen.push(flags);
-      notes.push(`Predicting after training, as ${name} asks`);
+      const spelling = predictLineSpelling(flags.only);
+      const { options, warnings } = isTrack
+        ? translateTrackOptions(
+          flags.options,
+          await trackedInput(flags, modelFiles, training),
+          spelling,
+        )
+        : { options: flags.options, warnings: [] };
+      const fault = trackingFault({ ...flags, options });
+      if (fault !== undefined) throw new UsageError(fault);
+      chosen.push({ ...flags, options });
+      notes.push(`Predicting after training, as ${name} asks`, ...warnings);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       notes.push(
@@ -93,7 +112,10 @@ function predictionFields(flags: TrackingOptions): Record<string, unknown> {
 }
 
 /** @throws {UsageError} If the command cannot run as part of the training on `labels`. */
-function readCommand(words: readonly string[], labels: string): TrackingOptions {
+function readCommand(
+  words: readonly string[],
+  labels: string,
+): { flags: TrackingOptions; isTrack: boolean } {
   const start = words.findIndex((word) => /^(sleap-nn-)?(predict|infer|track)$/.test(word));
   if (start < 0) throw new UsageError("It is written for SLEAP 1.4 or older.");
   const { flags } = readPredictLine(["--data_path", labels, ...words.slice(start + 1)]);
@@ -106,9 +128,21 @@ function readCommand(words: readonly string[], labels: string): TrackingOptions 
   }
   const absent = existingModels(flags).find((model) => !isVisibleSync(model));
   if (absent !== undefined) throw new UsageError(`The model ${absent} is not on this computer.`);
-  const fault = trackingFault(flags);
-  if (fault !== undefined) throw new UsageError(fault);
-  return flags;
+  return { flags, isTrack: words[start]?.endsWith("track") === true };
+}
+
+async function trackedInput(
+  flags: TrackingOptions,
+  modelFiles: ModelFiles,
+  { labels, modelTypes }: PackageTraining,
+): Promise<TrackedInput> {
+  const existing = await selectModels(existingModels(flags), modelFiles);
+  const outputs = await Promise.all(existing.map(readModelOutput));
+  return {
+    modelTypes: [...modelTypes, ...outputs.map(({ type }) => type)],
+    hasOneBodyPart: labels.nodes.length === 1,
+    hasSeveralVideos: flags.videoIndex === undefined && labels.videos.length > 1,
+  };
 }
 
 /** The models are not trained yet, so only options that can track nothing are faults. */

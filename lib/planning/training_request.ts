@@ -151,7 +151,10 @@ export async function prepareTraining(
     const nextCheckpoints = checkpoints.slice(1).map((file) => file?.path ?? null);
     const modelFiles = runnerCalled(flags.runner)?.modelFiles;
     const asked = hasConfigurations && modelFiles !== undefined && !flags.onlyModels
-      ? await packagePrediction(bundle, modelFiles)
+      ? await packagePrediction(bundle, modelFiles, {
+        labels: info,
+        modelTypes: configs.map(({ modelType }) => modelType),
+      })
       : undefined;
     const maps = [...flags.maps, ...settings];
     const [prediction, ...nextPredictions] = asked?.predictions ?? [];

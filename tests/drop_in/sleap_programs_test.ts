@@ -4,6 +4,7 @@ import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join, relative } from "node:path";
 import { enter, standInName } from "../../lib/cli/dispatch.ts";
 import { placeOfResult } from "../../lib/remote/run/result_layout.ts";
+import { predictCall } from "../../lib/drop_in/predict_call.ts";
 import { sleapTrackCall } from "../../lib/drop_in/sleap_track_call.ts";
 import { sleapTrainCall } from "../../lib/drop_in/sleap_train_call.ts";
 import { readYaml } from "../../lib/sleap/config/yaml_text.ts";
@@ -11,6 +12,7 @@ import { predictionOptionArgs } from "../../lib/sleap/runner/sleap_nn_command.ts
 import { trackingSchema, trainingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { fakeIo } from "../cli/fake_io.ts";
 import { fixture } from "../fixtures/fixture.ts";
+import { Scene } from "../planning/labels_scene.ts";
 import { configOf, samplePackage } from "../planning/request_scene.ts";
 import { withFolder } from "../support/condition.ts";
 
@@ -47,8 +49,8 @@ function withInputs(body: (folder: string, words: (line: string) => string[]) =>
   });
 }
 
-async function tracked(args: readonly string[]) {
-  const call = await sleapTrackCall(args);
+async function tracked(args: readonly string[], command?: "track" | "predict") {
+  const call = await (command ? predictCall(command, args) : sleapTrackCall(args));
   await using job = await call.prepare([]);
   const { outputFolder, layout = [] } = call.place(job);
   return {
@@ -106,6 +108,11 @@ Deno.test("sleap-track: options mean what they do in SLEAP 1.6.6", () =>
         "--tracking.target_instance_count 0 --tracking.clean_iou_threshold 0",
         `--tracking ${OKS}`,
       ],
+      [
+        "-n 2 --tracking.tracker simple --tracking.post_connect_single_breaks 1",
+        `--tracking --max_instances 2 ${OKS} --tracking_clean_instance_count 2`,
+        /^[^\n]*may number the tracks[^\n]*$/,
+      ],
       ["--tracking.tracker none", `--tracking ${OKS}`, /none turns tracking on/],
       ["--tracking.tracker x --tracking.similarity centroid", `--tracking ${OKS}`, /means oks/],
       ["--tracking.tracker x --tracking.max_tracks 2", `--tracking ${OKS}`, /max_tracking 1/],
@@ -139,6 +146,21 @@ Deno.test("sleap-track: poses of one animal or with identities are not tracked",
       equal(passed, wanted);
       match(warnings.join(), /--tracking\.tracker has no effect on a/);
     }
+  }));
+
+Deno.test("track keeps a model's identities, and predict tracks anew", () =>
+  withInputs(async (_, words) => {
+    const args = words("-i ./clip.mp4 -m ./multi_class_bottomup -t -n 2 --use_flow");
+    const { passed, warnings } = await tracked(args, "track");
+    equal(passed, "--max_instances 2");
+    deepEqual(warnings, ["Warning: --tracking has no effect on a model that predicts identities."]);
+    equal((await tracked(args, "predict")).passed, "--tracking --max_instances 2 --use_flow");
+  }));
+
+Deno.test("track warns of its other default for predictions of one body part", () =>
+  withFolder(async (folder) => {
+    const file = await new Scene(folder).labels("points.slp", { nodes: ["head"] });
+    match(String((await predictCall("track", ["-i", file, "-t"])).warnings), /one body part/);
   }));
 
 Deno.test("sleap-track: the output is named after the whole input", () =>

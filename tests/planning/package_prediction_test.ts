@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { modelParts } from "../../lib/planning/model_parts.ts";
 import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { runnerJobOf } from "../../lib/sleap/runner/registry.ts";
+import { trainingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { withFolder } from "../support/condition.ts";
+import { Scene } from "./labels_scene.ts";
 import { configOf, notesOf, samplePackage, TRAINING } from "./request_scene.ts";
 
 const PREDICT = "sleap predict --gui --model_paths models/a --data_path";
@@ -57,6 +59,27 @@ for (const [what, script, prediction, skipped] of SCRIPTS) {
       else match(notesOf(job), skipped);
     }));
 }
+
+Deno.test("inference script: only `track` keeps the identities of an ID model", () =>
+  withFolder(async (folder) => {
+    await samplePackage(folder);
+    await Deno.writeTextFile(join(folder, "centroid.yaml"), configOf("centroid"));
+    const model = new Scene(await Deno.makeTempDir());
+    await model.write("best.ckpt", "weights");
+    await model.write("training_config.yaml", configOf("multi_class_topdown"));
+    const lines = ["sleap predict", "sleap track", "sleap-nn-track"].map((command) =>
+      `${command} -i fly.pkg.slp -m models/a -m '${model.folder}' -t -n 2`
+    );
+    await Deno.writeTextFile(join(folder, "inference-script.sh"), lines.join("\n"));
+    await using job = await prepareTraining({ ...TRAINING, file: folder });
+    const { prediction, next_predictions = [] } = trainingSchema.parse(job.spec);
+    deepEqual([prediction, ...next_predictions].map((one) => one?.options), [
+      { tracking: true, max_instances: 2 },
+      { max_instances: 2 },
+      { max_instances: 2 },
+    ]);
+    match(notesOf(job), /--tracking has no effect on a model that predicts identities/);
+  }));
 
 Deno.test("inference script: each line runs and writes its own file, also in a split job", () =>
   withFolder(async (folder) => {
