@@ -4,7 +4,7 @@ import { deepEqual } from "node:assert/strict";
 import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/inventory.json" with {
   type: "json",
 };
-import { readUpstreamSources, sourceChanges } from "../../../scripts/upgrade/upstream_sources.ts";
+import { readUpstreamSources, sourceChanges } from "../../suites/upgrade/upstream_sources.ts";
 import { lacks } from "../../requirements.ts";
 
 Deno.test("inventory: the installed packages have every name", {

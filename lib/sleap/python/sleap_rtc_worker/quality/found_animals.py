@@ -29,7 +29,7 @@ class Animals(NamedTuple):
     missing: Floats
 
     def where(self, mask: Mask | Integers) -> Animals:
-        return self._make(column[mask] for column in self)
+        return Animals._make(column[mask] for column in self)
 
 
 def describe_poses(instances: Rows, table: Any) -> Floats:

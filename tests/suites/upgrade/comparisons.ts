@@ -1,7 +1,7 @@
 /** Decides which comparisons a new release needs, and what their results allow. */
 
-import { LISTED_VERSIONS } from "../../lib/sleap/config/config_keys.ts";
-import FEATURES from "../../lib/sleap/python/sleap_rtc_worker/upstream/inventory.json" with {
+import { LISTED_VERSIONS } from "../../../lib/sleap/config/config_keys.ts";
+import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/inventory.json" with {
   type: "json",
 };
 import type { SourceChange, UpstreamSources } from "./upstream_sources.ts";

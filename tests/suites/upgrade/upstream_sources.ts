@@ -1,7 +1,7 @@
 /** Reads and compares the sources of the names that the inventory declares. */
 
 import { z } from "zod";
-import { pythonOutput } from "../../tests/suites/system/harness/paced_sleap_nn.ts";
+import { pythonOutput } from "../system/harness/paced_sleap_nn.ts";
 import PROGRAM from "./upstream_sources.py" with { type: "text" };
 
 const sourcesSchema = z.object({

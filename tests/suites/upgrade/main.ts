@@ -1,11 +1,12 @@
 /** Tries another release of sleap-nn or sleap-io with the worker's patches, and says what to record. */
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, globSync } from "node:fs";
+import { cpSync, globSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { ROOT } from "../tests/support/runner/division.ts";
-import { COMPARISONS, forcedInventory, INVENTORY, upgradeAdvice } from "./upgrade/comparisons.ts";
-import { readUpstreamSources, sourceChanges } from "./upgrade/upstream_sources.ts";
+import { stderr, stdout } from "node:process";
+import { ROOT } from "../../support/runner/division.ts";
+import { COMPARISONS, forcedInventory, INVENTORY, upgradeAdvice } from "./comparisons.ts";
+import { readUpstreamSources, sourceChanges } from "./upstream_sources.ts";
 
 const USAGE = "Usage: deno task upgrade sleap-nn|sleap-io VERSION|latest|./FOLDER";
 const TESTED = join(ROOT, "lib", "worker", "install", "tested");
@@ -21,6 +22,10 @@ const SOURCES = [
   "signaling",
   "tests",
 ];
+
+function print(text: string): void {
+  writeSync(stdout.fd, `${text}\n`);
+}
 
 function uv(...args: string[]): void {
   execFileSync("uv", ["--quiet", ...args], { stdio: "inherit" });
@@ -50,10 +55,10 @@ async function tryRelease(name: string, release: string): Promise<boolean> {
   const candidate = await readUpstreamSources(python);
 
   const changes = sourceChanges(tested, candidate);
-  console.log(`From ${name} ${tested.versions[name]} to ${candidate.versions[name]}:`);
-  if (changes.length === 0) console.log("  No name of the inventory has changed.");
+  print(`From ${name} ${tested.versions[name]} to ${candidate.versions[name]}:`);
+  if (changes.length === 0) print("  No name of the inventory has changed.");
   for (const change of changes) {
-    console.log(`  ${change.state}  ${change.name} (${change.features.join(", ")})`);
+    print(`  ${change.state}  ${change.name} (${change.features.join(", ")})`);
   }
 
   // The shortcuts are forced on in a copy, so that the product needs no switch for that.
@@ -69,13 +74,13 @@ async function tryRelease(name: string, release: string): Promise<boolean> {
     const args = ["task", "--quiet", "test", "--all", test];
     return spawnSync(Deno.execPath(), args, { cwd, env, stdio: "inherit" }).status !== 0;
   });
-  console.log(`\n${upgradeAdvice(candidate.versions, changes, failed).join("\n")}`);
+  print(`\n${upgradeAdvice(candidate.versions, changes, failed).join("\n")}`);
   return failed.length === 0 && changes.every(({ state }) => state !== "missing");
 }
 
 const [name, release, ...others] = Deno.args;
 if ((name !== "sleap-nn" && name !== "sleap-io") || release === undefined || others.length > 0) {
-  console.error(USAGE);
+  writeSync(stderr.fd, `${USAGE}\n`);
   Deno.exit(2);
 }
 Deno.exitCode = await tryRelease(name, release) ? 0 : 1;

@@ -1,8 +1,8 @@
 /** Tests what the upgrade task concludes from changed sources and failed comparisons. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { forcedInventory, upgradeAdvice } from "../../scripts/upgrade/comparisons.ts";
-import { sourceChanges } from "../../scripts/upgrade/upstream_sources.ts";
+import { forcedInventory, upgradeAdvice } from "./comparisons.ts";
+import { sourceChanges } from "./upstream_sources.ts";
 
 const versions = { "sleap-nn": "9.0.0", "sleap-io": "0.9.5" };
 
