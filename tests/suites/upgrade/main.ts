@@ -49,9 +49,16 @@ async function tryRelease(name: string, release: string): Promise<boolean> {
   const base = Deno.env.get("SLEAP_PYTHON") ??
     Deno.readTextFileSync(join(TESTED, "python.txt")).trim();
   uv("venv", "--python", base, venv);
-  uv("pip", "sync", "--python", python, "--build-constraints", PINS, PINS);
+  uv("pip", "sync", "--compile-bytecode", "--python", python, "--build-constraints", PINS, PINS);
   const tested = await readUpstreamSources(python);
-  uv("pip", "install", "--python", python, ...requirementOf(name, release, scratch));
+  uv(
+    "pip",
+    "install",
+    "--compile-bytecode",
+    "--python",
+    python,
+    ...requirementOf(name, release, scratch),
+  );
   const candidate = await readUpstreamSources(python);
 
   const changes = sourceChanges(tested, candidate);
