@@ -51,7 +51,10 @@ Deno.test("the workflows run every part of .ci/full, every shard and every gener
     words.split(" ")
   );
   deepEqual(names, new Set(listed));
-  deepEqual(new Set([...names, "seeds"]), new Set(FULL.match(/(?<=^run_)[\w-]+/gm)));
+  const nightly = Object.values(jobsOf("nightly.yml")).flatMap(({ steps }) =>
+    steps.flatMap((step) => step.with?.command?.split(" ")[1] ?? [])
+  );
+  deepEqual(new Set([...names, ...nightly]), new Set(FULL.match(/(?<=^run_)[\w-]+/gm)));
   const shards = parts.filter((part) => part.startsWith("slow"));
   deepEqual(shards, shards.map((_, index) => `slow --shard ${index + 1}/${shards.length}`));
   const generators = jobsOf("nightly.yml")["seeds"]?.strategy?.matrix["generator"];
