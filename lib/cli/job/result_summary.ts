@@ -90,7 +90,9 @@ export async function printResults<Result extends LocalResults>(
     const info = { ...measured, ...isAnyMeasured(quality) && { quality } };
     io.out(report({ ...result, ...info, isPair: pair.length > 0 }, found));
   } else printBatchQuality({ rows: quality, file: undefined, jobId: result.jobId }, isJson, io);
-  for (const warning of warnings) if (!failed.includes(warning)) io.err(warning);
+  for (const warning of warnings.filter((warning) => !failed.includes(warning))) {
+    io.err(isJson ? warning : `Warning: ${warning}`);
+  }
   requireExports(result.folder, warnings, outcomes);
   if (isJson) return;
   const advice = found && trackAdvice(study, [found]);

@@ -21,7 +21,10 @@ import { isSavedUser, type RoomAccess, roomAccessOf } from "../../settings/room_
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { holdManagedTrainers } from "../../worker/install/trainer_store.ts";
 import { type AtExit, ShutdownWaits } from "../../worker/shutdown_waits.ts";
-import { lostShortcutWarning, trainerLimitWarning } from "../../worker/trainer/trainer_limits.ts";
+import {
+  trainerLimitWarning,
+  untestedShortcutWarning,
+} from "../../worker/trainer/trainer_limits.ts";
 import { withReportedVersion } from "../../worker/trainer/version_query.ts";
 import { runWorker, type WorkerReady } from "../../worker/worker.ts";
 import { printError } from "../command/command.ts";
@@ -113,7 +116,7 @@ export async function serveRoom(
       const query = { log, signal, spareFolder: home };
       const executables = await withReportedVersion(setup.executables, query);
       const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
-      for (const warning of [limits, ...trainersOf(executables).map(lostShortcutWarning)]) {
+      for (const warning of [limits, ...trainersOf(executables).map(untestedShortcutWarning)]) {
         if (warning !== undefined) log.write("warning", warning);
       }
       const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;

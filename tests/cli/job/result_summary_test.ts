@@ -92,7 +92,7 @@ Deno.test("predictions report their animal counts, with advice if there are none
   ]);
   match(
     found.errLines.join(),
-    /^Up to 2 animals .* no identities.*,To view them in SLEAP: sleap label \S+predictions\.slp$/,
+    /^Warning: Up to 2 animals .* no identities.*,To view them in SLEAP: sleap label \S+predictions\.slp$/,
   );
   const nothing = await told({}, { frames: [] });
   deepEqual(nothing.outLines, ["Done: job-12345678 on gpu, no animals found"]);
