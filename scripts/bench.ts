@@ -98,6 +98,7 @@ if (import.meta.main) {
     });
   } catch (error) {
     await write(errorMessage(error), Deno.stderr);
-    process.exitCode = 1;
+    // Work that ran beside the failed step may still wait for the lab, which is gone.
+    process.exit(1);
   }
 }

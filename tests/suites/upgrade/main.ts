@@ -1,6 +1,6 @@
 /** Tries another release of sleap-nn or sleap-io with the worker's patches, and says what to record. */
 
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { cpSync, globSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { stderr, stdout } from "node:process";
@@ -40,7 +40,11 @@ function requirementOf(name: string, release: string, scratch: string): string[]
 }
 
 /** Returns whether every name exists and every comparison has passed. */
-async function tryRelease(name: string, release: string): Promise<boolean> {
+async function tryRelease(
+  name: string,
+  release: string,
+  interruption: AbortSignal,
+): Promise<boolean> {
   await using stack = new AsyncDisposableStack();
   const scratch = await Deno.makeTempDir({ prefix: "sleap-rtc-upgrade-" });
   stack.defer(() => Deno.remove(scratch, { recursive: true }));
@@ -77,10 +81,13 @@ async function tryRelease(name: string, release: string): Promise<boolean> {
   Deno.env.delete("SLEAP_RTC_E2E_BIN");
   // With CI, a test that lacks a tool fails instead of being skipped.
   const env = { ...Deno.env.toObject(), CI: "true", SLEAP_NN: sleapNn, SLEAP_PYTHON: python };
-  const failed = COMPARISONS.filter((test) => {
+  const failed: string[] = [];
+  for (const test of COMPARISONS) {
     const args = ["task", "--quiet", "test", "--all", test];
-    return spawnSync(Deno.execPath(), args, { cwd, env, stdio: "inherit" }).status !== 0;
-  });
+    const { success } = await new Deno.Command(Deno.execPath(), { args, cwd, env }).spawn().status;
+    interruption.throwIfAborted();
+    if (!success) failed.push(test);
+  }
   print(`\n${upgradeAdvice(candidate.versions, changes, failed).join("\n")}`);
   return failed.length === 0 && changes.every(({ state }) => state !== "missing");
 }
@@ -90,4 +97,7 @@ if ((name !== "sleap-nn" && name !== "sleap-io") || release === undefined || oth
   writeSync(stderr.fd, `${USAGE}\n`);
   Deno.exit(2);
 }
-Deno.exitCode = await tryRelease(name, release) ? 0 : 1;
+// Ctrl-C ends the current child process. This one must still delete gigabytes of packages.
+const interruption = new AbortController();
+Deno.addSignalListener("SIGINT", () => interruption.abort(new Error("Interrupted")));
+Deno.exitCode = await tryRelease(name, release, interruption.signal) ? 0 : 1;
