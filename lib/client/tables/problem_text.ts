@@ -96,7 +96,7 @@ async function recordingLines(
     !state?.files.length && problem?.type !== "unreadable"
   );
   if (absent === undefined) return lines;
-  return [...lines, `To go on without a recording: ${command} --drop ${shellWord(absent.name)}`];
+  return [...lines, `To continue without a recording: ${command} --drop ${shellWord(absent.name)}`];
 }
 
 /** Returns whole sentences, which do not name the recording. A conflict needs several lines. */

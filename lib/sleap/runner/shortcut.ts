@@ -37,7 +37,7 @@ interface Releases {
 }
 
 /** Returns the shortcuts whose results were never compared with those of an installation. */
-export function uncomparedShortcuts(
+export function untestedShortcuts(
   { version = "", isFromSource, ioVersion }: Releases,
 ): Shortcut[] {
   return SHORTCUTS.filter((shortcut) => {

@@ -8,7 +8,7 @@
 import { LISTED_VERSIONS, NEWEST_LISTED } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
 import type { InstalledProgram } from "./runner_command.ts";
-import { uncomparedShortcuts } from "./shortcut.ts";
+import { untestedShortcuts } from "./shortcut.ts";
 
 export type PredictionProgram = "track" | "predict";
 
@@ -109,7 +109,7 @@ export function canShard(version: string | undefined): boolean {
 export function canSpool(
   trainer: Pick<InstalledProgram, "version" | "isFromSource"> = {},
 ): boolean {
-  return !uncomparedShortcuts(trainer).includes("parallel_tracking");
+  return !untestedShortcuts(trainer).includes("parallel_tracking");
 }
 
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */

@@ -3,7 +3,7 @@
 import { declaredProperties, propertyOf } from "../../protocol/worker/property.ts";
 import type { Metadata, Properties } from "../../protocol/worker/worker.ts";
 import type { InstalledProgram } from "./runner_command.ts";
-import { type Shortcut, uncomparedShortcuts } from "./shortcut.ts";
+import { type Shortcut, untestedShortcuts } from "./shortcut.ts";
 
 /** What a worker advertises about its sleap-nn. */
 export interface TrainerInfo {
@@ -30,9 +30,9 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
   const isWrapper = python === undefined && isVersionReported === true;
   const wrapped = isWrapper ? version : others.find((one) => one.python === undefined)?.version;
   const versions = trainers.flatMap((one) => one.version ?? []).slice(0, VERSIONS_MAX);
-  const lost = lostShortcuts(first);
+  const untested = untestedShortcutsToReport(first);
   return declaredProperties({
-    ...(lost.length > 0 && { untested_shortcuts: lost }),
+    ...(untested.length > 0 && { untested_shortcuts: untested }),
     ...(version && !isWrapper && { sleap_nn_version: version }),
     ...(wrapped && { wrapped_sleap_nn_version: wrapped }),
     ...(others.length > 0 && { sleap_nn_versions: versions }),
@@ -40,10 +40,13 @@ export function trainerProperties(trainers: readonly InstalledProgram[]): Proper
   });
 }
 
-/** Returns the shortcuts that an installation loses by its versions. A wrapper script never has any. */
-export function lostShortcuts(trainer: InstalledProgram): Shortcut[] {
+/**
+ * Returns the untested shortcuts that are worth a warning. There are none for a wrapper script, which
+ * could use no shortcut with any version.
+ */
+export function untestedShortcutsToReport(trainer: InstalledProgram): Shortcut[] {
   const isKnown = trainer.python !== undefined && trainer.version !== undefined;
-  return isKnown ? uncomparedShortcuts(trainer) : [];
+  return isKnown ? untestedShortcuts(trainer) : [];
 }
 
 /** Reads a worker's properties. */

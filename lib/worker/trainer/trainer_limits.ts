@@ -4,7 +4,7 @@ import { LISTED_VERSIONS } from "../../sleap/config/config_keys.ts";
 import { canShard, compareVersions, knownBugFault } from "../../sleap/runner/sleap_nn_version.ts";
 import type { InstalledProgram } from "../../sleap/runner/runner_command.ts";
 import { shortcutCosts } from "../../sleap/runner/shortcut.ts";
-import { lostShortcuts } from "../../sleap/runner/trainer_info.ts";
+import { untestedShortcutsToReport } from "../../sleap/runner/trainer_info.ts";
 
 /** Returns the warning for `version`, or `undefined` if it is unknown or has no limits. */
 export function trainerLimitWarning(version: string | undefined): string | undefined {
@@ -23,11 +23,13 @@ export function trainerLimitWarning(version: string | undefined): string | undef
 }
 
 /** Returns the warning for an installation whose versions get fewer shortcuts. */
-export function lostShortcutWarning(trainer: InstalledProgram): string | undefined {
-  const lost = lostShortcuts(trainer);
-  if (lost.length === 0) return undefined;
+export function untestedShortcutWarning(trainer: InstalledProgram): string | undefined {
+  const untested = untestedShortcutsToReport(trainer);
+  if (untested.length === 0) return undefined;
   const origin = trainer.isFromSource ? " from source" : "";
   const io = trainer.ioVersion === undefined ? "" : ` with sleap-io ${trainer.ioVersion}`;
   return `sleap-nn ${trainer.version}${origin}${io} runs without the shortcuts that are untested ` +
-    `with it: ${shortcutCosts(lost)}. \`sleap-rtc trainer install\` installs the tested versions.`;
+    `with it: ${
+      shortcutCosts(untested)
+    }. \`sleap-rtc trainer install\` installs the tested versions.`;
 }

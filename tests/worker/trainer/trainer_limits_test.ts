@@ -2,8 +2,8 @@
 
 import { equal, match } from "node:assert/strict";
 import {
-  lostShortcutWarning,
   trainerLimitWarning,
+  untestedShortcutWarning,
 } from "../../../lib/worker/trainer/trainer_limits.ts";
 
 Deno.test("a worker warns about the limits of an old sleap-nn", () => {
@@ -17,7 +17,7 @@ Deno.test("a worker warns about the limits of an old sleap-nn", () => {
 
 Deno.test("a worker says which shortcuts its versions lose, and what that costs", () => {
   const tested = { path: "sleap-nn", python: "python", version: "0.3.5", ioVersion: "0.9.5" };
-  const warningWith = (change: object) => lostShortcutWarning({ ...tested, ...change }) ?? "";
+  const warningWith = (change: object) => untestedShortcutWarning({ ...tested, ...change }) ?? "";
   equal(warningWith({}), "");
   equal(warningWith({ version: "9.0.0", python: undefined }), "");
   match(warningWith({ version: "9.0.0" }), /^sleap-nn 9.0.0 .*streamed_saving \(memory grows/);

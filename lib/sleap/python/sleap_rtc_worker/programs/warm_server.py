@@ -26,7 +26,7 @@ from pathlib import Path
 from typing import Any
 
 from ..stage.quick_exit import run_and_exit
-from ..upstream.availability import missing_name
+from ..upstream.inventory import exists
 from ..upstream.patching import Function, intercept, keep_patches
 from ..warm.fork_pool import Fork, ForkPool
 from ..warm.fork_safety import is_cuda_initialized, postpone_cuda
@@ -87,7 +87,8 @@ def parse_configs_once(store: Path) -> None:
 
     The job's later tasks get the results through files in `store`, which is removed with the server.
     """
-    if missing_name("warm_fork"):
+    # Without that name, sleap-nn parses no configuration in this way either.
+    if not exists("omegaconf:OmegaConf.load"):
         return
     store.mkdir()
 
