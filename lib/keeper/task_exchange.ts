@@ -54,7 +54,7 @@ export class TaskExchange {
   readonly #modelReaders = new WeakSet<PeerLink>();
   /** The jobs that each subscriber has called known in its latest query. */
   readonly #known = new WeakMap<PeerLink, ReadonlySet<JobId>>();
-  /** For each worker, the latest query and the tasks that it has not answered for. */
+  /** For each linked worker, the latest query and the tasks that it has not answered for. */
   readonly #queries = new Map<PeerId, { query: number; unknown: Set<JobId> }>();
 
   constructor(parts: TaskExchangeParts) {
@@ -70,7 +70,11 @@ export class TaskExchange {
   /** A link has closed. */
   closed(link: PeerLink): void {
     this.#subscribers.delete(link);
-    for (const [worker, one] of this.#workers) if (one === link) this.#workers.delete(worker);
+    for (const [worker, one] of this.#workers) {
+      if (one !== link) continue;
+      this.#workers.delete(worker);
+      this.#queries.delete(worker);
+    }
   }
 
   /** Sends a message to a worker, if a link to it is open. */
@@ -90,8 +94,9 @@ export class TaskExchange {
     for (const message of taskUpdateMessages(updates)) this.send(worker, message);
   }
 
-  /** Asks a worker for its records. Query 0 needs no confirmation. */
+  /** Asks a worker for its records, if a link to it is open. Query 0 needs no confirmation. */
   query(worker: PeerId, query: number, ids: readonly JobId[]): void {
+    if (!this.#workers.has(worker)) return;
     if (query > 0) this.#queries.set(worker, { query, unknown: new Set(ids) });
     for (let at = 0; at < ids.length; at += TASKS_PER_MESSAGE) {
       const tasks = ids.slice(at, at + TASKS_PER_MESSAGE)
