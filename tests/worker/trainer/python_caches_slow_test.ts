@@ -32,6 +32,10 @@ def cli():
         assert os.path.exists(path) and not os.access(path, os.W_OK), path
 `,
 };
+/** The stand-in has none of the classes that a training patches. */
+const NO_TRAINER_CLASS = "The installed packages lack " +
+  "sleap_nn.training.model_trainer:ModelTrainer.get_model_trainer_from_config, " +
+  "so a training decodes a frame at every step";
 /** Permissions do not apply to root, so this makes Python believe that it cannot write. */
 const READ_ONLY = {
   "read_only.pth": "import os; os.getcwd() == '/' and setattr(os, 'access', lambda *_: False)",
@@ -73,7 +77,7 @@ for (const isReadOnly of [false, true]) {
             hasGpu: false,
             ended: new AbortController().signal,
           });
-          deepEqual(result, { state: "works", device: undefined });
+          deepEqual(result, { state: "works", device: undefined, notice: NO_TRAINER_CLASS });
           equal(existsSync(bytecodeFolder), isReadOnly);
         } finally {
           if (before === undefined) Deno.env.delete("MPLCONFIGDIR");
