@@ -5,6 +5,7 @@ import { shownInPlace, type StoredPose } from "../shown_poses.ts";
 import { damaged } from "../training_package/hdf5_number.ts";
 import { LabelTable } from "../training_package/label_table.ts";
 import { RowCursor } from "../training_package/row_cursor.ts";
+import { orderRows } from "./core/row_order.ts";
 import { POINT_VALUES, type TablePose } from "./core/table_pose.ts";
 import type { PoseHeader } from "./pose_header.ts";
 import { UnusualPoses } from "./table_result.ts";
@@ -131,12 +132,9 @@ export class PoseReader {
 function frameOrder(file: File): Uint32Array {
   const table = LabelTable.open(file, "frames");
   if (table === undefined) throw damaged("it has no table of frames");
-  const numbers = new Float64Array(table.rows);
   const cursor = new RowCursor(file, "frames", ["frame_idx"]);
-  for (let row = 0; row < table.rows; row++) {
+  return orderRows(table.rows, (row) => {
     cursor.seek(row);
-    numbers[row] = cursor.value(FRAME.frame_idx);
-  }
-  return new Uint32Array(table.rows).map((_, row) => row)
-    .sort((first, second) => (numbers[first] ?? 0) - (numbers[second] ?? 0));
+    return cursor.value(FRAME.frame_idx);
+  });
 }

@@ -118,17 +118,17 @@ export class LabelTable {
     const step = this.alignedRows(SLICE_ROWS);
     const stop = Math.min(end, this.rows);
     for (let from = Math.max(0, start); from < stop; from += step) {
-      const to = Math.min(from + step, stop);
-      const numbers = new Map<Column, Float64Array>();
-      for (const { dataset, rowBytes } of columns) {
-        const together = columns.filter((each) => each.dataset === dataset && !numbers.has(each));
-        if (together.length === 0) continue;
-        withRows(dataset, [from, to], rowBytes, (bytes) => {
-          for (const each of together) numbers.set(each, numbersIn(bytes, each, to - from));
-        });
-      }
-      yield columns.flatMap((column) => numbers.get(column) ?? []);
+      yield readColumns(columns, [from, Math.min(from + step, stop)], []);
     }
+  }
+
+  /** Reads rows that exist. The result overwrites those arrays of `spare` that have its length. */
+  read(
+    rows: readonly [start: number, end: number],
+    names: readonly string[],
+    spare: readonly Float64Array[],
+  ): Float64Array[] {
+    return readColumns(names.map((name) => this.#numbers(name)), rows, spare);
   }
 
   /**
@@ -244,9 +244,30 @@ function withRows(
   }
 }
 
-function numbersIn(bytes: DataView, column: Column, rows: number): Float64Array {
+/** Reads each dataset once, however many of the columns it has. */
+function readColumns(
+  columns: readonly Column[],
+  [from, to]: readonly [from: number, to: number],
+  spare: readonly Float64Array[],
+): Float64Array[] {
+  const targets = columns.map((column, at) => {
+    const old = spare[at];
+    return { column, numbers: old?.length === to - from ? old : new Float64Array(to - from) };
+  });
+  const rowSizes = new Map(columns.map(({ dataset, rowBytes }) => [dataset, rowBytes]));
+  for (const [dataset, rowBytes] of rowSizes) {
+    withRows(dataset, [from, to], rowBytes, (bytes) => {
+      for (const { column, numbers } of targets) {
+        if (column.dataset === dataset) copyNumbers(bytes, column, numbers);
+      }
+    });
+  }
+  return targets.map(({ numbers }) => numbers);
+}
+
+function copyNumbers(bytes: DataView, column: Column, numbers: Float64Array): void {
   const { rowBytes, offset, type, size, littleEndian } = column;
-  const numbers = new Float64Array(rows);
+  const rows = numbers.length;
   // Most numbers are coordinates, and a call would allocate each of them.
   if (type === FLOAT) {
     for (let row = 0; row < rows; row++) {
@@ -255,11 +276,10 @@ function numbersIn(bytes: DataView, column: Column, rows: number): Float64Array 
         ? bytes.getFloat32(at, littleEndian)
         : bytes.getFloat64(at, littleEndian);
     }
-    return numbers;
+    return;
   }
   const read = integerReader(bytes, column);
   for (let row = 0; row < rows; row++) numbers[row] = read(row * rowBytes + offset);
-  return numbers;
 }
 
 function writeNumber(bytes: DataView, column: Column, row: number, value: number): void {

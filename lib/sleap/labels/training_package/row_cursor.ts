@@ -23,7 +23,7 @@ export class RowCursor {
   readonly #columns: readonly string[];
   #page: Page = { start: 0, end: 0, columns: [] };
   /** The most recently used come first. */
-  #pages: readonly Page[] = [];
+  #pages: Page[] = [];
   #offset = 0;
 
   constructor(file: File, name: string, columns: readonly string[]) {
@@ -46,7 +46,7 @@ export class RowCursor {
 
   #turnTo(row: number): void {
     const page = this.#pages.find((page) => holds(page, row)) ?? this.#read(row);
-    this.#pages = [page, ...this.#pages.filter((other) => other !== page)].slice(0, PAGES_MAX);
+    this.#pages = [page, ...this.#pages.filter((other) => other !== page)];
     this.#page = page;
   }
 
@@ -62,8 +62,9 @@ export class RowCursor {
     const isNext = this.#pages.some(({ end }) => end === start);
     const rows = isNext ? table.alignedRows(PAGE_ROWS) : jumpRows;
     const end = Math.min(start + rows, table.rows);
-    const [columns = []] = table.slicesBetween([start, end], ...this.#columns);
-    return { start, end, columns };
+    // Old pages would wait for a full garbage collection, so the new one takes over their arrays.
+    const evicted = this.#pages.length === PAGES_MAX ? this.#pages.pop() : undefined;
+    return { start, end, columns: table.read([start, end], this.#columns, evicted?.columns ?? []) };
   }
 }
 
