@@ -45,6 +45,7 @@ import {
 } from "./core/task_follower.ts";
 import { ExportFolder } from "./export_folder.ts";
 import { VideoFolder } from "./video_folder.ts";
+import { includesModel } from "../../sleap/runner/registry.ts";
 
 /** The events of the run itself, which are suppressed if only a download is wanted. */
 const RUN_EVENTS: readonly SubmissionEvent["type"][] = ["started", "epoch", "output", "trained"];
@@ -209,8 +210,10 @@ export class TaskDriver {
       if (end.status === "rejected") {
         if (this.#settings.signal.aborted || !isKnown) throw end.reason;
         await fail(end.reason, false);
-      } else if (!isRunRefusal(end.value)) this.#step({ type: "finished", result: end.value });
-      else if (isKnown) await fail(end.value.failure, true);
+      } else if (!isRunRefusal(end.value)) {
+        const hasModel = includesModel(end.value.files.map(({ path }) => path));
+        this.#step({ type: "finished", result: end.value, hasModel });
+      } else if (isKnown) await fail(end.value.failure, true);
       else return end.value;
       return undefined;
     } finally {

@@ -32,3 +32,9 @@ export function runnerJobOf(spec: JobSpec): RunnerJob {
   interpreted.set(spec, job);
   return job;
 }
+
+/** Returns whether the paths of a job's results include a model of any runner. */
+export function includesModel(paths: readonly string[]): boolean {
+  const names = paths.map((path) => path.slice(path.lastIndexOf("/") + 1));
+  return RUNNERS.some(({ modelFiles }) => modelFiles?.isModel(names.filter(modelFiles.isNeeded)));
+}

@@ -8,7 +8,12 @@ import {
   type FollowRules,
   TaskFollower,
 } from "../../../lib/client/follow/core/task_follower.ts";
-import { Failure, type FailureKind, UnknownRun } from "../../../lib/base/failure.ts";
+import {
+  Failure,
+  type FailureKind,
+  TrainerFailure,
+  UnknownRun,
+} from "../../../lib/base/failure.ts";
 import type { Sha256 } from "../../../lib/base/id.ts";
 import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
@@ -21,6 +26,7 @@ import { sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { idOf, poolEntry } from "../../pool/core/members.ts";
+import { includesModel } from "../../../lib/sleap/runner/registry.ts";
 
 type Input = FollowerInput<{ folder: string }>;
 
@@ -28,7 +34,7 @@ const [A, B] = [keeper("a"), keeper("b")];
 const DONE = { runs: [run(1, "succeeded")] };
 const SAVED: Input[] = [
   { type: "saved", success: { digest: sha256Schema.parse("1".repeat(64)), isStoppedEarly: false } },
-  { type: "finished", result: { folder: "results" } },
+  { type: "finished", result: { folder: "results" }, hasModel: false },
 ];
 
 function refusal(error: Failure): Input[] {
@@ -298,6 +304,19 @@ Deno.test("follower: a worker that reports a lost run gets time to be ready, how
     const states = [SECOND_MS, MINUTE_MS].map((ms) => step({ type: "due" }, ms));
     assert.deepEqual(states, ["waiting", "ended"]);
   }
+});
+
+Deno.test("follower: a failed run's model is called saved only if its weights have arrived", () => {
+  const error = new TrainerFailure("No checkpoint", 1);
+  const exitWith = (...paths: string[]) =>
+    follow({
+      record: { runs: [run(1)] },
+      firstAnswer: [{ type: "failed", error, isRefused: false, last: undefined, hasModel: true }],
+      answer: [{ type: "finished", result: { folder: "out" }, hasModel: includesModel(paths) }],
+    }).exit;
+  assert.equal(exitWith("fly/training_config.yaml"), "job_failed: No checkpoint");
+  assert.match(exitWith("fly/training_config.yaml", "fly/best.ckpt"), /model is saved in out\./);
+  assert.match(exitWith("best_model.json"), /model is saved in out\./);
 });
 
 const ENDINGS: [FailureKind, Partial<TaskRecord>][] = [

@@ -127,14 +127,15 @@ export type FollowerInput<Result> =
     readonly type: "saved";
     readonly success: { readonly digest: Sha256; readonly isStoppedEarly: boolean } | undefined;
   }
-  | { readonly type: "finished"; readonly result: Result }
+  /** `hasModel` says whether a model is among the downloaded files. */
+  | { readonly type: "finished"; readonly result: Result; readonly hasModel: boolean }
   | {
     readonly type: "failed";
     readonly error: unknown;
     /** Whether the worker did not take the request. */
     readonly isRefused: boolean;
     readonly last: FollowedRun | undefined;
-    /** Whether the run has trained a model. */
+    /** Whether the run's output says that it has trained a model. */
     readonly hasModel: boolean;
   };
 
@@ -229,6 +230,8 @@ export class TaskFollower<Result extends { readonly folder: string }> {
         return this.#recordDownload(source.run, input.success, now);
       case "finished":
         if (state.name !== "downloading") return this.#end({ result: input.result });
+        // sleap-nn also reports a finished training if it was stopped before its first checkpoint.
+        if (!input.hasModel) return this.#end({ error: state.failure });
         return this.#end({
           error: afterTraining(state.failure, `saved in ${input.result.folder}`),
         });

@@ -184,7 +184,7 @@ export class SimCommand {
     this.#step({ type: "saved", success: { digest, isStoppedEarly: false } });
     this.#host.staged.delete(id);
     if (source === real.host) real.fetchedAtMs = room.wallMs;
-    return { type: "finished", result: { folder: id, run: real } };
+    return { type: "finished", result: { folder: id, run: real }, hasModel: false };
   }
 
   #failed(error: Failure, isRefused = false): FollowerInput<Result> {
