@@ -34,12 +34,14 @@ import {
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 import { PYTHON_SOURCES } from "../../support/python_sources.ts";
 import FORKED_COMMANDS from "./forked_commands.py" with { type: "text" };
+import { versionFault } from "../../../lib/sleap/runner/sleap_nn_version.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "../../suites/system/harness/animals.py");
 const DIRECT = "from sleap_nn.cli import cli; cli(standalone_mode=False)";
 const TRACKED = `import h5py, sys
 print((h5py.File(sys.argv[1])["instances"]["track"] >= 0).sum())`;
+const VERSION = "import sleap_nn; print(sleap_nn.__version__)";
 const FAST = /^Scoring whole frames/m;
 const BATCH_SIZE = 25;
 const answerSchema = z.object({ code: z.int(), output: z.string() });
@@ -87,7 +89,13 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
     await generatedModel(at("poses"), poses);
     await generatedModel(at("classes"), { ...poses, has_classes: true });
 
-    const stagesOf = (spec: JobSpec, name: string, version = "0.3.5") =>
+    // The upgrade task also runs this test on releases that lack some of the options.
+    const installed = (await forks.run(VERSION)).trim();
+    const hasOptions = (options: TrackerSettings) =>
+      versionFault(installed, trackingOptionArgs(options)) === undefined;
+    const cases = CASES.filter(({ options }) => hasOptions(options));
+
+    const stagesOf = (spec: JobSpec, name: string, version = installed) =>
       runnerJobOf(spec).stages(
         { inputOf: at, output: at(name), texts: folder, names: at("names.json") },
         {
@@ -118,7 +126,7 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       return dropped;
     };
 
-    for (const { options: given, isWhole = false, model = "poses", shards } of CASES) {
+    for (const { options: given, isWhole = false, model = "poses", shards } of cases) {
       await test.step(`${model} ${JSON.stringify(given)}`, async () => {
         const options = { tracking: true, ...given } as const;
         const spec = {
@@ -166,14 +174,16 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       await runJob(predicting, "untracked");
       const existing = { ...job, package: "untracked/predictions.slp", models: [] };
       const two = { tracking: true, max_tracks: 2 };
-      const ways: readonly (readonly [JobSpec, version?: string])[] = [
+      const ways: (readonly [JobSpec, version?: string])[] = [
         [{ ...predicting, options: two }],
         [{ ...existing, options: two }],
-        [{ ...existing, options: { ...two, tracker: "bytetrack" } }],
         [{ ...existing, options: { tracking: true, tracking_clean_instance_count: 2 } }],
         // That version has only `sleap-nn track`, which later ones still offer.
         [{ ...existing, options: two }, "0.2.0"],
       ];
+      if (hasOptions({ tracker: "bytetrack" })) {
+        ways.push([{ ...existing, options: { ...two, tracker: "bytetrack" } }]);
+      }
       for (const [spec, version] of ways) {
         await runJob(spec, "job", version);
         equal(await checkDropped(spec, 60), 20, JSON.stringify([spec, version]));

@@ -13,12 +13,18 @@ type Installed = UpstreamSources["versions"];
 /** The shortcuts that are on only for listed releases. */
 const COMPARED = Object.entries(FEATURES).filter(([, { versions }]) => Array.isArray(versions));
 
-/** Their test files. */
-export const COMPARISONS: readonly string[] = [...new Set(COMPARED.map(([, { test }]) => test))];
+/** Their test files. System tests sort last, which matters because they use several shortcuts. */
+export const COMPARISONS: readonly string[] = [...new Set(COMPARED.map(([, { test }]) => test))]
+  .toSorted();
 
-/** Returns the text of an inventory in which every shortcut is on for these releases. */
-export function forcedInventory(installed: Installed): string {
-  const forced = COMPARED.map(([name, feature]) => [
+/**
+ * Returns the text of an inventory in which the shortcuts are on for these releases. One whose test
+ * has `failed` is not forced, or it would fail the comparisons of the others too.
+ */
+export function forcedInventory(installed: Installed, failed: readonly string[]): string {
+  const forced = COMPARED.filter(([, { test }]) => !failed.includes(test)).map((
+    [name, feature],
+  ) => [
     name,
     { ...feature, versions: [...feature.versions, installed[feature.package]] },
   ]);

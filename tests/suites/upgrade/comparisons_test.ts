@@ -1,16 +1,24 @@
 /** Tests what the upgrade task concludes from changed sources and failed comparisons. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { forcedInventory, upgradeAdvice } from "./comparisons.ts";
+import { COMPARISONS, forcedInventory, upgradeAdvice } from "./comparisons.ts";
 import { sourceChanges } from "./upstream_sources.ts";
 
 const versions = { "sleap-nn": "9.0.0", "sleap-io": "0.9.5" };
 
 Deno.test("upgrade: each shortcut is forced on for the release of its own package", () => {
-  const forced = JSON.parse(forcedInventory(versions));
+  const forced = JSON.parse(forcedInventory(versions, []));
   equal(forced.kept_model.versions.at(-1), "9.0.0");
   equal(forced.streamed_export.versions.at(-1), "0.9.5");
   equal(forced.frame_cache.versions, "any");
+});
+
+Deno.test("upgrade: a failed shortcut is off when the kept model is compared", () => {
+  const failed = ["tests/sleap/runner/fast_feeding_slow_test.ts"];
+  const forced = JSON.parse(forcedInventory(versions, failed));
+  equal(COMPARISONS.at(-1), forced.kept_model.test);
+  equal(forced.fast_feeding.versions.includes("9.0.0"), false);
+  equal(forced.kept_model.versions.includes("9.0.0"), true);
 });
 
 Deno.test("upgrade: only a shortcut with all its names and a passed test is to be recorded", () => {

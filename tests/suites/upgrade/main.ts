@@ -75,7 +75,6 @@ async function tryRelease(
   // The shortcuts are forced on in a copy, so that the product needs no switch for that.
   const cwd = join(scratch, "tree");
   for (const path of SOURCES) cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
-  await Deno.writeTextFile(join(cwd, INVENTORY), forcedInventory(candidate.versions));
   const sleapNn = join(venv, "bin", "sleap-nn");
   // An installed program would not have the copy's inventory.
   Deno.env.delete("SLEAP_RTC_E2E_BIN");
@@ -83,6 +82,7 @@ async function tryRelease(
   const env = { ...Deno.env.toObject(), CI: "true", SLEAP_NN: sleapNn, SLEAP_PYTHON: python };
   const failed: string[] = [];
   for (const test of COMPARISONS) {
+    await Deno.writeTextFile(join(cwd, INVENTORY), forcedInventory(candidate.versions, failed));
     const args = ["task", "--quiet", "test", "--all", test];
     const { success } = await new Deno.Command(Deno.execPath(), { args, cwd, env }).spawn().status;
     interruption.throwIfAborted();
