@@ -15,6 +15,7 @@ import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { typ
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
 import LOST_COLOUR from "./sleap_rtc_worker/fixes/lost_colour.py" with { type: "text" };
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
+import UNREADABLE_VIDEO from "./sleap_rtc_worker/fixes/unreadable_video.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
@@ -142,6 +143,7 @@ export const WORKER_FILES = {
   "fixes/kept_labels.py": KEPT_LABELS,
   "fixes/lost_colour.py": LOST_COLOUR,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
+  "fixes/unreadable_video.py": UNREADABLE_VIDEO,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
   "hooks/__init__.py": HOOKS_INIT,

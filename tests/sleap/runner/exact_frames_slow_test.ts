@@ -46,6 +46,7 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
 const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
+  unreadable: z.string(),
   unread: z.array(z.int()),
   predictions: z.array(z.object({ shown: z.array(z.int()), notes: z.string() })),
 });
@@ -57,7 +58,9 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = CASES.map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, decoded, unread, predictions } = findingsSchema.parse(JSON.parse(output));
+      const { misread, decoded, unread, unreadable, predictions } = findingsSchema.parse(
+        JSON.parse(output),
+      );
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });
@@ -66,6 +69,9 @@ Deno.test(
       });
       await test.step("the quality check misses a damaged frame, but no hidden one", () => {
         deepEqual(unread, [0, 0, 1]);
+      });
+      await test.step("an unreadable video fails, although sleap-nn 0.3.3 would find it empty", () => {
+        match(unreadable, /Cannot read any frame of unreadable.mp4/);
       });
       for (const [index, [line, shown, notes]] of CASES.entries()) {
         await test.step(line, () => {

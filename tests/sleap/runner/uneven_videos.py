@@ -176,11 +176,15 @@ write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
 decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
+Path("unreadable.mp4").write_bytes(Path("plain.mp4").read_bytes()[:1000])
+with mock.patch("sleap_nn.__version__", "0.3.3"):
+    unreadable = predict("unreadable.mp4")["notes"]
 print(
     json.dumps(
         {
             "misread": misread,
             "decoded": decoded,
+            "unreadable": unreadable,
             "unread": [
                 count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")
             ],

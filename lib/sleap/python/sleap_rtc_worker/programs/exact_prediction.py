@@ -10,6 +10,7 @@ from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exact
 from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..fixes.heap_trimming import trimming_heap
 from ..fixes.lost_colour import ColourWatch
+from ..fixes.unreadable_video import require_readable
 from ..fixes.video_decoders import DAMAGED
 from ..fixes.video_description import describe_every_video
 from ..hooks.prediction_hook import hook_prediction
@@ -90,6 +91,7 @@ def predict_exactly(
     elif "--model_paths" in args and not follows_labels(args, frames):
         video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
+        require_readable(path)
         with using_shortcuts(args):
             run_sleap_nn(args)
         return
