@@ -19,7 +19,8 @@ export async function referencePages(): Promise<{ file: URL; text: string }[]> {
     Object.entries(parts).map(async ([name, generated]) => {
       const file = new URL(`../docs/${name}`, import.meta.url);
       const page = await Deno.readTextFile(file);
-      const [start, end] = [page.indexOf(START), page.indexOf(END)];
+      const start = page.indexOf(START);
+      const end = page.indexOf(END);
       if (start < 0 || end < start) throw new Error(`docs/${name} needs ${START} and ${END}`);
       const text = `${page.slice(0, start)}${START}\n\n${generated}\n\n${page.slice(end)}`;
       return { file, text: await formatMarkdown(text) };

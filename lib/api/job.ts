@@ -111,7 +111,8 @@ export class Job implements PublicJob {
     options: ReviewOptions & { readonly isLastJob?: boolean },
   ): Promise<Review> => {
     const { studyOfExport, writeReview } = await import("../client/review/reviews.ts");
-    const [{ output, signal, isLastJob }, { store }] = [options, this.#room];
+    const { output, signal, isLastJob } = options;
+    const { store } = this.#room;
     const given = signal && { signal };
     return await writeReview(this.id, options, async () => {
       const rows = await this.#downloadedQuality(given);

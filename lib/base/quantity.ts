@@ -54,7 +54,8 @@ export function parseDuration(typed: string, bareUnitMs?: number): Parsed<number
   if (/^[\d.,]+\s*M$/.test(text)) {
     return refuse(typed, "is ambiguous: M may mean minutes or months. Use min, or d for days.");
   }
-  let [sumMs, length] = [0, 0];
+  let sumMs = 0;
+  let length = 0;
   for (const [part, amount = "", unit = ""] of text.matchAll(DURATION_PART)) {
     const unitMs = DURATION_UNITS.find(([names]) => names.test(unit))?.[1];
     if (unitMs === undefined) break;

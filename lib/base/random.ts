@@ -45,7 +45,8 @@ export function shuffle<T>(items: readonly T[], random: Random): T[] {
   const shuffled = [...items];
   for (let last = shuffled.length - 1; last > 0; last--) {
     const other = below(last + 1, random);
-    const [a, b] = [shuffled[last], shuffled[other]];
+    const a = shuffled[last];
+    const b = shuffled[other];
     if (a !== undefined && b !== undefined) [shuffled[last], shuffled[other]] = [b, a];
   }
   return shuffled;

@@ -78,7 +78,8 @@ const command = defineCommand({
   async run(flags, io) {
     const host = thisHost(io);
     const id = identify(flags, host);
-    const [name, path] = [serviceName(id), servicePath(id, host)];
+    const name = serviceName(id);
+    const path = servicePath(id, host);
     const report = (info: object, ...lines: string[]): number => {
       io.out(flags.json ? jsonText({ name, ...id, path, ...info }) : lines.join("\n"));
       return EXIT.ok;

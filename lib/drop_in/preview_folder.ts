@@ -21,7 +21,8 @@ export class PreviewFolder implements Disposable {
   /** Saves an image. The first failure is logged and ends the previews, but not the training. */
   write(name: string, png: Uint8Array): void {
     if (this.#isClosed) return;
-    const [aside, path] = [join(this.#folder, ".incomplete"), join(this.#folder, name)];
+    const aside = join(this.#folder, ".incomplete");
+    const path = join(this.#folder, name);
     try {
       mkdirSync(this.#folder, { recursive: true });
       this.#written.add(aside).add(path);

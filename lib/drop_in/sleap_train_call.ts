@@ -38,7 +38,8 @@ export async function sleapTrainCall(args: readonly string[], gpus?: number): Pr
   }
   const profile = openTrainingProfile(await readConfig(config), config);
   const file = labels ?? onlyLabels(profile.trainingLabels, config);
-  const [validation, weights] = [text("val_labels"), text("base_checkpoint")];
+  const validation = text("val_labels");
+  const weights = text("base_checkpoint");
   if (weights !== undefined && !/\.(ckpt|h5)$/.test(weights)) {
     throw new UsageError(
       `--base_checkpoint takes a model's best.ckpt or best_model.h5, not ${quote(weights)}.`,

@@ -7,7 +7,8 @@ import { Buffer } from "node:buffer";
 import { connect, type Socket } from "node:net";
 
 const GREETING_BYTES = 64;
-const [LONG, COMMAND] = [0b010, 0b100];
+const LONG = 0b010;
+const COMMAND = 0b100;
 const SUBSCRIBE_TO_ALL = "\x01";
 /** Buffer limit in each direction, which bounds the memory that a stuck peer can cost. */
 const BUFFER_BYTES_MAX = 1024 ** 2;

@@ -97,7 +97,8 @@ export class Keeper {
     for (const worker of workers) {
       for (const claim of uncheckedClaims(worker)) {
         const { jobId: id, state, run } = claim;
-        const [task, signature] = [this.scheduler.get(id), this.#parts.store.header(id)?.signature];
+        const task = this.scheduler.get(id);
+        const signature = this.#parts.store.header(id)?.signature;
         if (task === undefined || signature === undefined) continue;
         const name = `${worker.peer_id} ${id} ${state} ${run.number} ${run.tag}`;
         const isAuthentic = this.#claims.has(name) ||

@@ -95,7 +95,8 @@ export async function reviewWorkerFolder(
 ): Promise<ReviewedItem[]> {
   const storage = new WorkerStorage(folder);
   const keepDays = running?.keepDays ?? await storage.keepDays();
-  const [stored, files] = [await storage.items(), await filesIn(folder, TASK_FOLDERS)];
+  const stored = await storage.items();
+  const files = await filesIn(folder, TASK_FOLDERS);
   const keeper = running?.keeper ?? await readTasks(folder);
   const index = indexTasks(keeper);
   // A pool keeps the tasks that its workers have run.
@@ -121,7 +122,8 @@ export async function reviewWorkerFolder(
     };
   });
   const tasks = files.map((file): ReviewedItem => {
-    const [item, { id, type }] = [reviewedFile(file, index, due), file];
+    const item = reviewedFile(file, index, due);
+    const { id, type } = file;
     const isForgotten = type === "journal" && id !== undefined && item.due !== undefined;
     return isForgotten ? { ...item, remove: async () => await keeper.forget?.(id) } : item;
   });

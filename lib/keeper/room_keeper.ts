@@ -212,7 +212,8 @@ export class RoomKeeper implements KeptTasks {
   /** Tells clients of earlier releases that this worker restarts their jobs. */
   get claims(): string[] {
     return [...this.#claimed].flatMap((id) => {
-      const [task, signature] = [this.#task(id), this.#store.header(id)?.signature];
+      const task = this.#task(id);
+      const signature = this.#store.header(id)?.signature;
       return (task && signature && keptClaim(this.#options.self, task, signature)) || [];
     });
   }
@@ -469,7 +470,8 @@ export class RoomKeeper implements KeptTasks {
 
   /** Returns the state of a task's inputs on the disk, and finishes an interrupted eviction. */
   async #findInputs(task: Task): Promise<InputState["name"]> {
-    const [{ self, room }, { id }] = [this.#options, task.info];
+    const { self, room } = this.#options;
+    const { id } = task.info;
     const holder = task.record.holders.find(({ worker }) => worker === self);
     // Tasks from another room are only served: their mandates mean nothing here.
     if (holder?.has === "nothing" || this.#store.header(id)?.room_id !== room.roomId) {

@@ -112,7 +112,8 @@ export async function startInTurn(request: RunRequest, queue: RunQueue): Promise
   const eligibility = eligibilityOf(request, queue);
   let restriction: Pick<Needs, "workers"> = {};
   const needs = () => queue.narrow({ ...queue.needs(), ...restriction });
-  const [isCpuOnly, join] = [queue.needs().cpu_only, () => queue.join(needs)];
+  const isCpuOnly = queue.needs().cpu_only;
+  const join = () => queue.join(needs);
   await using queued = isCpuOnly
     ? cpuTurns({ needs, workers: request.workers, join })
     : await join();

@@ -92,7 +92,8 @@ export class TaskIntake {
       await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
       // The file that was damaged may be the very one that its siblings share.
       const mayShare = earlier === undefined || await earlier.isEvicted();
-      const [linked, wanted]: [FileEntry[], FileEntry[]] = [[], []];
+      const linked: FileEntry[] = [];
+      const wanted: FileEntry[] = [];
       const flushed = new Set<string>();
       for (const file of files) {
         const shared = mayShare ? await this.#takeFromSibling(id, file, folder) : undefined;

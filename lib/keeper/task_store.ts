@@ -181,7 +181,8 @@ export class TaskStore {
   write(deferMs = DEFERRED_FLUSH_MS): void {
     const now = systemClock.now();
     for (const jobId of new Set([...this.#unwritten.keys(), ...this.#unflushed.keys()])) {
-      const [lines, since = now] = [this.#unwritten.get(jobId), this.#unflushed.get(jobId)];
+      const lines = this.#unwritten.get(jobId);
+      const since = this.#unflushed.get(jobId) ?? now;
       const isFlushed = this.#urgent.has(jobId) || msBetween(since, now) >= deferMs;
       if (lines === undefined && !isFlushed) continue;
       try {

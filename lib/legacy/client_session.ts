@@ -120,7 +120,8 @@ async function track(
   if (job === undefined) return undefined;
   channel.send("INFERENCE_START");
   channel.send("INFERENCE_JOB_START::inference");
-  const [packageFolder, outputFolder] = [join(folder, "package"), join(folder, "results")];
+  const packageFolder = join(folder, "package");
+  const outputFolder = join(folder, "results");
   const onLog = (line: string) => channel.sendLog(`TRACK_LOG:${plainLine(line)}`);
   const failure = await runBridgedJob(job.args, { ...session, packageFolder, outputFolder, onLog });
   if (failure !== undefined) return void reportFailure(channel, "track", "inference", failure);

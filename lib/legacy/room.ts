@@ -34,11 +34,9 @@ export function legacyRoomAccess(config: Config): RoomAccess {
       `${invite.from} holds an invite, but --legacy takes a room ID and a token. Remove one of them.`,
     );
   }
-  const [server, roomId, token] = [
-    config.get("server"),
-    config.get("room_id"),
-    config.get("token"),
-  ];
+  const server = config.get("server");
+  const roomId = config.get("room_id");
+  const token = config.get("token");
   if (roomId !== undefined && isPythonServerRoom(roomId.value)) {
     throw new UsageError(pythonRoomProblem(roomId));
   }

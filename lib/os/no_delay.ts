@@ -30,7 +30,8 @@ export function setListenerNoDelay(port: number): void {
   });
   const { getsockname, getsockopt, setsockopt } = libc.symbols;
   const isListener = (file: number) => {
-    const [address, accepts] = [new Uint16Array(ADDRESS_BYTES / 2), new Int32Array(1)];
+    const address = new Uint16Array(ADDRESS_BYTES / 2);
+    const accepts = new Int32Array(1);
     return getsockname(file, address, Uint32Array.of(ADDRESS_BYTES)) === 0 &&
       INTERNET_FAMILIES.includes(address[0]) &&
       new DataView(address.buffer).getUint16(2) === port &&

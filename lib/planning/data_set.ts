@@ -194,7 +194,8 @@ function repeatNote(
   isTraining: (frame: DataFrame) => boolean,
 ): string {
   const [{ earlier, later }] = repeats;
-  const [loser, winner] = [nameOf(earlier), nameOf(later)];
+  const loser = nameOf(earlier);
+  const winner = nameOf(later);
   const frames = count(repeats.length, "frame");
   if (earlier.file === later.file) return `${loser} has ${frames} twice. Using the later labels`;
   const isHeldOut = isTraining(earlier) && !isTraining(later);

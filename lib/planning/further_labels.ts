@@ -72,7 +72,8 @@ export async function requireSameSkeleton(
   links: readonly ("edges" | "symmetries")[],
 ): Promise<void> {
   for (const kind of ["keypoints", ...links] as const) {
-    const [wanted, got] = [await listOf(first, kind), await listOf(other, kind)];
+    const wanted = await listOf(first, kind);
+    const got = await listOf(other, kind);
     if (wanted === got) continue;
     throw badInput(
       `${other.path} has the ${kind} ${got}, but ${first.path} has ${wanted}. ` +

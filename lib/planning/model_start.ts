@@ -97,7 +97,8 @@ async function readEarlierTraining(folder: string): Promise<EarlierTraining> {
       throw error;
     },
   );
-  const [type, settings] = [modelTypeIn(config), readSavedTraining(config)];
+  const type = modelTypeIn(config);
+  const settings = readSavedTraining(config);
   const provenance = await readModelProvenance(folder);
   const record = splitRecordOf(provenance, type);
   const learnt = await readSavedSplit(folder, "train");

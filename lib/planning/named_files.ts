@@ -58,7 +58,8 @@ export function isModelName(text: string): boolean {
  */
 export async function needsLookup(text: string, runner: string): Promise<boolean> {
   if (isModelName(text)) return true;
-  const [path, files] = [fromStartFolder(text), runnerCalled(runner)?.modelFiles];
+  const path = fromStartFolder(text);
+  const files = runnerCalled(runner)?.modelFiles;
   if (basename(text) !== text || /^\.*$/.test(text) || !files || !isFolder(path)) return false;
   return (await asUsageError(text, () => findModels(path, files))).length === 0;
 }

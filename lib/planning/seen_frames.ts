@@ -37,7 +37,8 @@ export async function countSeenFrames(
   if (files === undefined) return UNKNOWN;
   const [own = [], ...earlier] = files;
   const likenessTo = (others: typeof own) => {
-    const [hasPoses, pictures] = [matcherOf(others), new PictureIndex(others)];
+    const hasPoses = matcherOf(others);
+    const pictures = new PictureIndex(others);
     return own.map((one) => {
       const matches = pictures.matches(one.picture);
       if (hasPoses(one) || matches.some(({ isCertain }) => isCertain)) return "same";

@@ -46,10 +46,8 @@ export function chooseValidation(
 ): ValidationChoice {
   const { configs, starts, split, nameOf } = context;
   const frame_order = frameOrder(frames.training);
-  const [training, given] = [
-    frames.training.filter(isLabelled),
-    frames.validation.filter(isLabelled),
-  ];
+  const training = frames.training.filter(isLabelled);
+  const given = frames.validation.filter(isLabelled);
   const isDrawn = split.type === "random" && frames.validation.length === 0;
   if (isDrawn && frames.training.length === 1) {
     const overlaps = configs.map(({ modelType }) => [modelType, "some"] as const);

@@ -78,7 +78,8 @@ export function sortListRows(
     isMediaPath(cell) ||
     !(at < firstMedia && (at === 0 || at === header)) && cell !== "" && exists(cell)
   );
-  const [first, last] = [isPath.indexOf(true), isPath.lastIndexOf(true)];
+  const first = isPath.indexOf(true);
+  const last = isPath.lastIndexOf(true);
   const paths = cells.filter((_, at) => isPath[at]);
   const data = rows.filter((_, at) => isPath[at]);
   const shapes = new Set(paths.map(shapeOf));

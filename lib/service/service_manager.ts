@@ -85,7 +85,8 @@ export async function installService(
   requireRights(service, host);
   const earlier = await readInstalled(servicePath(service, host));
   const earlierFolder = (await workerIn(earlier))?.folder;
-  const [name, inspect] = [serviceName(service), inspectCommand(service)];
+  const name = serviceName(service);
+  const inspect = inspectCommand(service);
   const start = await launch(service, { text, isUpdate: earlier !== undefined }, host);
   const outcome = await awaitStart({
     ...start,
@@ -115,7 +116,8 @@ async function launch(
   { text, isUpdate }: { readonly text: string; readonly isUpdate: boolean },
   host: Host,
 ): Promise<Pick<ServiceStart, "requestedAtMs" | "launchMs" | "isRunning">> {
-  const [name, path] = [serviceName(service), servicePath(service, host)];
+  const name = serviceName(service);
+  const path = servicePath(service, host);
   const request = async (command: readonly string[]) => {
     const requestedAtMs = Date.now();
     await mustRun(host, command);
@@ -205,7 +207,8 @@ export async function selinuxProblem(program: string, host: Host): Promise<strin
 
 /** Stops the service and its trainers, and removes its file. Returns false if it was not installed. */
 export async function uninstallService(id: ServiceId, host: Host): Promise<boolean> {
-  const [name, path] = [serviceName(id), servicePath(id, host)];
+  const name = serviceName(id);
+  const path = servicePath(id, host);
   const text = await readInstalled(path);
   if (text === undefined) {
     const scope = id.scope === "user" ? "system" : "user";

@@ -37,7 +37,8 @@ export async function migrate(
   // Workers often start together, and none of them may make a new key in the meantime.
   using _lock = await lockFile(`${marker}.lock`);
   for (const name of found) {
-    const [from, to] = [join(legacy, name), join(name === SETTINGS ? config : data, name)];
+    const from = join(legacy, name);
+    const to = join(name === SETTINGS ? config : data, name);
     if (pathExistsSync(to) || (name === SETTINGS && !await hasOurSettings(from))) continue;
     report(await (FOLDERS.includes(name) ? moveFolder : copyFile)(from, to));
   }

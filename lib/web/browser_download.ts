@@ -104,7 +104,8 @@ async function* membersOf(
   const shared = sharedFolders(tasks.map(({ input }) => input));
   const missing: string[] = [];
   const stale: string[] = [];
-  const [folders, sent] = [new Set<string>(), new Set<string | undefined>()];
+  const folders = new Set<string>();
+  const sent = new Set<string | undefined>();
   for (const [at, task] of tasks.entries()) {
     const name = pathNames(task.input).slice(shared.length).map(safeName).join("/");
     // Two names may differ only in unsafe characters or case, which some file systems ignore.
@@ -138,7 +139,8 @@ async function filesOf(
   { id, row, isExport }: ArchivedTask,
   { jobs, remote }: ResultSources,
 ): Promise<OfferedFile[] | string> {
-  const [file, folder] = [row?.predictions, dirname(row?.predictions ?? "")];
+  const file = row?.predictions;
+  const folder = dirname(row?.predictions ?? "");
   // The task's own records may have expired, or name the disk that the study was copied from.
   const isHere = file !== undefined && !isExport && await isPlainFile(file, folder);
   if (isHere) {

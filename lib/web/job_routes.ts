@@ -283,7 +283,8 @@ async function fileResponse(path: string, range: string | null): Promise<Respons
   const info = await unlessMissing(Deno.stat(path));
   if (!info?.isFile || info.size === 0) return new Response("No such file", { status: 404 });
   const [, from, to] = /^bytes=(\d+)-(\d*)$/.exec(range ?? "") ?? [];
-  const [start, end] = [Number(from ?? 0), Math.min(to ? Number(to) : Infinity, info.size - 1)];
+  const start = Number(from ?? 0);
+  const end = Math.min(to ? Number(to) : Infinity, info.size - 1);
   if (start > end) {
     return new Response("", { status: 416, headers: { "content-range": `bytes */${info.size}` } });
   }

@@ -36,7 +36,8 @@ export function pageEventsOf(room: ShownRoom, nameOf: NameOf): PageEvent[] {
   const recorded = entries.flatMap((entry): PageEvent[] => {
     const described = elections.take(entry) ?? describeEntry(entry, nameOf);
     if (described === undefined) return [];
-    const [[kind, text], atMs] = [described, entry.at_ms];
+    const [kind, text] = described;
+    const atMs = entry.at_ms;
     if (atMs - (seenAtMs.get(text) ?? -Infinity) < SAME_EVENT_MS) return [];
     if (entry.event.startsWith("peer_")) seenAtMs.set(text, atMs);
     return [{ id: `${entry.worker} ${entry.sequence}`, atMs, kind, text }];

@@ -99,7 +99,8 @@ export class PageServer implements AsyncDisposable {
 
   #answer(request: Request): Response | Promise<Response> {
     const { method, url, headers } = request;
-    const [host, origin] = [headers.get("host") ?? "", headers.get("origin")];
+    const host = headers.get("host") ?? "";
+    const origin = headers.get("origin");
     const address = URL.parse(url);
     const isOwn = OWN_HOST.test(host) && (origin === null || origin === address?.origin);
     if (address === null || !(isOwn || this.#isShared)) {

@@ -15,6 +15,7 @@ export function newPageToken(): string {
 export function matchesToken(given: string, secret: string | undefined): boolean {
   if (secret === undefined) return false;
   const encoder = new TextEncoder();
-  const [one, other] = [encoder.encode(given), encoder.encode(secret)];
+  const one = encoder.encode(given);
+  const other = encoder.encode(secret);
   return one.length === other.length && timingSafeEqual(one, other);
 }

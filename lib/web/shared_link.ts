@@ -33,7 +33,8 @@ export class SharedLink {
 
   /** Returns the address with its token, or `undefined` if the dashboard was never shared. */
   url(): string | undefined {
-    const [origin, token] = [this.#read("origin"), this.token()];
+    const origin = this.#read("origin");
+    const token = this.token();
     return origin && token && `${origin}/#${token}`;
   }
 

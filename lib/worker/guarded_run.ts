@@ -142,7 +142,8 @@ export class GuardedRun {
    */
   async sync(isBackedUp: boolean): Promise<void> {
     if (this.isSettled) return;
-    const [text, state] = [this.#text, this.#state];
+    const text = this.#text;
+    const state = this.#state;
     this.#isBackedUp = isBackedUp;
     try {
       if (text !== this.#savedText) await this.#save(text);

@@ -119,7 +119,8 @@ export async function adoptOldFolder(path: string, peerId: PeerId, log: Log): Pr
 
 async function moveEntries(from: string, to: string): Promise<void> {
   for (const name of await namesIn(from)) {
-    const [source, target] = [join(from, name), join(to, name)];
+    const source = join(from, name);
+    const target = join(to, name);
     if (!await infoIfPresent(target)) await move(source, target);
     else if (["jobs", "cache"].includes(name)) {
       await moveEntries(source, target);

@@ -136,7 +136,8 @@ export class WorkerSlots {
   /** Updates when each slot is expected to be free, and publishes significant changes. */
   expect(freeAt: readonly (Instant | undefined)[]): void {
     const { clock, changed } = this.#options;
-    const [now, atMs] = [clock.now(), clock.wallMs()];
+    const now = clock.now();
+    const atMs = clock.wallMs();
     let isNew = false;
     for (const [position, slot] of this.#slots.entries()) {
       const at = freeAt[position];

@@ -72,7 +72,8 @@ async function measure(
   const messages = ROOMS * WORKERS * MESSAGES * servers.length;
   await using chatter = await Chatter.join({ rooms: ROOMS, workers: WORKERS, serverOf });
   for (const _ of servers) await flood(chatter);
-  const [flooding, startedAt] = [meter(), performance.now()];
+  const flooding = meter();
+  const startedAt = performance.now();
   for (const _ of servers) await flood(chatter);
   const seconds = (performance.now() - startedAt) / 1_000;
   const busy = flooding(messages);

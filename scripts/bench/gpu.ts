@@ -58,7 +58,8 @@ export const bench: Bench = {
   },
   async *run({ rounds, options }) {
     const settings = settingsSchema.parse(Object.fromEntries(options));
-    const [{ picture, frames }, pipelines] = [settings, pipelinesOf(options)];
+    const { picture, frames } = settings;
+    const pipelines = pipelinesOf(options);
     await using stack = new AsyncDisposableStack();
     const bin = options.get("bin") ?? await installBundle(stack);
     const lab = stack.use(await openSleapNnLab(new Map([...options, ["bin", bin]])));
@@ -105,7 +106,8 @@ async function* compare(
     ...models.flatMap((model) => [modelFlag, model]),
     ...tracking === "on" ? ["--tracking", tracksFlag, "2"] : [],
   ];
-  const [expected, output] = [join(folder, "baseline.slp"), join(folder, "job")];
+  const expected = join(folder, "baseline.slp");
+  const output = join(folder, "job");
 
   const predict = async () => {
     const options = ["--device", "cpu", "-o", expected, ...shared("--model_paths", "--max_tracks")];

@@ -97,7 +97,9 @@ async function* lookups({ stage, real }: Scene, jobs: number): AsyncGenerator<Me
   for (const [command, check] of Object.entries(checks)) {
     const run = (laptop: string) => timed(stage, laptop, command.split(" "));
     await removeTree(join(jobsFolder, CACHE_FOLDER));
-    const [fresh, first, again] = [await run("new"), await run("old"), await run("old")];
+    const fresh = await run("new");
+    const first = await run("old");
+    const again = await run("old");
     for (const { text } of [first, again]) check(text);
     yield {
       command,
@@ -127,7 +129,8 @@ async function resume({ stage, tracker, real }: Scene, videos: number): Promise<
   const folder = writeFinishedStudy(real, copyLaptop(stage, "study"), videos);
   const figures: Record<string, number> = {};
   for (const [at, run] of ["first", "repeated"].entries()) {
-    const [name, before] = [`added${at}.mp4`, await tracker.predictedOn()];
+    const name = `added${at}.mp4`;
+    const before = await tracker.predictedOn();
     await Deno.writeTextFile(join(folder, name), name);
     await ageFiles();
     const args = ["track", folder, "--model", "latest", "--resume"];
@@ -153,7 +156,8 @@ async function dryRun(stage: Stage, videos: number): Promise<Measurement> {
 }
 
 async function timed(stage: Stage, laptop: string, args: readonly string[]) {
-  const [beforeMs, program] = [childrenProcessorMs(), stage.lab.start(args, homeOf(stage, laptop))];
+  const beforeMs = childrenProcessorMs();
+  const program = stage.lab.start(args, homeOf(stage, laptop));
   const { stdout, stderr } = await endsWith(program, 0, LIMIT_MS);
   const cpuS = rounded((childrenProcessorMs() - beforeMs) / SECOND_MS);
   return { cpuS, text: stdout + stderr, lines: program.lines };

@@ -44,7 +44,8 @@ export const bench: Bench = {
 };
 
 async function joinLast(lab: MeshLab) {
-  const [others, newcomer] = [lab.workers.slice(0, -1), lab.workers.slice(-1)];
+  const others = lab.workers.slice(0, -1);
+  const newcomer = lab.workers.slice(-1);
   const formMs = await lab.form(others);
   for (const worker of others) await makeHistory(lab, worker, others);
   await pause(SETTLE_MS);

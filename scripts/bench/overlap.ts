@@ -31,7 +31,8 @@ export const bench: Bench = {
       await using labs = new AsyncDisposableStack();
       const open = async (bin: string) =>
         await prepare(labs.use(await SleapNnLab.open({ bin })), videos, frames);
-      const [old, current] = [await open(baseline), await open(bin)];
+      const old = await open(baseline);
+      const current = await open(bin);
       const [baselineMs, jobMs] = await Promise.all([old.track(), current.track()]);
       deepEqual(await current.read(), await old.read(), "The two programs' predictions differ");
       yield {

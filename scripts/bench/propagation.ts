@@ -40,7 +40,8 @@ export const bench: Bench = {
       yield { round: round + 1, workers: wanted.count, ms };
     }
     const after = totalsOf(await lab.facts());
-    const [messages, bytes] = [after.messages - before.messages, after.bytes - before.bytes];
+    const messages = after.messages - before.messages;
+    const bytes = after.bytes - before.bytes;
     const beats = after.heartbeats - before.heartbeats;
     const beatBytes = after.heartbeatBytes - before.heartbeatBytes;
     yield {
@@ -77,7 +78,8 @@ async function changeMs(lab: MeshLab, turn: number): Promise<number> {
   if (author === undefined) throw new Error("Expected a worker to change its status");
   const status = turn % (2 * lab.workers.length) < lab.workers.length ? "busy" : "available";
   const others = lab.workers.filter((worker) => worker !== author);
-  const [seen, set] = [lab.now(others), lab.now([author])];
+  const seen = lab.now(others);
+  const set = lab.now([author]);
   await author.program.say(`status ${status}`);
   const sees = (line: Line) =>
     line["event"] === "saw_status" && line["author"] === author.peerId && line["status"] === status;

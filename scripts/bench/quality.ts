@@ -55,7 +55,8 @@ export const bench: Bench = {
     if (!options.has("keep")) stack.defer(() => Deno.remove(parent, { recursive: true }));
     const folder = join(parent, source);
     await Deno.mkdir(folder, { recursive: true });
-    const [seed = "300", assets = ""] = [options.get("seed"), options.get("assets")];
+    const seed = options.get("seed") ?? "300";
+    const assets = options.get("assets") ?? "";
     await pythonOutput(
       python,
       STUDIES,

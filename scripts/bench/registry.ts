@@ -91,7 +91,8 @@ function measure(workers: number): Cost {
   if (observer === undefined) throw new Error("Expected a first worker");
   const changesUs: number[] = [];
   const appliesUs: number[] = [];
-  let [messages, bytes] = [0, 0];
+  let messages = 0;
+  let bytes = 0;
   for (let turn = 0; turn <= CHANGES_PER_WORKER; turn++) {
     for (const { peerId, state } of replicas) {
       const startedAt = performance.now();

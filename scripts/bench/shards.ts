@@ -49,7 +49,8 @@ export const bench: Bench = {
       }
       const modelArgs = (flag: string) => [...models.flatMap((one) => [flag, one]), ...tracking];
       for (let round = 1; round <= rounds; round++) {
-        const [one, split] = [lab.path(`${pipeline}${round}`), lab.path(`${pipeline}${round}s`)];
+        const one = lab.path(`${pipeline}${round}`);
+        const split = lab.path(`${pipeline}${round}s`);
         const fileIn = (folder: string) => join(folder, "predictions.slp");
         const track = (...args: string[]) =>
           lab.remote("track", video, ...modelArgs("--model"), ...args);

@@ -42,7 +42,8 @@ export const bench: Bench = {
         const ready = await server.line(({ event }) => event === "ready", "ready", START_MS_MAX);
         const cores = { server_cores: 0, generator_cores: 0 };
         const onExchange = () => {
-          const [ofServer, ofGenerator] = [coreMeter(server.pid), coreMeter(Deno.pid)];
+          const ofServer = coreMeter(server.pid);
+          const ofGenerator = coreMeter(Deno.pid);
           return {
             [Symbol.dispose]: () => {
               cores.server_cores = ofServer();
@@ -74,7 +75,8 @@ export const bench: Bench = {
 
 /** Returns a function that gives the cores that a process has used since this call, on average. */
 function coreMeter(pid: number): () => number {
-  const [startedAt, beforeMs] = [performance.now(), processorMs(pid)];
+  const startedAt = performance.now();
+  const beforeMs = processorMs(pid);
   return () => rounded((processorMs(pid) - beforeMs) / (performance.now() - startedAt));
 }
 

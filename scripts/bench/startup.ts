@@ -92,7 +92,8 @@ export const bench: Bench = {
       await lab.close();
       await Deno.remove(folder, { recursive: true });
     }
-    const [help_ms, worker_ready_ms] = [rounded(median(helpMs)), rounded(median(readyMs))];
+    const help_ms = rounded(median(helpMs));
+    const worker_ready_ms = rounded(median(readyMs));
     if (hello === undefined) return yield { rounds, help_ms, worker_ready_ms };
     const hello_ms = rounded(median(helloMs));
     const help_to_hello = rounded(help_ms / hello_ms);

@@ -28,7 +28,8 @@ export const bench: Bench = {
       await lab.addWorkers("gpu");
       return lab;
     };
-    const [lab, earlier] = [await open(bin), await open(baseline)];
+    const lab = await open(bin);
+    const earlier = await open(baseline);
     const size = { side, ...LENGTH };
     for (let round = 1; round <= rounds; round++) {
       const measured = await compareCaching(lab, lab.path(`round${round}`), size, earlier);

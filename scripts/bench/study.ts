@@ -53,7 +53,8 @@ async function* study(videos: number, bin: string): AsyncGenerator<Measurement> 
     ["a", "b"].map((name) => ({ name, trainer: workload.trainer })),
   );
   const meters = workers.map(({ program }) => stack.use(new ProcessMeter(program)));
-  const [home, output] = [join(stage.folder, "laptop"), join(stage.folder, "predictions")];
+  const home = join(stage.folder, "laptop");
+  const output = join(stage.folder, "predictions");
   const laptop = (...args: string[]) => stage.lab.start(args, { SLEAP_RTC_HOME: home });
   const limitMs = 5 * MINUTE_MS + 3 * SECOND_MS * videos;
   const workersMs = () => meters.map(({ cpuMs }) => cpuMs);
@@ -91,7 +92,8 @@ async function* study(videos: number, bin: string): AsyncGenerator<Measurement> 
       why: ["why", jobId],
     };
     for (const [name, args] of Object.entries(listings)) {
-      const [startMs, command] = [childrenProcessorMs(), laptop(...args)];
+      const startMs = childrenProcessorMs();
+      const command = laptop(...args);
       using meter = new ProcessMeter(command);
       await endsWith(command, 0, limitMs);
       figures[`${name}_cpu_s`] = rounded((childrenProcessorMs() - startMs) / SECOND_MS);

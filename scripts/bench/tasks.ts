@@ -35,7 +35,8 @@ export const bench: Bench = {
         all.push(measured);
         yield { round, ...measured };
       }
-      const [first, last] = [all[0], all.at(-1)];
+      const first = all[0];
+      const last = all.at(-1);
       if (first === undefined || last === undefined) continue;
       const ratio = (name: keyof typeof first) => rounded(last[name] / first[name]);
       yield {

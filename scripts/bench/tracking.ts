@@ -78,7 +78,8 @@ export const bench: Bench = {
     await lab.useGeneratedPoses();
     const modelAt = (rate: number, name: string) =>
       generatedModel(lab.path(name), { ...POSES, animals, rate });
-    const [paced, unpaced] = [await modelAt(rate, "paced"), await modelAt(UNPACED, "unpaced")];
+    const paced = await modelAt(rate, "paced");
+    const unpaced = await modelAt(UNPACED, "unpaced");
     const untracked = lab.path("untracked.slp");
     if (input === "predictions") {
       await lab.direct("predict", "--data_path", video, "--model_paths", unpaced, "-o", untracked);
@@ -135,7 +136,8 @@ async function runJob(
   const args = ["track", path, "--tracking", "--output", lab.path("job")];
   if (model === undefined) return { ms: await lab.remote(...args), peakMb: meter.peakMb };
   await lab.remote(...args, "--model", model, "--export", "csv", "--shards", "off");
-  const [endMs, { peakMb }] = [Date.now(), meter];
+  const endMs = Date.now();
+  const { peakMb } = meter;
   const [job = ""] = jobFolders(workers);
   const end = predictionEnd(await Deno.readTextFile(new RunFolder(join(job, "run")).output));
   return { ms: endMs - end.ms, peakMb, rate: end.rate };

@@ -82,7 +82,8 @@ export class RedisBus {
     try {
       while (this.#waiting.length > 0) {
         const batch = [...this.#head];
-        let [count, length] = [0, 0];
+        let count = 0;
+        let length = 0;
         for (const args of this.#waiting) {
           if (length > BATCH_LENGTH_MAX) break;
           count++;

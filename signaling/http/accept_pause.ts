@@ -72,7 +72,8 @@ export class AcceptPause {
   }
 
   #check(): void {
-    const [state, now] = [this.#state, this.#now()];
+    const state = this.#state;
+    const now = this.#now();
     const isCrowded = this.#frames >= CROWDED_FRAMES;
     this.#quietTurns = isCrowded ? 0 : this.#quietTurns + 1;
     if (this.#quietTurns >= QUIET_TURNS) return this.#enter({ kind: "quiet" });

@@ -131,7 +131,8 @@ export class LinkRelay {
    */
   open(roomId: RoomId, address: string, prefix = ""): readonly [string, string] | undefined {
     const { limits, clock, randomBytes } = this.#ports;
-    let [ofRoom, ofAddress] = [0, 0];
+    let ofRoom = 0;
+    let ofAddress = 0;
     for (const link of this.#links) {
       if (link.roomId === roomId) ofRoom++;
       if (link.address === address) ofAddress++;

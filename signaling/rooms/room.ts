@@ -112,7 +112,8 @@ export class ServerRoom {
   /** Loads a snapshot into a new room. */
   restore({ members, adminPlace, expiry }: LiveRoomSnapshot, now: Instant): void {
     for (const member of members) {
-      const [heardAt, pingedAt] = [addMs(now, member.heardAt), addMs(now, member.pingedAt)];
+      const heardAt = addMs(now, member.heardAt);
+      const pingedAt = addMs(now, member.pingedAt);
       this.#members.set(member.peer_id, { ...member, heardAt, pingedAt });
     }
     this.#adminRole.restore(adminPlace, now);

@@ -11,7 +11,8 @@ import {
   msBetween,
 } from "../../lib/base/time.ts";
 
-const [EARLY, LATE] = [instant(5), instant(12)];
+const EARLY = instant(5);
+const LATE = instant(12);
 
 Deno.test("a duration leads from one instant to another, in either direction", () => {
   deepEqual([msBetween(EARLY, LATE), msBetween(LATE, EARLY)], [7, -7]);

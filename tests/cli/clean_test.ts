@@ -86,7 +86,8 @@ Deno.test("clean measures what keepers hold, and keeps open tasks however old th
       }
     }
     write(join(client, "tasks", "job-future000000.jsonl"), `{"version":9}\n`);
-    const [recent, old] = [`${"a".repeat(64)}.part`, `${"b".repeat(64)}.part`];
+    const recent = `${"a".repeat(64)}.part`;
+    const old = `${"b".repeat(64)}.part`;
     write(join(worker.path, "parts", old), "x".repeat(10));
     write(join(worker.path, "parts", recent), "x".repeat(20), 0);
 
@@ -112,7 +113,8 @@ Deno.test("clean keeps a downloaded model until the predictions that wait for it
     using worker = await holdWorkerFolder(join(home, "workers", "box"), 0);
     using pool = await holdWorkerFolder(join(home, "pools", "hpc"), 0);
     using seat = await holdWorkerFolder(join(pool.path, "workers", "1"), 0);
-    const [model, prediction] = [jobIdSchema.parse("job-model0000000"), INFO.id];
+    const model = jobIdSchema.parse("job-model0000000");
+    const prediction = INFO.id;
     const save = ({ info, record }: Task) => {
       const line = {
         id: info.id,

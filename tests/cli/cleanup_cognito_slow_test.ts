@@ -95,7 +95,8 @@ Deno.test("cleanup-cognito deletes UUID-named users only with --uuid-names, and 
         ))
       ),
   ]];
-  const [plain, json] = [await cleanUp({ pages }, []), await cleanUp({ pages }, ["--json"])];
+  const plain = await cleanUp({ pages }, []);
+  const json = await cleanUp({ pages }, ["--json"]);
   deepEqual([plain.deleted, json.deleted], [[], []]);
   for (const lines of [plain.io.outLines, json.io.errLines]) {
     match(lines.join("\n"), /^Skipped 1 user named by a UUID.* Add --uuid-names/m);

@@ -304,7 +304,8 @@ Deno.test("extend-room takes the variables of a legacy room, but a command that 
       SLEAP_RTC_ROOM_TOKEN: token,
     };
     const env = { ...homeIn(folder), ...variables };
-    const [extending, discovering] = [fakeIo({ env }), fakeIo({ env })];
+    const extending = fakeIo({ env });
+    const discovering = fakeIo({ env });
     equal(await enter(["extend-room", "--by", "1d", "--json"], extending), 0);
     equal(JSON.parse(extending.outLines.join()).expires_at, expires_at + 86_400);
     equal(await enter(["discover"], discovering), 2);

@@ -114,7 +114,8 @@ Deno.test("an alias runs its command, unless the line has a command", async () =
 
 Deno.test("help COMMAND is COMMAND --help", async () => {
   for (const { name } of COMMANDS.filter((entry) => entry.name !== "completion")) {
-    const [asked, flagged] = [fakeIo(), fakeIo()];
+    const asked = fakeIo();
+    const flagged = fakeIo();
     equal(await enter(["help", name], asked), 0, name);
     equal(await enter([name, "--help"], flagged), 0, name);
     deepEqual(asked.outLines, flagged.outLines);

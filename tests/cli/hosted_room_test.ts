@@ -29,7 +29,8 @@ Deno.test("up: the default route comes first, VPNs and container bridges last", 
 });
 
 Deno.test("up: the first address is kept for as long as the machine has it", () => {
-  const [a, b] = ["10.0.0.1", "10.0.0.2"];
+  const a = "10.0.0.1";
+  const b = "10.0.0.2";
   const cases: [object, string[], string, string | undefined][] = [
     [{}, ["fd00::1", a, b], `http://${a}:8080`, a],
     [{ address: a }, [b, a], `http://${a}:8080`, a],

@@ -86,7 +86,8 @@ test("a bad or revoked invite changes nothing", async (owner, ann) => {
 });
 
 test("flags, environment and settings come before the current room", async (owner) => {
-  const [flies, mice] = [await owner.create("Flies"), await owner.create("Mice")];
+  const flies = await owner.create("Flies");
+  const mice = await owner.create("Mice");
   const used = async (env = {}, ...args: string[]) =>
     (await owner.json(["status", ...args], { env })).name;
   equal(await used(), "Mice");
@@ -106,7 +107,8 @@ test("flags, environment and settings come before the current room", async (owne
 test(
   "only the owner deletes a room, after confirming, and never by an ambiguous name",
   async (owner, ann) => {
-    const [first, second] = [await owner.create("lab"), await owner.create("Lab")];
+    const first = await owner.create("lab");
+    const second = await owner.create("Lab");
     await ann.json(["join"], { stdin: first.invite });
     match((await ann.run(["room", "delete", "--yes"])).err, /Only the owner/);
     match((await owner.run(["room", "delete", "lab", "--yes"])).err, /Several saved rooms/);

@@ -123,7 +123,8 @@ Deno.test("doctor: a direct port that is unreachable or rejects the ticket", () 
 async function withoutRelay(body: (signaling: SignalingLab) => Promise<void>): Promise<void> {
   await SignalingLab.with(async (signaling) => {
     const { server, roomId: room_id, token } = signaling.room;
-    const [ada, bob] = [new PeerKey("ada"), new PeerKey("bob")];
+    const ada = new PeerKey("ada");
+    const bob = new PeerKey("bob");
     const { socket: asker } = await enter(server, ada, { room_id, token }, { role: "client" });
     const { socket: target } = await enter(server, bob, { room_id, token }, { role: "client" });
     asker.say({ type: "relay_link", link_id: "ada.bob.1", target_peer_id: bob.peerId });

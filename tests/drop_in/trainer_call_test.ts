@@ -186,7 +186,8 @@ Deno.test("no output replaces an input, under any of its names", () =>
 
 Deno.test("a model joins the run folder that its previews have created", () =>
   inFolder(async (folder) => {
-    const [config, run] = [join(folder, "config.yaml"), join(folder, "models", "run.n=4")];
+    const config = join(folder, "config.yaml");
+    const run = join(folder, "models", "run.n=4");
     await Deno.writeTextFile(config, configOf("centroid"));
     const call = await trainCall([
       config,

@@ -26,7 +26,8 @@ const VIDEO = noise(2_000);
 /** A keeper with 4,000 bytes free, and `VIDEO` on a mount. */
 async function scene() {
   const root = await Deno.makeTempDir({ prefix: "sleap-rtc-test-" });
-  const [from, copies] = [join(root, "sender"), join(root, "copies")];
+  const from = join(root, "sender");
+  const copies = join(root, "copies");
   await write(root, { "lab/video": VIDEO });
   const mounts = await MountTable.open([{ label: "lab", path: join(root, "lab") }]);
   const cache = new FileCache(join(root, "cache"), 0);

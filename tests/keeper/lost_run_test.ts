@@ -32,7 +32,8 @@ function createRunFolder(folder: string): Promise<void> {
 Deno.test("a worker corrects the loss of its own run, but not for another member's run with that ID", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);
-    const [ann, bob] = [selfOf("ann", "a", "client"), selfOf("bob", "b", "client")];
+    const ann = selfOf("ann", "a", "client");
+    const bob = selfOf("bob", "b", "client");
     await scene.offer(ann, ID, { record: RECORD });
     await createRunFolder(folder);
     const states = [bob, ann].map((owner) => {

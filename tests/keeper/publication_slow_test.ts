@@ -64,7 +64,8 @@ const states = ({ keeper }: KeeperScene) => [...keeper.tasks].map(taskState);
 Deno.test("publication: any member may use it, and only its owner or the room's may withdraw it", () =>
   withFolder(async (folder) => {
     await using scene = await KeeperScene.open(folder);
-    const [first, second] = [offerOf(ANN, "first"), offerOf(ANN, "second")];
+    const first = offerOf(ANN, "first");
+    const second = offerOf(ANN, "second");
     for (const offer of [first, second]) equal(await scene.ask(ANN, offer), undefined);
     const prediction = jobIdSchema.parse("job-next00000000");
     equal(await scene.offer(BOB, prediction, { after: first.job_id }), undefined);
@@ -79,7 +80,8 @@ Deno.test("publication: any member may use it, and only its owner or the room's 
 
 Deno.test("publication: a name keeps its content through a withdrawal, expiry and a restart", () =>
   withFolder(async (folder) => {
-    const [kept, withdrawn] = [offerOf(ANN, "kept"), offerOf(ANN, "flies", "one")];
+    const kept = offerOf(ANN, "kept");
+    const withdrawn = offerOf(ANN, "flies", "one");
     {
       await using scene = await KeeperScene.open(folder);
       for (const offer of [kept, withdrawn]) equal(await scene.ask(ANN, offer), undefined);

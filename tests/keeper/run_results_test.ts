@@ -29,7 +29,8 @@ Deno.test("the recorded result replaces that of a run that a wiped worker has re
     const results = new RunResults(folder, ROOM);
     const canAdd = (end: RunOutcome) =>
       results.canAdd(INFO.id, task({ runs: [run(1, undefined, { end })] }));
-    const [own, recorded] = [runEndOf(REPEATED, 0), runEndOf({ ...REPEATED, results: INPUTS }, 0)];
+    const own = runEndOf(REPEATED, 0);
+    const recorded = runEndOf({ ...REPEATED, results: INPUTS }, 0);
     const job = new JobFolder(join(folder, "jobs"), INFO.id);
     await job.create(SPEC, { ...INFO.owner, room_id: ROOM }, INPUTS);
     equal(await canAdd(recorded), false, "the repeated run has not ended");

@@ -47,7 +47,8 @@ async function storeBatch(
   const store = new TaskStore(folder, SILENT_LOG);
   const { cache } = keeperOptions(folder);
   for (const number of NUMBERS) {
-    const [spec, place] = [specOf(ANN, id(number)), store.folderOf(id(number))];
+    const spec = specOf(ANN, id(number));
+    const place = store.folderOf(id(number));
     await write(place, { "inputs/video": noise(VIDEO_BYTES, number) });
     const inputs = await describeFolder(join(place, "inputs"));
     for (const file of inputs.files) await cache.add(file, join(place, "inputs", file.path), 0);
@@ -230,7 +231,9 @@ Deno.test("an evicted task waits for a video that its owner has moved", () =>
 Deno.test("a handover is reported once, although the worker's answer was lost", () =>
   withFolder(async (folder) => {
     await storeBatch(folder);
-    const [worker, events, failed] = [seenKeeper("a"), [] as unknown[], Promise.withResolvers()];
+    const worker = seenKeeper("a");
+    const events = [] as unknown[];
+    const failed = Promise.withResolvers();
     const sessions = new SessionPool(keeperOptions(folder));
     sessions.withLink = () => Promise.reject(new Error("The link has closed"));
     const laptop = laptopIn(folder, {

@@ -61,7 +61,8 @@ Deno.test("a lost input is uploaded again, not linked from a task that shares th
   withFolder(async (folder) => {
     const store = new TaskStore(folder, SILENT_LOG);
     const intake = intakeIn(folder, store);
-    const [laptop, model] = [join(folder, "laptop"), noise(100)];
+    const laptop = join(folder, "laptop");
+    const model = noise(100);
     await write(laptop, { model });
     const inputs = { files: [{ path: "model", bytes: 100, sha256: sha256OfBytes(model) }] };
     const idOf = (number: number) => taskIdIn(jobIdSchema.parse("job-batch0000000"), number);

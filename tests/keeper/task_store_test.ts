@@ -12,7 +12,8 @@ import { run, task } from "./core/tasks.ts";
 Deno.test("task store: the changes between two flushes become one line, with the header", () =>
   withFolder(async (folder) => {
     const store = new TaskStore(folder, SILENT_LOG);
-    const [queued, done] = [task({}), task({ runs: [run(1, "succeeded")] })];
+    const queued = task({});
+    const done = task({ runs: [run(1, "succeeded")] });
     const { roomId: room_id } = selfOf("laptop", "a", "client");
     store.describe({ info: queued.info, room_id, run_suffixes: "" });
     store.save(queued);

@@ -90,10 +90,8 @@ Deno.test("transcript: discovery", () => {
   lab.world.client.start();
   lab.pass(3_200);
   transcript.note("A client asks a worker that is not the admin, on its own link");
-  const [linkId, requestId]: [LinkId | undefined, string] = [
-    lab.world.links.endsOf(lab.world.worker("w0"))[0]?.linkId,
-    "question-on-link",
-  ];
+  const linkId: LinkId | undefined = lab.world.links.endsOf(lab.world.worker("w0"))[0]?.linkId;
+  const requestId = "question-on-link";
   assert.ok(linkId !== undefined && isRequestId(requestId));
   lab.world.worker("w0").take({
     type: "asked",

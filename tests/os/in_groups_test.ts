@@ -7,7 +7,8 @@ import { GROUP_SIZE, mapInGroups } from "../../lib/os/in_groups.ts";
 const ITEMS = Array.from({ length: 2 * GROUP_SIZE + 1 }, (_, index) => index);
 
 Deno.test("results keep their order, and only one group runs at a time", async () => {
-  let [running, most] = [0, 0];
+  let running = 0;
+  let most = 0;
   const results = await mapInGroups(ITEMS, async (item) => {
     most = Math.max(most, ++running);
     await delay(ITEMS.length - item);

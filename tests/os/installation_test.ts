@@ -19,7 +19,8 @@ for (
   Deno.test(`upgrade: a ${form} worker ${outcome} if ${name} is ${text ?? "removed"}`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-upgrade-" });
     try {
-      const [executable, entry] = [join(folder, "program"), join(folder, "main.js")];
+      const executable = join(folder, "program");
+      const entry = join(folder, "main.js");
       for (const path of [executable, entry]) await Deno.writeTextFile(path, "version 1");
       const notice = await watchInstallation({ form, executable, entry });
       equal(await notice(), undefined);

@@ -13,7 +13,8 @@ function noDelaysAt(port: number): number[] {
     getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
   });
   const values = readdirSync("/proc/self/fd").map(Number).flatMap((file) => {
-    const [address, value] = [new Uint8Array(128), new Int32Array(1)];
+    const address = new Uint8Array(128);
+    const value = new Int32Array(1);
     libc.symbols.getsockname(file, address, Uint32Array.of(address.length));
     const isThere = new DataView(address.buffer).getUint16(2) === port &&
       libc.symbols.getsockopt(file, 6, 1, value, Uint32Array.of(4)) === 0;

@@ -23,7 +23,8 @@ function scene() {
 
 Deno.test("wake lock: sleep is allowed only a while after the last hold has ended", () => {
   const { calls, lock, wait } = scene();
-  const [job, transfer] = [lock.hold(), lock.hold()];
+  const job = lock.hold();
+  const transfer = lock.hold();
   transfer[Symbol.dispose]();
   transfer[Symbol.dispose]();
   wait();
@@ -62,7 +63,8 @@ test("each system uses the inhibitors that it has", async (folder) => {
     return commands.map(([program]) => program?.split("/").at(-1));
   };
   deepEqual(await names("linux", true, "GNOME"), []);
-  const [gnome, systemd] = ["gnome-session-inhibit", "systemd-inhibit"];
+  const gnome = "gnome-session-inhibit";
+  const systemd = "systemd-inhibit";
   for (const name of [gnome, systemd]) await script(folder, name, "");
   deepEqual(await names("linux", true, "ubuntu:GNOME"), [gnome, systemd]);
   deepEqual(await names("linux", true, "KDE"), [systemd]);

@@ -43,7 +43,8 @@ Deno.test("a configuration of SLEAP 1.4 has its labels and its starting model up
 Deno.test("training labels that a configuration lists are trained on, or named as left out", () =>
   withFolder(async (folder) => {
     const scene = new Scene(folder);
-    const [real, drawn] = [await scene.labels("real.slp"), await scene.labels("drawn.slp")];
+    const real = await scene.labels("real.slp");
+    const drawn = await scene.labels("drawn.slp");
     const told = async (text: string, files: string[]) =>
       (await scene.train(files, { configs: [await scene.write("c", text)] })).told;
     const listing = (paths: string) =>

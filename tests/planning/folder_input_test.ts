@@ -138,7 +138,8 @@ Deno.test("videos that another argument names are not reported as left out", () 
 Deno.test("a recycle bin is tracked only if it is named alone", () =>
   withFolder(async (folder) => {
     await layOut(folder, ["m1/a.mp4", "#recycle/b.mp4"]);
-    const [bin, kept] = [join(folder, "#recycle"), join(folder, "m1")];
+    const bin = join(folder, "#recycle");
+    const kept = join(folder, "m1");
     const { files, notes } = await namedFiles([bin, kept]);
     deepEqual(files, [join(kept, "a.mp4")]);
     match(notes.join(), /^Not tracking .*#recycle, a folder of the storage system/);

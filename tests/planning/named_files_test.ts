@@ -25,7 +25,8 @@ Deno.test("several files, a folder of videos or a list make a batch, and anythin
     await Deno.writeTextFile(at("list.txt"), `# Monday\r\nday/trial2.MP4\n\n${at("one.mp4")}\n`);
     await Deno.writeTextFile(at("blank.txt"), "# nothing\n");
     await Deno.writeTextFile(at("wrong.txt"), "day/trial3.mp4\n");
-    const [two, ten] = [at("day", "trial2.MP4"), at("day", "trial10.mp4")];
+    const two = at("day", "trial2.MP4");
+    const ten = at("day", "trial10.mp4");
     const cases: [string[], string[], boolean][] = [
       [[at("one.mp4")], [at("one.mp4")], true],
       [[at("none.mp4")], [at("none.mp4")], true],

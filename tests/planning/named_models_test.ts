@@ -24,7 +24,8 @@ Deno.test("every folder of --model models/* is a model", () =>
       await writeModel(at(name), "centroid");
     }
     await Deno.remove(at("unfinished/best.ckpt"));
-    const [models, rest] = [[at("a")], ["b", "nested", "unfinished"].map(at)];
+    const models = [at("a")];
+    const rest = ["b", "nested", "unfinished"].map(at);
     deepEqual(await separateModels({ files: ["v.mp4", ...rest, folder], models }, FILES), {
       files: ["v.mp4", folder],
       models: [...models, ...rest],

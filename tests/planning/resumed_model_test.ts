@@ -65,7 +65,8 @@ function described(job: Pick<PreparedJob, "spec" | "others">): string[] {
 Deno.test("each checkpoint resumes with its own configuration, or with the named one of its type", () =>
   withFolder(async (folder) => {
     const { at, prepare } = await pairScene(folder);
-    const [a, b] = [at("models/a"), at("models/b")];
+    const a = at("models/a");
+    const b = at("models/b");
     const both = ["centroid own b", "centered_instance own a"];
     const configs = [at("centroid.yaml"), at("centered_instance.yaml")];
     const cases: [Partial<TrainingOptions>, string[]][] = [

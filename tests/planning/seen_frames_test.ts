@@ -13,10 +13,8 @@ import { type Contents, Scene } from "./labels_scene.ts";
 Deno.test("seen frames: by picture or by pose, in every training that a model continues", () =>
   withFolder(async (folder) => {
     const scene = new Scene(folder);
-    const [video, other] = [
-      await scene.write("cage.mp4", "a"),
-      await scene.write("b/cage.mp4", "bb"),
-    ];
+    const video = await scene.write("cage.mp4", "a");
+    const other = await scene.write("b/cage.mp4", "bb");
     const model = async (name: string, train: Contents, val: Contents, config = "") => {
       await scene.write(`${name}/best.ckpt`, "");
       await scene.write(`${name}/training_config.yaml`, config);
@@ -52,7 +50,8 @@ Deno.test("seen frames: an accuracy comes with the warning that it deserves", ()
     );
     const results = { folder, files: [{ path: "predictions.slp" }, { path: ACCURACY_NAME }] };
     const read = async (seen_frames: SeenFrames | undefined, record: object = metrics) => {
-      const [none, text] = [{ files: [] }, { submitted_at: "", sleap_rtc_version: "" }];
+      const none = { files: [] };
+      const text = { submitted_at: "", sleap_rtc_version: "" };
       const request = { ...text, inputs: none, models: none, videos: none, worker_videos: [] };
       await scene.write(
         "provenance.json",

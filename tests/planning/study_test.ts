@@ -17,7 +17,8 @@ Deno.test("the top of a study is its folder, or the parent of its folders", () =
 
 Deno.test("a wildcard that matches the study's table does not make it a list of videos", () =>
   withFolder(async (folder) => {
-    const [video, table] = [join(folder, "a.mp4"), join(folder, "quality.csv")];
+    const video = join(folder, "a.mp4");
+    const table = join(folder, "quality.csv");
     for (const file of [video, table]) await Deno.writeTextFile(file, "video,frames_read");
     deepEqual((await namedFiles([video, table], { recursive: true })).files, [video]);
   }));

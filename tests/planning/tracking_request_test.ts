@@ -142,7 +142,8 @@ Deno.test("an input that sleap-nn cannot read is refused, with the way to conver
 
 Deno.test("labels are refused if a video that the job reads has such a format", () =>
   withFolder(async (folder) => {
-    const [file, video] = [join(folder, "flies.slp"), join(folder, "flies.wmv")];
+    const file = join(folder, "flies.slp");
+    const video = join(folder, "flies.wmv");
     await Deno.copyFile(fixture("flies.mp4"), video);
     await Deno.writeTextFile(join(folder, "best.ckpt"), "weights");
     const labels = await readFile(fixture("flies.slp"), "latin1");

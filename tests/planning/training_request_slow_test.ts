@@ -109,7 +109,8 @@ Deno.test("a training with the demo runner is checked before anything is sent", 
 Deno.test("several configurations are several models, and each is checked", () =>
   withFolder(async (folder) => {
     const file = await samplePackage(folder);
-    const [centroid, centered] = [join(folder, "a.yaml"), join(folder, "b.json")];
+    const centroid = join(folder, "a.yaml");
+    const centered = join(folder, "b.json");
     await Deno.writeTextFile(centroid, configOf("centroid"));
     await Deno.writeTextFile(centered, configOf("centered_instance"));
     await using job = await prepareTraining({ ...TRAINING, file, configs: [centroid, centered] });

@@ -14,7 +14,8 @@ function read(text: string, listName = "list.csv"): Promise<[files: string[], sk
       await Deno.writeTextFile(join(folder, name), "");
     }
     await Deno.mkdir(join(folder, "videos"));
-    const [list, notes] = [join(folder, listName), new Array<string>()];
+    const list = join(folder, listName);
+    const notes = new Array<string>();
     await Deno.writeTextFile(list, text);
     const files = await readVideoList(list, 100, (note) => notes.push(note));
     return [files.map((file) => basename(file)), notes.join().replace(/.*list\.\w+: /, "")];

@@ -33,7 +33,8 @@ async function deno(...args: string[]): Promise<string> {
 
 Deno.test("coverage: merged profiles give the lines that Deno finds in the originals", () =>
   withFolder(async (folder) => {
-    const [script, raw] = [join(folder, "script.js"), join(folder, "raw")];
+    const script = join(folder, "script.js");
+    const raw = join(folder, "raw");
     const lines = async () => {
       const [file] = parseLcov(await deno("coverage", "--lcov", raw)).values();
       return file?.lines ?? new Map<number, boolean>();

@@ -6,7 +6,8 @@ import { IdentityError, loadIdentity } from "../../lib/settings/credentials.ts";
 import { loadSignIns, saveSignIn, signInAt } from "../../lib/settings/sign_in.ts";
 import { withFolder } from "../support/condition.ts";
 
-const [LAB, HOME] = ["https://lab.example.org", "http://127.0.0.1:8080"];
+const LAB = "https://lab.example.org";
+const HOME = "http://127.0.0.1:8080";
 const NOW_SECONDS = 1_790_000_000;
 
 /** Returns a token that expires at `exp`, in seconds since 1970. */

@@ -28,7 +28,8 @@ Deno.test("server on DynamoDB: an outage gives 503, spares live rooms, and recov
   }, SILENT_LOG);
   try {
     const room = await createRoom(server.url);
-    const [annKey, bobKey] = [new PeerKey("ann"), new PeerKey("bob")];
+    const annKey = new PeerKey("ann");
+    const bobKey = new PeerKey("bob");
     const ann = await enter(server.url, annKey, room);
     const bob = await enter(server.url, bobKey, room);
     const extend = () =>

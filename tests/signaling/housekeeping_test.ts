@@ -22,7 +22,8 @@ const ROOM = {
   expires_at: 200,
 };
 
-const [HOUR, DAY] = [3_600, 86_400];
+const HOUR = 3_600;
+const DAY = 86_400;
 const LIMITS = {
   roomTtlSeconds: 2 * HOUR,
   roomTtlSecondsMax: 366 * DAY,
@@ -258,7 +259,8 @@ Deno.test("housekeeping: a room in use is renewed at once after the clock jumps"
 Deno.test("housekeeping: starts with a wrong clock delete no room for three days", async () => {
   const store = await storeWith({ expires_at: 110 });
   await housekeepingAt(120, store).start();
-  const [first, second] = [housekeepingAt(365 * DAY, store), housekeepingAt(365 * DAY + 60, store)];
+  const first = housekeepingAt(365 * DAY, store);
+  const second = housekeepingAt(365 * DAY + 60, store);
   for (const { start } of [first, second]) await start();
   assert.deepEqual([first.log, second.log], [["warning"], []]);
   await second.run(3 * DAY - HOUR, [], HOUR);
@@ -345,7 +347,8 @@ Deno.test("housekeeping: a request right after a suspension finds its room", asy
 
 Deno.test("housekeeping: servers that share a store without a cluster each warn once", async () => {
   const store = new MemoryStore();
-  const [first, second] = [housekeepingAt(100, store, false), housekeepingAt(205, store, false)];
+  const first = housekeepingAt(100, store, false);
+  const second = housekeepingAt(205, store, false);
   await first.run(100);
   assert.deepEqual(first.log, []);
   for (let beat = 0; beat < 5; beat++) for (const { run } of [first, second]) await run(20);

@@ -117,7 +117,8 @@ async function newPool(stack: AsyncDisposableStack) {
       ExplicitAuthFlows: ["ALLOW_USER_PASSWORD_AUTH"],
     }),
   );
-  const [userPoolId, clientId] = [UserPool?.Id, UserPoolClient?.ClientId];
+  const userPoolId = UserPool?.Id;
+  const clientId = UserPoolClient?.ClientId;
   assert(userPoolId !== undefined && clientId !== undefined);
   const pool = stack.adopt(
     new CognitoPool({ ...place, userPoolId, attemptsMax: 2 }),
@@ -141,7 +142,8 @@ Deno.test(
     const store = await openTable(stack, table);
     const now = Math.floor(Date.now() / 1_000);
     const stoppedAt = now - 3 * HOUR;
-    const [used, unused] = [storedRoom("a", stoppedAt + HOUR), storedRoom("b", stoppedAt + HOUR)];
+    const used = storedRoom("a", stoppedAt + HOUR);
+    const unused = storedRoom("b", stoppedAt + HOUR);
     for (const room of [used, unused]) await store.createRoom(room, 100);
     await store.writeHeartbeat({ seen_at: stoppedAt, jumped_at: null });
 

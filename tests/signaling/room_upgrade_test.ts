@@ -16,7 +16,8 @@ import { fakeIo } from "../cli/fake_io.ts";
 import { withFolder } from "../support/condition.ts";
 
 const room_id = roomIdSchema.parse("aaaaaaaaaaaa");
-const [TOKEN, WRONG] = ["t".repeat(26), "w".repeat(26)];
+const TOKEN = "t".repeat(26);
+const WRONG = "w".repeat(26);
 const HASH = createHash("sha256").update(TOKEN).digest("hex");
 const BODY = JSON.stringify({ room_id });
 

@@ -45,7 +45,9 @@ export function isolate(): () => void {
   const umask = IS_WINDOWS ? undefined : Deno.umask(0o022);
   const parent = IS_WINDOWS || PLAIN_PATH.test(tmpdir()) ? tmpdir() : "/tmp";
   const root = Deno.realPathSync(mkdtempSync(join(parent, "test-")));
-  const [cwd, home, temporary] = [join(root, "cwd"), join(root, "home"), join(root, "tmp")];
+  const cwd = join(root, "cwd");
+  const home = join(root, "home");
+  const temporary = join(root, "tmp");
   for (const folder of [cwd, home, temporary]) Deno.mkdirSync(folder);
   if (!IS_WINDOWS) {
     // Root tests start programs as other users.

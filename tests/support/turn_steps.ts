@@ -14,7 +14,8 @@ const WAITING = /Sync$/;
  * Counts calls on `Deno` and its files, but not on `node:fs`.
  */
 export async function stepsInLongestTurn(action: () => Promise<unknown>): Promise<number> {
-  let [steps, most] = [0, 0];
+  let steps = 0;
+  let most = 0;
   const restore = [Deno, Deno.FsFile.prototype].flatMap((owner) =>
     Object.getOwnPropertyNames(owner).filter((name) => WAITING.test(name)).map((name) => {
       const original = Reflect.get(owner, name);

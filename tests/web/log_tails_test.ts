@@ -9,7 +9,8 @@ import { LOG_LINES_MAX, type PageLog } from "../../lib/web/page/job_model.ts";
 const ID = jobIdSchema.parse("job-abcdefghijkl");
 
 Deno.test("a page gets each line once, as plain text, and then why the log has ended", async () => {
-  const [more, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const more = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
   const waiting = Promise.withResolvers<void>();
   await using tails = new LogTails(async function* () {
     yield "\x1b[31mred";

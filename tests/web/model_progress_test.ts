@@ -23,7 +23,8 @@ function runningJob(): JobView {
 /** Returns the job's progress and its models, while the worker reports `change` for its first task. */
 function linesOf(shown: ShownJob, change: Partial<ProgressSummary> = {}): string[] {
   const [[worker, probed] = []] = ROOM.workers;
-  const [[summary], [task]] = [[...probed?.progress.values() ?? []], shown.tasks];
+  const [summary] = [...probed?.progress.values() ?? []];
+  const [task] = shown.tasks;
   ok(worker && probed && summary && task);
   const progress = new Map([[task.jobId, { ...summary, epochs_max: null, ...change }]]);
   const workers = new Map([[worker, { ...probed, progress }]]);

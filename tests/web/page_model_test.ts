@@ -18,7 +18,8 @@ import { madeUpJobs, madeUpRoom, peerCalled, wholeJob } from "./made_up_room.ts"
 const nowMs = Date.UTC(2026, 0, 7, 12);
 const BATCH = jobIdSchema.parse("job-abcdefghijkl");
 const SIZE = { workers: 3, jobs: 4, epoch: 50, nowMs };
-const [ROOM, JOBS] = [madeUpRoom(SIZE), madeUpJobs(SIZE)];
+const ROOM = madeUpRoom(SIZE);
+const JOBS = madeUpJobs(SIZE);
 
 const pageWith = (change: Partial<MonitoredRoom>, jobs = JOBS) =>
   pageModelOf({ ...ROOM, ...change }, jobs, nowMs);

@@ -44,10 +44,8 @@ Deno.test("the room's data requires the token, our own host and our own origin",
 Deno.test("a job's routes take the token, and its actions our own origin too", async () => {
   await using server = new PageServer(FILES, 0);
   server.serveApi(() => Promise.resolve(new Response("")));
-  const [job, token] = [
-    "/api/jobs/job-abcdefghijkl",
-    `?token=${new URL(server.url).hash.slice(1)}`,
-  ];
+  const job = "/api/jobs/job-abcdefghijkl";
+  const token = `?token=${new URL(server.url).hash.slice(1)}`;
   const from = (origin: string) => `Host: localhost\r\nOrigin: ${origin}`;
   const cases = [
     [200, "GET /jobs/job-abcdefghijkl"],

@@ -19,7 +19,8 @@ async function recorded(...paths: string[]) {
 }
 
 async function submit(input: string, videos: string[] = [], absent: string[] = []) {
-  const [inputs, found] = [await recorded(input), await recorded(...videos)];
+  const inputs = await recorded(input);
+  const found = await recorded(...videos);
   return { package: input, request_facts: { inputs, videos: found, worker_videos: absent } };
 }
 

@@ -40,9 +40,12 @@ Deno.test("a corrected video offers its corrections, and marks the files that la
 
 Deno.test("a ZIP has the right files under the obvious names, and each table once", () =>
   withFolder(async (folder) => {
-    const [slp, csv, h5] = ["a.predictions.slp", "a.predictions.csv", "a.predictions.analysis.h5"];
+    const slp = "a.predictions.slp";
+    const csv = "a.predictions.csv";
+    const h5 = "a.predictions.analysis.h5";
     const at = (...names: string[]) => write(join(folder, ...names), "");
-    const [results, file] = [[slp, csv].map((name) => at("tracked", name)), at("proofread", slp)];
+    const results = [slp, csv].map((name) => at("tracked", name));
+    const file = at("proofread", slp);
     const offered = await offeredFiles({
       folder: join(folder, "tracked"),
       files: [{ path: slp }, { path: csv }],

@@ -13,7 +13,8 @@ import { reviewRun } from "../../lib/worker/failure_review.ts";
 import { failedToRead } from "../../lib/worker/jobs/job_run.ts";
 import { withFolder } from "../support/condition.ts";
 
-const [ECC, DISK] = ["CUDA error: uncorrectable ECC error", "OSError: No space left on device"];
+const ECC = "CUDA error: uncorrectable ECC error";
+const DISK = "OSError: No space left on device";
 const MEMORY = "torch.OutOfMemoryError: CUDA out of memory";
 const CUDNN = "RuntimeError: cuDNN error: CUDNN_STATUS_EXECUTION_FAILED";
 const CONFIG = `model_config: { backbone_config: unet, head_configs: centroid }

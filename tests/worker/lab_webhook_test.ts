@@ -24,8 +24,11 @@ function finished(job_id: JobId, state: string) {
 Deno.test("a post is remembered although the worker's clock is days ahead of its disk's", () =>
   withFolder(async (home) => {
     await using server = Deno.serve(LOCAL, () => new Response());
-    const [folder, job_id, now] = [join(home, "notified"), newJobId(), Date.now];
-    const [expired, longAgo] = [join(folder, newJobId()), new Date(now() - 3 * DAY_MS)];
+    const folder = join(home, "notified");
+    const job_id = newJobId();
+    const now = Date.now;
+    const expired = join(folder, newJobId());
+    const longAgo = new Date(now() - 3 * DAY_MS);
     await Deno.mkdir(folder);
     await Deno.writeTextFile(expired, "");
     await Deno.utime(expired, longAgo, longAgo);
@@ -50,7 +53,9 @@ for (const first of ["failed", "cancelled"]) {
         return new Response();
       });
       const url = new URL(`http://127.0.0.1:${server.addr.port}/`);
-      const [late, done, upgraded] = [newJobId(), newJobId(), newJobId()];
+      const late = newJobId();
+      const done = newJobId();
+      const upgraded = newJobId();
       await Deno.mkdir(join(home, "notified"));
       await Deno.writeTextFile(join(home, "notified", upgraded), "");
       const notices = [

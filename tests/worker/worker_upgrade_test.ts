@@ -26,7 +26,8 @@ Deno.test("upgrade: a short id means the one worker whose id continues it", () =
 
 Deno.test("upgrade: a stopped worker's old folder is merged into its new one", () =>
   withFolder(async (workers) => {
-    const [old, path] = [join(workers, OLD), join(workers, NEW)];
+    const old = join(workers, OLD);
+    const path = join(workers, NEW);
     storeJob(old, "job-earlier0");
     storeJob(path, "job-later000");
     await Deno.mkdir(join(old, "cache"));

@@ -81,13 +81,15 @@ export class DownloadTask {
   logConnection(...[level, text, flags = {}]: Parameters<Log["write"]>): void {
     if (this.#hasFailed || this.#milestone.standing === "done") return;
     if (LEVELS.indexOf(level) < LEVELS.indexOf(this.#pending.log.level)) return;
-    const [message, fields] = [withoutInvites(text), redactedFields(flags)];
+    const message = withoutInvites(text);
+    const fields = redactedFields(flags);
     this.#io.err(escapeHarmful(jsonLine({ timeMs: Date.now(), level, message, fields })));
   }
 
   /** Returns false if a command has taken over. */
   async #attempt(signal: AbortSignal): Promise<boolean> {
-    const [download, downloads] = [this.#pending, this.#downloads];
+    const download = this.#pending;
+    const downloads = this.#downloads;
     await this.#job.keep(download.task_ids);
     using locks = new DisposableStack();
     while (!locks.use(await tryWork(downloads, download))) {

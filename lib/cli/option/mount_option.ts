@@ -45,7 +45,8 @@ export function mapsOf(texts: readonly string[]): PathMap[] {
 
 function splitPair(text: string, flag: string, form: string): [string, string] {
   const at = text.indexOf("=");
-  const [one, other] = [text.slice(0, Math.max(0, at)).trim(), text.slice(at + 1).trim()];
+  const one = text.slice(0, Math.max(0, at)).trim();
+  const other = text.slice(at + 1).trim();
   if (one !== "" && other !== "") return [one, other];
   throw new UsageError(`${flag}: ${quote(text)} is incomplete. Write it as ${form}.`);
 }

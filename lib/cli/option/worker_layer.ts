@@ -23,7 +23,8 @@ export function workerLayer(
   },
 ): Layer {
   const { name, folder, gpuMemory, gpuModel, sleapNn, sandbox, keepDays, tags = [] } = flags;
-  const [mounts, maps] = [mountsOf(flags.mounts), mapsOf(flags.maps)];
+  const mounts = mountsOf(flags.mounts);
+  const maps = mapsOf(flags.maps);
   return {
     ...(name === undefined ? {} : { "worker.name": { value: name, from: "--name" } }),
     ...(folder === undefined ? {} : { "worker.folder": { value: folder, from: "--folder" } }),

@@ -31,7 +31,8 @@ export type RecordFlags = InferValue<typeof recordOptions>;
  * @throws {Failure} If neither the room nor a local copy is available.
  */
 export async function ledgerFor(flags: RecordFlags, io: Io): Promise<LedgerReading> {
-  const [room, home] = [await roomAccess(flags, io), installationFolder(io.env)];
+  const room = await roomAccess(flags, io);
+  const home = installationFolder(io.env);
   const reading = await withRoomLinks(room, flags, io, (options) => readLedger(home, options));
   if (reading.staleBecause !== undefined) {
     io.err(

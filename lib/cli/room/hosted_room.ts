@@ -92,7 +92,8 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
   await writeUpState(home, state);
 
   const rooms = savedRooms(io);
-  const [key, saved] = [rooms.ownerKey(id), rooms.get(id)];
+  const key = rooms.ownerKey(id);
+  const saved = rooms.get(id);
   const advice = `Restore it from a backup, or remove ${dataFolder} to start a new room.`;
   if (key === undefined || saved === undefined) {
     throw new UsageError(`The room's owner key, ${rooms.ownerKeyPath(id)}, is missing. ${advice}`);

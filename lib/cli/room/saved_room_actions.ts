@@ -106,7 +106,8 @@ export async function restore(flags: RoomActionFlags, io: Io): Promise<number> {
   const { wasMissing, members } = await roomOwner(room, io).restore(saved?.name);
   const isMoved = flags.server !== undefined && saved?.invite.server !== server;
   if (isMoved) await rooms.move(id, server, room.authority);
-  const [invites, removals] = [members.passes.length, members.removals.length];
+  const invites = members.passes.length;
+  const removals = members.removals.length;
   if (flags.json) {
     io.out(jsonText({ room_id: id, server, restored: wasMissing, invites, removals }));
     return EXIT.ok;

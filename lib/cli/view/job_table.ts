@@ -139,7 +139,8 @@ function tasksText({ counts, flaggedTasks }: JobRow): string | undefined {
 }
 
 function stateText(job: JobRow): string {
-  const [standing, { position, missing, flags = [] }] = [stateLabel(job), job];
+  const standing = stateLabel(job);
+  const { position, missing, flags = [] } = job;
   if (flags.length > 0 && job.state === "succeeded") return `${standing}, flagged`;
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
   return position === undefined ? standing : `${standing} (${position})`;

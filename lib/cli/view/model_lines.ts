@@ -104,7 +104,8 @@ function placeText({ state, worker, epochs, epochsMax }: ModelProgress): string 
 function sparkline(losses: readonly number[]): string {
   const finite = losses.filter(Number.isFinite);
   const values = resampleCurve(finite, Math.min(finite.length, SPARK_COLUMNS));
-  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const least = Math.min(...values);
+  const most = Math.max(...values);
   const level = (value: number) =>
     Math.round((value - least) / (most - least || 1) * (SPARKS.length - 1));
   return values.map((value) => SPARKS[level(value)]).join("");

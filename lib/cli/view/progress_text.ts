@@ -116,7 +116,8 @@ export function stepLines(
 ): string[] {
   if (after === undefined || !isStep(before, after)) return [];
   if (after.max === 0) return [`${verb}: ${nothing}`];
-  const [done, max] = [formatBytes(after.done), formatBytes(after.max)];
+  const done = formatBytes(after.done);
+  const max = formatBytes(after.max);
   // Skip a nearly complete step that would print the same amount as the final one.
   if (done === max && after.done < after.max) return [];
   return [`${verb} ${done} of ${max} (${percent(after)})`];

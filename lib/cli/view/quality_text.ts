@@ -165,7 +165,8 @@ function completeLines(rows: readonly VideoQuality[]): string[] {
 
 /** Returns the share among the frames of all videos, unless one of them lacks the figure. */
 function jointShare(rows: readonly VideoQuality[], key: ShareFigure): number | undefined {
-  let [part, all] = [0, 0];
+  let part = 0;
+  let all = 0;
   for (const { figures } of rows) {
     const share = figures?.[key];
     if (figures === undefined || typeof share !== "number") return undefined;

@@ -62,7 +62,8 @@ function basisText(runs: Runs): string {
   const frames = runs.flatMap((run) => run.validation_frames || []);
   const files = runs.flatMap((run) => run.validation_file?.split(FILE_SEPARATOR) ?? []);
   if (frames.length === 0) return "";
-  const [least, most] = [Math.min(...frames), Math.max(...frames)];
+  const least = Math.min(...frames);
+  const most = Math.max(...frames);
   return (least < most ? `${least} to ` : "") + validationText(most, [...new Set(files)]);
 }
 

@@ -161,10 +161,8 @@ export function faultLines(
     const fault = propertyOf(worker.metadata, "trainer_fault");
     const runner = propertyOf(worker.metadata, "tried_runner");
     const gpus = slotsOf(worker).flatMap(({ metadata }) => {
-      const [index, reason] = [
-        propertyOf(metadata, "gpu_index"),
-        propertyOf(metadata, "gpu_fault"),
-      ];
+      const index = propertyOf(metadata, "gpu_index");
+      const reason = propertyOf(metadata, "gpu_fault");
       return reason === undefined ? [] : `GPU ${index} is out of service: ${reason}`;
     });
     const trainer = fault !== undefined ? [`${runner} failed its self-test: ${fault}`] : [];
@@ -226,11 +224,9 @@ function poolLines(
   const lines: string[] = [];
   const times: string[] = [];
   for (const worker of workers.filter(({ alive }) => alive)) {
-    const [name, pool, leftMs] = [
-      nameOf(worker.peer_id),
-      announcementOf(worker),
-      timeLeftMs(worker),
-    ];
+    const name = nameOf(worker.peer_id);
+    const pool = announcementOf(worker);
+    const leftMs = timeLeftMs(worker);
     if (pool !== undefined) lines.push(`${name} ${poolText(pool, Date.now())}`);
     else if (leftMs < Infinity && worker.status !== "draining") {
       times.push(`${name} ${formatDuration(leftMs)}`);

@@ -104,7 +104,8 @@ function namesIn({ list, links }: TopView): NameOf {
   const ids = new Set(workers.map(({ peer_id }) => peer_id));
   const clients = [...owners, ...waiting.map((one) => ownerOf(one).client_id), ...ends]
     .filter((peerId) => !ids.has(peerId));
-  const [worker, client] = [namesAmong(workers), namesAmong(clients, clientName)];
+  const worker = namesAmong(workers);
+  const client = namesAmong(clients, clientName);
   return (peerId) => ids.has(peerId) ? worker(peerId) : client(peerId);
 }
 

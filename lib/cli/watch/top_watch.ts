@@ -211,9 +211,11 @@ class TopRoom {
       jobsOf(worker).map(({ job_id }) => ({ runId: job_id, worker: worker.peer_id }))
     );
     const summaries = await this.#poll?.read(runs);
-    const [progress, reported] = [new Map<JobId, TopProgress>(), new Map<JobId, TopProgress>()];
+    const progress = new Map<JobId, TopProgress>();
+    const reported = new Map<JobId, TopProgress>();
     for (const { runId } of runs) {
-      const [record, summary] = [await this.#records.run(runId), summaries?.get(runId)];
+      const record = await this.#records.run(runId);
+      const summary = summaries?.get(runId);
       if (record !== undefined) {
         const { run_name: runName, heard: { epochs, last_loss: lastLoss } } = record;
         progress.set(runId, { runName, epochs, lastLoss });

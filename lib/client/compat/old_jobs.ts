@@ -43,7 +43,8 @@ export async function importOldCopy(
   { keeper, store, options }: JobContext,
 ): Promise<void> {
   if (keeper.store.hasJournal(id)) return;
-  const [copy, { run: known }] = [await keeper.store.copy(id), await store.tasks.read(id)];
+  const copy = await keeper.store.copy(id);
+  const { run: known } = await store.tasks.read(id);
   if (copy === undefined || known?.room_id !== options.room.roomId) return;
   const { job_id, worker, started_at_ms: at_ms, room_id, heard } = known;
   const header = headerOf(copy.info.spec, room_id, at_ms);
@@ -142,7 +143,8 @@ function adopt(
   local?: LocalTask,
 ): void {
   const { job_id: runId, worker, started_at_ms: at_ms } = run;
-  const [id, number] = [jobOfRunId(runId), runNumberOf(runId)];
+  const id = jobOfRunId(runId);
+  const number = runNumberOf(runId);
   const { peerId, membership: { pass } } = keeper.session;
   const info: TaskInfo = {
     id,
@@ -184,7 +186,8 @@ async function findHolder(
 ): Promise<PeerId> {
   const refusals: Failure[] = [];
   for (const worker of placesToAsk(keeper.list.workers, runId)) {
-    const [found, startedAt] = [new AbortController(), systemClock.now()];
+    const found = new AbortController();
+    const startedAt = systemClock.now();
     try {
       const { answer, linked } = await keeper.sessions.withLink(
         worker,

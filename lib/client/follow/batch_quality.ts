@@ -124,7 +124,8 @@ export async function saveBatchQuality(
       return undefined;
     }
   };
-  const [folders, { top }] = [videos.map(({ place }) => dirname(place.stem)), study];
+  const folders = videos.map(({ place }) => dirname(place.stem));
+  const { top } = study;
   const usual = tableFolder(folders);
   // A watch may find subfolders later. `follow --output` may have sent the results elsewhere.
   const isNested = top !== undefined && top !== usual && commonFolder([top, ...folders]) === top &&
@@ -220,7 +221,8 @@ function isUnedited(table: string, inputs: readonly QualityInput[]): boolean {
 
 /** Returns the table that we would have written for the videos in `old`, in the states it shows. */
 function earlierTable(old: string, inputs: readonly QualityInput[]): string {
-  const [lines, columns] = [old.split("\r\n").slice(1), columnsOf(old)];
+  const lines = old.split("\r\n").slice(1);
+  const columns = columnsOf(old);
   // Turning off a rule that flags no video changes nothing, so every absent one may have been off.
   const names = new Set(
     lines.flatMap((line) => /,"([a-z_ ]+)"[\d.,]*$/.exec(line)?.[1]?.split(" ") ?? []),
@@ -228,7 +230,8 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
   const ignored = QUALITY_FLAG_KINDS.filter((kind) => columns.hasFlagNames && !names.has(kind));
   const tableOf = (some: readonly QualityInput[]) =>
     qualityCsv(assessQuality(some, ignored), columns);
-  const [listed, byVideo] = [new Set(lines), new Map<string, QualityInput>()];
+  const listed = new Set(lines);
+  const byVideo = new Map<string, QualityInput>();
   const videoOf = (line: string) => /^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "";
   // Only a row without figures can be that of a queued or failed video.
   const unmeasured = new Set(

@@ -122,7 +122,8 @@ export class JobFollower implements AsyncDisposable {
     const { stalled } = this;
     const blocked = stalled && blockedTask(stalled, keeper.scheduler);
     const key = JSON.stringify(blocked ?? null);
-    const [now, wallMs] = [systemClock.now(), systemClock.wallMs()];
+    const now = systemClock.now();
+    const wallMs = systemClock.wallMs();
     if (this.#wait?.key !== key) this.#wait = { key, since: now, isExplained: false };
     if (stalled === undefined || blocked === undefined) return;
     // Its follower ends it at the deadline, even if it has never run.
@@ -135,7 +136,8 @@ export class JobFollower implements AsyncDisposable {
   }
 
   #review(id: JobId): void {
-    const [entry, task] = [this.#open.get(id), this.#context.keeper.scheduler.get(id)];
+    const entry = this.#open.get(id);
+    const task = this.#context.keeper.scheduler.get(id);
     if (entry === undefined || task === undefined) return;
     this.#hasTrainings ||= kindTraits(task.info.kind).trains;
     if (task.hasInputs && awaitsResend(task)) this.#reportEviction();

@@ -142,7 +142,8 @@ export class JoinedDelivery implements Delivery {
     const [ended] = [...inState("failed"), ...inState("cancelled")];
     if (ended !== undefined) await (this.#shardFailure ??= this.#failShard(ended));
     if (ended !== undefined || shards.length === 0) return true;
-    const [done, running] = [inState("succeeded").length, inState("running").length];
+    const done = inState("succeeded").length;
+    const running = inState("running").length;
     const [waiting] = running > 0
       ? []
       : shards.flatMap((one) => queueEventOf(one, this.#context.keeper) ?? []);

@@ -120,7 +120,8 @@ function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation
 
 /** The folder that was moved is the highest one that has gone, and that holds the same subfolders. */
 function moveBetween(old: string, found: string): Pick<Move, "from" | "to"> {
-  const [before, after] = [ancestorsOf(old), ancestorsOf(found)];
+  const before = ancestorsOf(old);
+  const after = ancestorsOf(found);
   const shared = sharedTail(old.split(sep), found.split(sep));
   const level = before.slice(0, shared + 1).findLastIndex((folder) => !mayExistSync(folder));
   return { from: before[level] ?? old, to: after[level] ?? found };

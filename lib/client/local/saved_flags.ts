@@ -57,7 +57,8 @@ export class SavedFlags {
    * @throws {Error} If the disk fails.
    */
   async add(jobId: JobId, flags: TaskFlags): Promise<void> {
-    const [path, old] = [this.#pathOf(jobId), await this.read(jobId)];
+    const path = this.#pathOf(jobId);
+    const old = await this.read(jobId);
     const all = new Map(old);
     for (const [id, kinds] of flags) all.set(id, kinds ?? old.get(id) ?? null);
     const text = JSON.stringify([...all]);

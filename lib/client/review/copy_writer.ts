@@ -54,7 +54,8 @@ export class CopyWriter implements AsyncDisposable {
     { predictions, reviewed, file, isNew }: WantedCopy,
     frames: readonly SuggestedSwap[],
   ): Promise<CopyOutcome> {
-    const [folder, study] = [this.#folder, this.#study];
+    const folder = this.#folder;
+    const study = this.#study;
     const video = { ...await study.video(predictions), predictions };
     const isListed = !isNew && (await study.decide(copiesListedIn, folder)).byPath.has(file);
     const fault = video.unreadable[0] ??

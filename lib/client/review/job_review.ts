@@ -90,7 +90,8 @@ async function readSources(
   const share = Math.max(CANDIDATES_PER_FRAME, Math.ceil(CANDIDATES_MAX / files.size));
   const sections = Math.min(CANDIDATES_PER_FRAME * frames, share);
   await using labels = new ForeignLabels();
-  const [sources, read] = [new Array<ReviewedFile>(), new Set<string>()];
+  const sources = new Array<ReviewedFile>();
+  const read = new Set<string>();
   for (const [file, videos] of files) {
     signal?.throwIfAborted();
     if (file === undefined) continue;

@@ -51,10 +51,8 @@ export async function reviewSwaps(
   known: KnownPredictions,
 ): Promise<Review> {
   const isOneFile = /\.slp$/i.test(output);
-  const [path, placesMax] = [
-    isOneFile ? newProjectPath(output) : folderPath(output),
-    reviewSize(frames),
-  ];
+  const path = isOneFile ? newProjectPath(output) : folderPath(output);
+  const placesMax = reviewSize(frames);
   const all = await quality();
   requireSearched(jobId, all);
   const folder = isOneFile ? dirname(path) : path;
@@ -134,10 +132,8 @@ async function rowsByPredictions(
     const counting = states.findIndex(({ files, predictions }) =>
       files.some(({ counts, tracking }) => counts && tracking.predictions === predictions)
     );
-    const [[file = "", rows = []] = [], video] = [
-      named[counting] ?? named[0],
-      states[counting] ?? states[0],
-    ];
+    const [file = "", rows = []] = named[counting] ?? named[0] ?? [];
+    const video = states[counting] ?? states[0];
     const own = video?.trackings.flatMap(({ copies }) => copies).find((copy) =>
       copy.folder === folder
     );

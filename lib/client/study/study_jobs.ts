@@ -20,7 +20,8 @@ export async function studySteps(store: LocalStore): Promise<Map<JobId, StudySte
     folders.length > 0
   )
     .sort(([, one], [, other]) => one.submittedAtMs - other.submittedAtMs);
-  const [steps, firstIn] = [new Map<JobId, StudyStep>(), new Map<string, JobId>()];
+  const steps = new Map<JobId, StudyStep>();
+  const firstIn = new Map<string, JobId>();
   for (const [id, { folders, isResumed, exportedFolder }] of batches) {
     const source = exportedFolder && await study.decide(firstSourceIn, exportedFolder);
     const homes = exportedFolder === null ? folders : [source ? dirname(source) : exportedFolder];

@@ -99,7 +99,8 @@ export function keepingNote(size: BatchSize, spaces: readonly KeeperSpace[]): Us
   if (best === undefined) {
     return notice("No worker can keep this batch now. Keep this computer on.");
   }
-  const [name, share] = [workerName(best.worker), keptShare(size, best.report)];
+  const name = workerName(best.worker);
+  const share = keptShare(size, best.report);
   if (share >= 1) {
     return size.isPartial
       ? notice(

@@ -29,7 +29,8 @@ export async function hasCurrentExports(
   { exports, options }: Pick<TrackingOptions, "exports" | "options">,
 ): Promise<boolean> {
   const results = await place.results();
-  const [{ folder, files, record }, input] = [results, exportedInput(results.record)];
+  const { folder, files, record } = results;
+  const input = exportedInput(results.record);
   if (record === undefined || input === undefined) return false;
   study.addProvenance(place.record, record);
   if (input.sha256 !== await study.ifPresent("sha256", place.predictions)) {
@@ -104,7 +105,8 @@ async function isOtherFile(recorded: string, file: string, study: StudyState): P
   if (!isVisibleSync(recorded) || await Deno.realPath(recorded) === await Deno.realPath(file)) {
     return false;
   }
-  const [then, now] = [await study.video(recorded), await study.video(file)];
+  const then = await study.video(recorded);
+  const now = await study.video(file);
   const isSameVideo = now.provenance !== undefined &&
     now.provenance.job_id === then.provenance?.job_id;
   return !(isSameVideo && basename(recorded) === basename(file) &&

@@ -65,7 +65,8 @@ export async function submitAndFollow(
     given,
     () => hasStarted,
     async (following, parts) => {
-      const [{ jobId, taskIds, plan }, { keeper }] = [submitter, parts.context];
+      const { jobId, taskIds, plan } = submitter;
+      const { keeper } = parts.context;
       using listeners = new DisposableStack();
       let isSubmitted = false;
       const submitting = submitter.run({ ...parts, follows: true }).then(() => {
@@ -161,7 +162,8 @@ async function withFollowing<T>(
   const context = await connection.open();
   await context.keeper.look();
   await tellKeeping(plan, context.keeper, signal);
-  const [target, reattachMs] = [videos ? undefined : plan.request, planReattachMs(plan)];
+  const target = videos ? undefined : plan.request;
+  const reattachMs = planReattachMs(plan);
   await using following = new Following(jobId, context, target, { ...options, reattachMs, watch });
   const { delivery } = following;
   if (delivery instanceof BatchDelivery) delivery.plan(videos ?? [], plan.description);

@@ -155,7 +155,8 @@ export class JobSubmitter {
     } finally {
       if (this.plan.videos !== undefined) this.plan.lock?.[Symbol.dispose]();
       const tasks = keeper.tasksOf(this.jobId);
-      const [last, job_rejected] = [tasks.at(-1)?.info, this.#numbers - tasks.length];
+      const last = tasks.at(-1)?.info;
+      const job_rejected = this.#numbers - tasks.length;
       const ended = last !== undefined && tasks.length < last.count ? [last.id] : [];
       keeper.recordAll(ended, {
         job_size: tasks.length,

@@ -63,7 +63,8 @@ export async function listJobRows(
   for (const problem of problems) query.unread(problem);
   for (const view of views) {
     const id = parentJobId(view.jobId);
-    const [stamp, tasks] = [stamps.get(id), keeper.tasksOf(id)];
+    const stamp = stamps.get(id);
+    const tasks = keeper.tasksOf(id);
     // A damaged file, which is named after its job, is reported by every list.
     if (!stamp || !isSettledJob(tasks) || problems.some((one) => one.includes(id))) continue;
     // The workers decide when other results expire, and whether a job of another room is listed.
@@ -73,7 +74,8 @@ export async function listJobRows(
     const row = await flaggedRow(view, context);
     if (row === undefined) continue;
     rows.set(id, row);
-    const [entry, old] = [isFinal ? row : { ...row, workers }, cache.get(id, stamp)];
+    const entry = isFinal ? row : { ...row, workers };
+    const old = cache.get(id, stamp);
     if (JSON.stringify(entry) !== JSON.stringify(old)) cache.set(id, stamp, entry);
   }
   cache.keepOnly(stamps);

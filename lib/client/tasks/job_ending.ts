@@ -252,7 +252,8 @@ async function endRun(
   { keeper, store }: JobContext,
   signal: AbortSignal,
 ): Promise<EndedTask> {
-  const [jobId, state] = [keeper.store.runId(id, run), new JobState()];
+  const jobId = keeper.store.runId(id, run);
+  const state = new JobState();
   try {
     const end = await keeper.sessions.withSession(signal, ({ options, ...reach }) => {
       const job = { jobId, aim: { type: "end", how }, state } as const;

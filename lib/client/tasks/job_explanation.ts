@@ -71,7 +71,8 @@ export interface Explanation {
 export async function explainJob(context: JobContext, id: JobId): Promise<Explanation> {
   await subscribeToJobs([id], context);
   const jobs = await subscribedJobs(context, isJobOf(id));
-  const [view, whole] = [viewWithId(jobs, id), viewWithId(jobs, parentJobId(id))];
+  const view = viewWithId(jobs, id);
+  const whole = viewWithId(jobs, parentJobId(id));
   const job = {
     ...view,
     missing: view.missing ?? await findMissingModels(jobOfRunId(id), context),

@@ -75,7 +75,8 @@ export class JobListCache implements Disposable {
   /** Returns whether anything has changed since the last call. */
   #dropChanged(): boolean {
     const { keeper, store } = this.#context;
-    const [before, stamps] = [this.#recordStamps, store.tasks.recordStamps()];
+    const before = this.#recordStamps;
+    const stamps = store.tasks.recordStamps();
     for (const id of stamps === before ? [] : [...before.keys(), ...stamps.keys()]) {
       const stamp = stamps.get(id);
       if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(parentJobId(id));

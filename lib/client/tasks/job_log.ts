@@ -116,7 +116,8 @@ class LogReader {
   async readBatch(jobId: JobId): Promise<void> {
     const { keeper } = this.#context;
     const { follow, signal, tell } = this.#options;
-    const [begun, reading] = [new Set<JobId>(), new Set<Promise<void>>()];
+    const begun = new Set<JobId>();
+    const reading = new Set<Promise<void>>();
     const failures: unknown[] = [];
     try {
       while (true) {

@@ -158,7 +158,8 @@ export class JobQuality {
 
   /** Reads the predictions at a place of the study, whichever task has made them. */
   async #readPlaced(place: VideoPlace, own: JobId | undefined): Promise<PlacedQuality> {
-    const [stamp, known] = [fileStampSync(place.predictions), this.#placed.get(place.stem)];
+    const stamp = fileStampSync(place.predictions);
+    const known = this.#placed.get(place.stem);
     if (stamp !== undefined && known?.stamp === stamp) return known.quality;
     const results = await place.results();
     const quality = { taskId: results.maker ?? own, ...await downloadedQuality(results) };
@@ -171,7 +172,8 @@ export class JobQuality {
     subscribe: () => Promise<JobContext>,
     output: string | undefined,
   ): Promise<Prediction[]> {
-    const [id, jobId] = [this.#id, parentJobId(this.#id)];
+    const id = this.#id;
+    const jobId = parentJobId(this.#id);
     const tasks = submission === undefined ? await findTasks(id, await subscribe()) : [];
     if (submission?.is_batch ?? isBatch(jobId, tasks)) {
       const videos = submission === undefined
@@ -181,7 +183,8 @@ export class JobQuality {
         .map(predictionOf);
     }
     const parts = submission?.tasks ?? tasks.map(({ info }) => info);
-    const [first, last] = [parts[0], parts.at(-1)];
+    const first = parts[0];
+    const last = parts.at(-1);
     if (first === undefined || last === undefined) throw stillQueued(id);
     const kind = submission?.tasks[0]?.request_facts?.options["kind"] ?? tasks[0]?.info.kind;
     if (kind !== undefined && !kindTraits(kind).predicts) {

@@ -138,7 +138,8 @@ export async function locateRun(id: JobId, context: JobContext): Promise<RunPlac
 /** Marks shards as downloaded, so that workers can delete them. No client really downloads them. */
 export function releaseShards(tasks: readonly Task[], keeper: LocalKeeper): void {
   for (const task of tasks.every(isShard) ? [] : tasks.filter(isShard)) {
-    const [{ info }, [run]] = [task, validResults(task)];
+    const { info } = task;
+    const [run] = validResults(task);
     if (run === undefined || keeper.scheduler.isAwaited(info.id)) continue;
     keeper.record(info.id, runChange(run, { is_fetched: true }));
   }

@@ -73,7 +73,8 @@ export class ListedFlags {
     for (const job of jobs) {
       let flagged = this.#flagged.get(job);
       if (flagged?.stamp === undefined || flagged.stamp !== stampOf(flagged.id)) {
-        const [id, measured] = [parentJobId(job.jobId), measuredIds(job)];
+        const id = parentJobId(job.jobId);
+        const measured = measuredIds(job);
         if (measured.length > 0 && !saved.has(id)) {
           await this.#logFailure(id, async () => saved.set(id, await store.read(id)));
         }

@@ -59,7 +59,8 @@ export class LiveTraining implements AsyncDisposable {
   readonly watch = (event: SubmissionEvent): void => {
     if (["started", "trained", "moving"].includes(event.type)) this.#polling?.abort();
     if (event.type === "started") this.#run = { id: event.jobId, retryAt: FAR_PAST };
-    const [run, heardAt] = [this.#run, systemClock.now()];
+    const run = this.#run;
+    const heardAt = systemClock.now();
     this.#enqueue(async () => {
       if (run !== undefined && event.type === "epoch" && isOver(event.epoch)) {
         const { epoch } = event.epoch;

@@ -32,7 +32,8 @@ export async function runRecord(
     (await keeper.store.copy(id))?.info.spec.run_name;
   const info = entry?.request_facts ?? known?.request_facts ??
     await recordedInfo(id, context, signal);
-  const [place, digest] = [entry ?? known, (entry ?? known)?.request_sha256];
+  const place = entry ?? known;
+  const digest = (entry ?? known)?.request_sha256;
   return {
     version: 1,
     job_id: runId,

@@ -81,7 +81,8 @@ export async function saveStudy(
 /** Returns the study's videos in order, with the batch's own. Returns none if it stands alone. */
 export async function studyVideos(batch: Submission, store: LocalStore): Promise<StudyVideo[]> {
   if (!batch.is_batch) return [];
-  const [role, saved] = [batchRole(batch), await findSaved(batch, store)];
+  const role = batchRole(batch);
+  const saved = await findSaved(batch, store);
   if (role === "new" && saved === undefined) return [];
   const listed = new Map(saved?.videos.map(({ stem, name }) => [stem, name]));
   const names = new Map(listed);
@@ -119,7 +120,8 @@ export function localJobOf(tasks: Iterable<JobId>, store: LocalStore): JobId | u
 
 /** Of the lists that continue the batch, each command's latest counts, and the longest of those. */
 async function findSaved(batch: Submission, store: LocalStore): Promise<SavedStudy | undefined> {
-  const [{ source }, role] = [commandOf(batch.description), batchRole(batch)];
+  const { source } = commandOf(batch.description);
+  const role = batchRole(batch);
   const stems = new Set(batch.tasks.map(({ stem }) => stem));
   const latest = new Map<string, SavedStudy>();
   for await (const study of store.studies.all()) {

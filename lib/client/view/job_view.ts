@@ -85,7 +85,8 @@ export function jobViews(sources: ViewSources): JobView[] {
     .flatMap(([jobId, group]): JobView[] => {
       const [first] = group;
       if (first === undefined) return [];
-      const [tasks = [], submission] = [tasksOf.get(jobId), submissions.get(jobId)];
+      const tasks = tasksOf.get(jobId) ?? [];
+      const submission = submissions.get(jobId);
       const rejected = tasks.length > 0 && submission ? rejectedViews(submission) : [];
       const own = withoutWithdrawn(group, tasks).map((view) => ({
         ...view,
@@ -261,7 +262,8 @@ function summaryView(
   );
   const times = (key: "expiresAtMs" | "submittedAtMs" | "endedAtMs") =>
     tasks.flatMap((task) => task[key] ?? []).toSorted((a, b) => a - b);
-  const [[expiresAtMs], [submittedAtMs]] = [times("expiresAtMs"), times("submittedAtMs")];
+  const [expiresAtMs] = times("expiresAtMs");
+  const [submittedAtMs] = times("submittedAtMs");
   const endedAtMs = isActive({ state }) ? undefined : times("endedAtMs").at(-1);
   const { isOurs, isFromElsewhere, owner, person, runName, kind } =
     tasks.find((task) => task.owner) ?? first;

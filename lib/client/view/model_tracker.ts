@@ -52,7 +52,8 @@ export class ModelTracker {
   }
 
   #title(taskId: JobId, line: StageLine, worker: PeerId | undefined): void {
-    const [models, cursor] = [this.#of(taskId), this.#cursors.get(taskId)];
+    const models = this.#of(taskId);
+    const cursor = this.#cursors.get(taskId);
     const code = stageOf(line)?.code;
     const index = code === "prediction" ? models.length : titledModel(line);
     // The model's next epoch has a lower number, but does not belong to the next model.
@@ -68,7 +69,8 @@ export class ModelTracker {
    * An epoch number that goes back belongs to the next model.
    */
   #epoch(taskId: JobId, { epoch, train_loss, val_loss }: Epoch): void {
-    const [models, cursor] = [this.#of(taskId), this.#cursors.get(taskId)];
+    const models = this.#of(taskId);
+    const cursor = this.#cursors.get(taskId);
     if (cursor === undefined) return;
     if (epoch < (models[cursor.logged]?.epochs ?? Infinity)) {
       // A restarted run first repeats the epochs of all models in its checkpoint.

@@ -48,7 +48,8 @@ export class FolderScanner {
 
   /** Returns each visible video with its version, which changes whenever it is written to. */
   async scan(): Promise<[file: string, version: string][]> {
-    const [folder, { recursive, guard, tell }] = [this.#folder, this.#options];
+    const folder = this.#folder;
+    const { recursive, guard, tell } = this.#options;
     const startedAt = systemClock.now();
     const versions: [string, string][] = [];
     try {
@@ -90,7 +91,8 @@ export class FolderScanner {
   }
 
   async #survey(): Promise<void> {
-    const [folder, { guard, tell }] = [this.#folder, this.#options];
+    const folder = this.#folder;
+    const { guard, tell } = this.#options;
     this.#surveyAt = FAR_FUTURE;
     let folders = 0;
     try {
@@ -104,7 +106,8 @@ export class FolderScanner {
   }
 
   #report(contents: FolderContents): void {
-    const [folder, { recursive, tell }] = [this.#folder, this.#options];
+    const folder = this.#folder;
+    const { recursive, tell } = this.#options;
     const leftOut = leftOutOf(folder, contents, { recursive });
     // A watch does not track the images in its own folder either.
     if (contents.top.isSequence) leftOut.push({ folder, kind: "sequences", paths: [folder] });

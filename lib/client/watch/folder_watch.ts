@@ -211,7 +211,8 @@ export class FolderWatch {
     const [first] = earlier;
     if (first !== undefined) {
       this.#start(earlier, async (connection, following) => {
-        const [context, taskIds] = [await connection.open(), earlier.map(({ taskId }) => taskId)];
+        const context = await connection.open();
+        const taskIds = earlier.map(({ taskId }) => taskId);
         await subscribeToJobs(taskIds, context, { drives: true });
         const reattachMs = this.#plan.description.reattach * SECOND_MS;
         return await followJob(parentJobId(first.taskId), context, {

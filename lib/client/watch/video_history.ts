@@ -247,7 +247,8 @@ export class VideoHistory {
   /** Keeps `a.avi` from the results of `a.mp4`. Unlike in a batch, the first keeps its short name. */
   async #placeOf(file: string): Promise<VideoPlace> {
     const stem = this.#options.stemOf(file);
-    const [short, long] = [new VideoPlace(stem), new VideoPlace(stem + extname(file))];
+    const short = new VideoPlace(stem);
+    const long = new VideoPlace(stem + extname(file));
     if (this.#entries.has(long.stem) || await long.isFilled()) return long;
     const owner = this.#entries.get(stem)?.package ?? (await recordingBehind(short))?.path;
     const isOther = owner !== undefined && extname(owner) !== extname(file);

@@ -77,7 +77,9 @@ export class LinearPose {
 
   /** The weights and the optimizer's state. */
   get state(): { weights: number[]; means: number[]; squares: number[]; steps: number } {
-    const [weights, means, squares] = [[...this.weights], [...this.#means], [...this.#squares]];
+    const weights = [...this.weights];
+    const means = [...this.#means];
+    const squares = [...this.#squares];
     return { weights, means, squares, steps: this.#steps };
   }
 

@@ -30,7 +30,8 @@ export function compactOrigins(files: readonly Origin[]): Origin[] {
 
 /** Strips the trailing components that both paths share, leaving the highest matching folder. */
 function commonRoot({ path, place }: Origin): Origin {
-  const [names, parts] = [path.split("/"), place.split("/")];
+  const names = path.split("/");
+  const parts = place.split("/");
   while (names.length > 1 && parts.length > 2 && names.at(-1) === parts.at(-1)) {
     names.pop();
     parts.pop();

@@ -47,7 +47,8 @@ export async function copyVerified(entry: FileEntry, copy: FileCopy): Promise<bo
 export async function copyChecked(entry: FileEntry, copy: FileCopy): Promise<boolean> {
   const expected = knownCrc32(entry.sha256);
   if (expected === undefined) return await copyVerified(entry, copy);
-  let [crc, bytes] = [0, 0];
+  let crc = 0;
+  let bytes = 0;
   await copyFile({
     ...copy,
     each(part) {

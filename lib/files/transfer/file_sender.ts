@@ -293,7 +293,8 @@ function bytesOfPieces(
   pieces: NonNullable<BlockRun["pieces"]>,
   blockBytes: number,
 ): number | undefined {
-  let [end, sum] = [0, 0];
+  let end = 0;
+  let sum = 0;
   for (const [at, bytes] of pieces) {
     if (at < end || at + bytes > blockBytes) return undefined;
     end = at + bytes;

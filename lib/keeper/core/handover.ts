@@ -68,7 +68,8 @@ export class Handover {
     this.#task = task;
     this.#context = context;
     const { holders } = task.record;
-    const [all, withResult] = [keepersOf(task), resultHolders(task)];
+    const all = keepersOf(task);
+    const withResult = resultHolders(task);
     const hasResult = withResult.includes(self);
     const own = holders.find(({ worker }) => worker === self);
     this.#isBareFailure = taskState(task) === "failed" && !all.includes(self);

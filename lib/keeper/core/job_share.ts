@@ -57,7 +57,8 @@ export function mergeShares(earlier: JobShare | undefined, later: JobShare): Job
 export function noticeOf(share: JobShare): JobNotice | undefined {
   const { job_id, person, run_name, states, submitted, rejected, withdrawn } = share;
   const counted = (state: TaskState) => states.split(LETTERS[state]).length - 1;
-  const [succeeded, failed] = [counted("succeeded"), counted("failed") + rejected];
+  const succeeded = counted("succeeded");
+  const failed = counted("failed") + rejected;
   if (succeeded + counted("failed") + counted("cancelled") + withdrawn < submitted) {
     return undefined;
   }

@@ -40,7 +40,8 @@ export function withdrawalNotice(
     tasks.find((task) => !isWithdrawn(task));
   if (job_withdrawn === 0 || carrier === undefined) return undefined;
   // These two are on the job's last task, which may be a withdrawn one.
-  const [job_size, job_rejected] = [submittedTasks(tasks), highest(tasks, "job_rejected")];
+  const job_size = submittedTasks(tasks);
+  const job_rejected = highest(tasks, "job_rejected");
   const change = {
     job_withdrawn,
     ...(job_size !== undefined && { job_size }),

@@ -16,7 +16,9 @@ export function needsLane({ owner, needs }: TaskInfo): string {
 }
 
 /** One keeper's requests in the room's queue: in all, of one person, and of those with equal needs. */
-const [QUEUED_MAX, QUEUED_PER_PERSON_MAX, QUEUED_PER_NEEDS_MAX] = [48, 16, 8];
+const QUEUED_MAX = 48;
+const QUEUED_PER_PERSON_MAX = 16;
+const QUEUED_PER_NEEDS_MAX = 8;
 
 /**
  * A job has one request in the room's queue at a time, so others wait for one task of a batch and not

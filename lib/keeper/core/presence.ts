@@ -79,7 +79,8 @@ export class RoomPresence {
     const before = this.#workers;
     this.#workers = new Map(workers.map((worker) => [worker.peer_id, worker]));
     for (const [worker, sync] of this.#syncs) {
-      const [was, is] = [before.get(worker), this.get(worker)];
+      const was = before.get(worker);
+      const is = this.get(worker);
       if (was?.incarnation !== is?.incarnation || !is?.alive) this.#syncs.delete(worker);
       else if (was !== undefined && isLeaving(was) && !isLeaving(is)) sync.intent = undefined;
     }

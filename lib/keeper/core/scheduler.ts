@@ -288,7 +288,9 @@ export class TaskScheduler {
 
   /** Decides about one task from scratch, and makes its operations match. */
   #reconcile(entry: TaskEntry): void {
-    const [tasks, policy, { now, effects }] = [this.#tasks, this.#policy, this.#step];
+    const tasks = this.#tasks;
+    const policy = this.#policy;
+    const { now, effects } = this.#step;
     policy.checkCopies?.(entry);
     if (entry.committed !== undefined) {
       // The run may end before its start is reported, so a leaving worker waits for that report.

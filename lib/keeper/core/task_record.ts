@@ -264,7 +264,8 @@ function isListed(holders: readonly Holder[], worker: PeerId): boolean {
 
 function mergeRuns(one: Run, other: Run): Run {
   // If two keepers have recorded the run with different inputs, nobody knows which it has read.
-  const [first = other.origins, second = first] = [one.origins, other.origins];
+  const first = one.origins ?? other.origins;
+  const second = other.origins ?? first;
   const origins = String(first) === String(second) ? first : [];
   const end = greatest([one.end, other.end], (end) => [
     END_STATES.indexOf(end.state),
@@ -361,10 +362,12 @@ function greatest<T>(
   keyOf: (item: T) => readonly (number | string)[],
 ): T | undefined {
   if (one === undefined || other === undefined || one === other) return one ?? other;
-  const [first, second] = [keyOf(one), keyOf(other)];
+  const first = keyOf(one);
+  const second = keyOf(other);
   const index = first.findIndex((value, at) => value !== second[at]);
   if (index < 0) return second.length > first.length ? other : one;
-  const [a, b] = [first[index], second[index]];
+  const a = first[index];
+  const b = second[index];
   return a !== undefined && b !== undefined && a < b ? other : one;
 }
 

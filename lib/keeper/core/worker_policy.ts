@@ -135,7 +135,8 @@ export class WorkerPolicy extends KeeperPolicy {
    * the record of an open task has changed.
    */
   override checkCopies(entry: TaskEntry): void {
-    const [worker, { info, record }] = [this.#self, entry];
+    const worker = this.#self;
+    const { info, record } = entry;
     if (!this.isOpen(entry)) return void (entry.checked = undefined);
     if (entry.checked === record) return;
     const runs = record.runs.filter((run) => hasFiles(run.end) && namesWorker(run, worker))

@@ -28,7 +28,8 @@ export function isOfLongBatch(record: LedgerRecord): boolean {
  */
 export function tallyRun(run: RunRecord, records: readonly LedgerRecord[]): RunRecord {
   const { job_id: last_job_id, started_at_ms: nowMs } = run;
-  const [jobId, taskId] = [parentJobId(last_job_id), jobOfRunId(last_job_id)];
+  const jobId = parentJobId(last_job_id);
+  const taskId = jobOfRunId(last_job_id);
   if (taskId === jobId || compareTaskIds(taskId, taskIdIn(jobId, LISTED_TASKS_MAX)) <= 0) {
     return run;
   }

@@ -141,7 +141,8 @@ export class DialTable {
     stranger: boolean,
   ): LinkId[] | undefined {
     const replaced: LinkId[] = [];
-    let [answers, strangers] = [0, 0];
+    let answers = 0;
+    let strangers = 0;
     for (const [id, flight] of this.#flights) {
       const isReplaced = flight.peerId === peerId &&
         (route.by === "server" || isSameRoute(flight.route, route));

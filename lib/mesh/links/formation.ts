@@ -61,7 +61,8 @@ export class Formation {
   /** Counts the other workers that are not known to be gone, and those of them with a link. */
   #progress(now: Instant): { readonly linked: number; readonly living: number } {
     const { links, membership } = this.#parts;
-    let [linked, living] = [0, 0];
+    let linked = 0;
+    let living = 0;
     for (const member of membership.members) {
       const liveness = membership.livenessOf(member, now);
       if (liveness === "dead" || liveness === "left") continue;

@@ -68,7 +68,8 @@ function readLayout(chunk: Uint8Array): ChangeLayout {
   const message = MESSAGE_DECODER.decode(reader.prefixed());
   const otherActors = reader.list(() => readActor(reader).toHex());
   const columns = reader.list(() => [COLUMNS.get(reader.unsigned()), reader.unsigned()] as const);
-  let [operations, keyBytes] = [0, 0];
+  let operations = 0;
+  let keyBytes = 0;
   for (const [kind, length] of columns) {
     expect(kind !== undefined);
     const column = reader.take(length);
@@ -98,7 +99,8 @@ function measureRuns(
   column: ChunkReader,
   kind: "integers" | "strings",
 ): { readonly values: number; readonly stringBytes: number } {
-  let [values, stringBytes] = [0, 0];
+  let values = 0;
+  let stringBytes = 0;
   while (column.remaining > 0) {
     const count = column.signed();
     values += count === 0 ? column.unsigned() : Math.abs(count);

@@ -51,9 +51,11 @@ export class RoomDraft {
 
   #update(object: string, before: StoredMap, after: StoredMap): void {
     // An object would also find inherited keys, such as `constructor`.
-    const [olds, values] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+    const olds = new Map(Object.entries(before));
+    const values = new Map(Object.entries(after));
     for (const key of new Set([...olds.keys(), ...values.keys()])) {
-      const [old, value] = [olds.get(key), values.get(key)];
+      const old = olds.get(key);
+      const value = values.get(key);
       if (same(old, value)) continue;
       if (UPDATED_BY_KEY.includes(key) && isMap(old) && isMap(value)) {
         this.#update(this.#child(object, key), old, value);

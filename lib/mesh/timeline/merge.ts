@@ -39,7 +39,8 @@ export function mergeTimelines(entries: readonly TimelineEntry[]): MergedEntry[]
  * first.
  */
 function inOwnOrder(entries: readonly MergedEntry[]): MergedEntry[] {
-  let [earliestMs, latestMs] = [-Infinity, Infinity];
+  let earliestMs = -Infinity;
+  let latestMs = Infinity;
   const capped = entries.toReversed().map((entry) => {
     if (entry.error_ms !== null) latestMs = entry.at_ms;
     return { ...entry, at_ms: Math.min(entry.at_ms, latestMs) };

@@ -50,7 +50,8 @@ export class WorkerQueries {
   #pendingWorkers(now: Instant): ReadonlySet<PeerId> {
     if (this.#hasCaughtUp) return new Set();
     const { membership, state } = this.#parts;
-    const [living, unmet] = [membership.living(now), membership.unmet(now)];
+    const living = membership.living(now);
+    const unmet = membership.unmet(now);
     const pending = [...membership.members].filter((member) =>
       living.includes(member)
         ? !state.entries.has(member.peerId)

@@ -117,7 +117,8 @@ export class RelayTrial {
 
   /** Returns the rate in bytes per second if a window ends with this report. */
   #measure(progress: TransferProgress): number | undefined {
-    const [last, window] = [this.#last, this.#window];
+    const last = this.#last;
+    const window = this.#window;
     this.#last = progress;
     const continues = last?.backend === progress.backend &&
       progress.remainingBytes <= last.remainingBytes;

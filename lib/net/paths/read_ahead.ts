@@ -8,7 +8,8 @@ type Reader = Pick<Deno.Conn, "read">;
 /** Wraps `source`, which nothing else may read afterwards. Reads must not overlap. */
 export function readAhead(source: Reader): Reader {
   const buffer = new Uint8Array(AHEAD_BYTES);
-  let [start, end] = [0, 0];
+  let start = 0;
+  let end = 0;
   return {
     async read(into) {
       if (start === end) {

@@ -96,7 +96,8 @@ export async function sendMembers(
     ...batches(copy.passes).map((passes) => ({ passes, removals: [] })),
   ];
   for (const part of parts) {
-    const [path, body] = ["/merge-members", { room_id, pass, ...part }];
+    const path = "/merge-members";
+    const body = { room_id, pass, ...part };
     read(
       await post({ server, authority, path, body, token, machine, signal }),
       z.object({}),

@@ -222,7 +222,10 @@ async function processesInProc(
     const stat = await readProcFile(`/proc/${pid}/stat`);
     // Fields 3, 4, 5 and 20 of proc_pid_stat(5). A name may hold spaces and parentheses.
     const fields = stat?.slice(stat.lastIndexOf(")") + 2).split(" ") ?? [];
-    const [state, parent, group, threads] = [fields[0], fields[1], fields[2], fields[17]];
+    const state = fields[0];
+    const parent = fields[1];
+    const group = fields[2];
+    const threads = fields[17];
     // A zombie may still have live threads, such as one blocked in the GPU driver.
     const hasEnded = state === "Z" && Number(threads) <= 1;
     if (!hasEnded) living.push({ pid, parent: Number(parent), group: Number(group) });

@@ -111,7 +111,8 @@ export class AllocationTable {
 }
 
 function workerFault({ metadata }: WorkerEntry): string | undefined {
-  const [gpu, trainer] = [propertyOf(metadata, "gpu_fault"), propertyOf(metadata, "trainer_fault")];
+  const gpu = propertyOf(metadata, "gpu_fault");
+  const trainer = propertyOf(metadata, "trainer_fault");
   if (gpu !== undefined) return `a broken GPU: ${gpu}`;
   return trainer !== undefined ? `a trainer that does not work: ${trainer}` : undefined;
 }

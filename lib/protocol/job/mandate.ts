@@ -55,7 +55,8 @@ export function isMandateProof(
   client: PeerId,
 ): boolean {
   const text = new TextEncoder();
-  const [given, expected] = [text.encode(proof), text.encode(mandateProof(mandate, client))];
+  const given = text.encode(proof);
+  const expected = text.encode(mandateProof(mandate, client));
   return given.length === expected.length && timingSafeEqual(given, expected);
 }
 

@@ -40,7 +40,8 @@ export function jobAccess(
 ): JobAccess {
   if (haveOneKey(owner.client_id, requester.client_id)) return "full";
   if (room === "other") return "none";
-  const [theirs, ours] = [owner.pass, requester.pass];
+  const theirs = owner.pass;
+  const ours = requester.pass;
   if (ours === undefined) return theirs === undefined && room === undefined ? "full" : "supervise";
   if (theirs === undefined || theirs.name !== ours.name || ours.name === EVERYONE) return "none";
   const isSameInvite = ours.key !== undefined && ours.key === theirs.key;

@@ -64,7 +64,8 @@ export function ownsPeerId(publicKey: PublicKey, peerId: PeerId): boolean {
  */
 export function haveOneKey(one: PeerId, other: PeerId): boolean {
   if (one === other) return true;
-  const [first, second] = [bindingIn(one), bindingIn(other)];
+  const first = bindingIn(one);
+  const second = bindingIn(other);
   if (first !== "" && second !== "") return first === second;
   const [binding, short] = first === "" ? [second, one] : [first, other];
   return binding !== "" && short.endsWith(shortPeerId(binding));

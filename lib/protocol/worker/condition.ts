@@ -58,7 +58,8 @@ function plainOrder(value: Property | undefined, bound: Property): number {
 
 /** Compares number by number, and a missing one is 0. Returns NaN unless both are versions. */
 function versionOrder(value: Property | undefined, bound: Property): number {
-  const [one, other] = [parseVersion(value), parseVersion(bound)];
+  const one = parseVersion(value);
+  const other = parseVersion(bound);
   if (one === undefined || other === undefined) return NaN;
   for (let at = 0; at < Math.max(one.numbers.length, other.numbers.length); at++) {
     const difference = (one.numbers[at] ?? 0) - (other.numbers[at] ?? 0);

@@ -38,7 +38,8 @@ export function shouldPublishFreeTime(
   nowMs: number,
 ): boolean {
   if (published === undefined || expected === undefined) return published !== expected;
-  const [changeMs, leftMs] = [Math.abs(published - expected), Math.abs(expected - nowMs)];
+  const changeMs = Math.abs(published - expected);
+  const leftMs = Math.abs(expected - nowMs);
   if (changeMs <= Math.max(CHANGE_MIN_MS, CHANGE_MIN_SHARE * leftMs)) return false;
   // Correct a badly wrong estimate sooner.
   return nowMs - atMs >= (changeMs > leftMs / 2 ? CHANGE_MIN_MS : PUBLISH_INTERVAL_MS);

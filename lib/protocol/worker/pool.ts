@@ -81,7 +81,8 @@ export function poolText(pool: PoolAnnouncement, nowMs: number): string {
 
 /** `14:20`, or `Dec 27 14:20` on another day. */
 function timeOfDay(atMs: number, nowMs: number): string {
-  const [at, today] = [new Date(atMs), new Date(nowMs).toDateString()];
+  const at = new Date(atMs);
+  const today = new Date(nowMs).toDateString();
   const time = at.toTimeString().slice(0, 5);
   return at.toDateString() === today ? time : `${at.toDateString().slice(4, 10)} ${time}`;
 }

@@ -131,7 +131,8 @@ export class WorkerProbe {
 
   #measured(reported: readonly LinkRow[]): void {
     if (this.#link === undefined) return;
-    const [{ worker }, { self }] = [this.#link, this.#owner];
+    const { worker } = this.#link;
+    const { self } = this.#owner;
     const measure = { at: systemClock.now(), self, worker, own: [], reported };
     this.links = linkRates(this.#measure, measure);
     this.#measure = measure;

@@ -73,7 +73,8 @@ async function ask(
   filters: Filters,
   { self, memory: { membership }, signal }: DirectAsker,
 ): Promise<WorkerList> {
-  const [id, worker] = [newLinkId(), port.peer_id];
+  const id = newLinkId();
+  const worker = port.peer_id;
   const path = await callPort(port, id, signal);
   if (path === undefined) {
     throw new Failure("worker_lost", `${workerName(worker)}: no response on port ${port.port}`);

@@ -101,7 +101,8 @@ export class DirectRoute implements AsyncDisposable {
 
   async #callAdmin(): Promise<QueryLink | undefined> {
     const { memory, newSelf } = this.#options;
-    const [port, id] = [memory.adminPort, newLinkId()];
+    const port = memory.adminPort;
+    const id = newLinkId();
     if (port === undefined || this.#signal.aborted) return undefined;
     const [path, isChecked] = await Promise.all([
       this.#call(port, id, this.#signal),

@@ -146,7 +146,8 @@ export async function extendRoom(
  */
 export async function deleteRoom(credentials: RoomCredentials, signal: AbortSignal): Promise<void> {
   const { server, roomId, token, authority } = credentials;
-  const [path, body] = ["/delete-peers-and-room", { room_id: roomId }];
+  const path = "/delete-peers-and-room";
+  const body = { room_id: roomId };
   read(await post({ server, authority, path, body, token, signal }), z.object({}), server);
 }
 

@@ -107,6 +107,7 @@ export async function uploadEarly(worker: PeerId, given: EarlyUploadOptions): Pr
 export function withEarlyBytes(event: SubmissionEvent, earlyBytes: number): SubmissionEvent {
   if (event.type !== "uploaded" || event.bytesHad === undefined) return event;
   const early = Math.min(earlyBytes, event.bytesHad);
-  const [bytes, bytesMax] = [event.bytes + early, event.bytesMax + early];
+  const bytes = event.bytes + early;
+  const bytesMax = event.bytesMax + early;
   return { ...event, bytes, bytesMax, bytesHad: event.bytesHad - early };
 }

@@ -187,7 +187,8 @@ export class RequestComparison {
 /** Returns whether these are the recorded files, and not even their status has changed since `date`. */
 function areUntouched(paths: readonly string[], { files, more }: FileGroup, date: string): boolean {
   return more === undefined && paths.length === files.length && paths.every((path, at) => {
-    const [{ size, mtime, ctime, ino }, then] = [Deno.statSync(path), files[at]];
+    const { size, mtime, ctime, ino } = Deno.statSync(path);
+    const then = files[at];
     return resolve(path) === then?.path && size === then.bytes && ino === then.inode &&
       mtime?.toISOString() === then.modified &&
       ctime !== null && ctime.getTime() + STAMP_TICK_MS < Date.parse(date);

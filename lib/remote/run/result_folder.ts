@@ -283,7 +283,8 @@ function savedResultsOf(places: ReadonlyMap<Part, string>, root: string): SavedR
 /** Returns whether `path` still refers to the open `file`. */
 async function isAt(file: Deno.FsFile, path: string): Promise<boolean> {
   try {
-    const [opened, named] = [await file.stat(), await Deno.stat(path)];
+    const opened = await file.stat();
+    const named = await Deno.stat(path);
     return opened.dev === named.dev && opened.ino === named.ino;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;

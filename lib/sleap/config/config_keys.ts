@@ -80,10 +80,12 @@ function unknownPath(
 }
 
 function explain(path: readonly string[], version: string, sections: Sections): string {
-  const [section, name = ""] = [path.slice(0, -1).join("."), path.at(-1)];
+  const section = path.slice(0, -1).join(".");
+  const name = path.at(-1) ?? "";
   const accepting = LISTED_VERSIONS.slice(LISTED_VERSIONS.indexOf(version))
     .filter((later) => acceptedKeys(later).get(section)?.includes(name));
-  const [since, newest] = [accepting[0], accepting.at(-1)];
+  const since = accepting[0];
+  const newest = accepting.at(-1);
   if (newest !== undefined) {
     return `${path.join(".")} needs sleap-nn ${since} or newer, but the worker has ${version}; ` +
       `${installAdvice(newest)}, or remove the key`;

@@ -109,7 +109,8 @@ function medianAnimal(
 ): { readonly lengthPx: number; readonly zoom: number } | undefined {
   const largest = (side: "height" | "width") =>
     animals.reduce((most, { frame }) => Math.max(most, frame?.[side] ?? 0), 0);
-  const [height, width] = [max_height ?? largest("height"), max_width ?? largest("width")];
+  const height = max_height ?? largest("height");
+  const width = max_width ?? largest("width");
   return animals.map(({ lengthPx, frame }) => ({
     lengthPx,
     zoom: frame?.height && frame.width ? Math.min(height / frame.height, width / frame.width) : 1,

@@ -133,7 +133,8 @@ function faultOf(read: ConfigSettings, issue: z.core.$ZodIssue | undefined): Con
       "This is not a sleap-nn configuration. It needs the sections data_config, model_config and trainer_config.";
     return { line, message };
   }
-  const [key, value] = [read.keyOf(path), valueAt(read.value, path)];
+  const key = read.keyOf(path);
+  const value = valueAt(read.value, path);
   if (value === undefined) return { line, message: `${key} is missing. Add it.` };
   const advice = typeof value === "string" && /^[\d.]+$/.test(value) ? " Remove the quotes." : "";
   return { line, message: `${schemaProblem(key, issue)} It is ${describe(value)}.${advice}` };

@@ -116,7 +116,9 @@ function parseWithinLimits(text: string, counter: LineCounter): CST.Token[] | Ya
   if (text.replace(/^ *#.*/gm, "").split(/[,\n]\s*/, VALUES_MAX + 1).length > VALUES_MAX) {
     return { line: 1, reason: TOO_MANY };
   }
-  let [line, tokens, aliases] = [1, 0, 0];
+  let line = 1;
+  let tokens = 0;
+  let aliases = 0;
   const result: CST.Token[] = [];
   counter.addNewLine(0);
   const parser = new Parser((offset) => line = counter.addNewLine(offset));

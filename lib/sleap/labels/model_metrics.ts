@@ -85,7 +85,8 @@ class ModelReader {
 
   async rows(): Promise<ModelMetrics[]> {
     const config = await this.#read(TRAINING_CONFIG, CONFIG_TEXT) ?? "";
-    const [name, type] = [this.#folder.slice(0, -1) || ".", modelTypeIn(config)];
+    const name = this.#folder.slice(0, -1) || ".";
+    const type = modelTypeIn(config);
     const training = readSavedTraining(config);
     const { skeleton, testFiles: files } = training;
     const model = { model: name, type: type ?? null };

@@ -71,7 +71,8 @@ export async function readPoseDifference(one: string, other: string): Promise<Po
 /** Gives each pose two 32-bit hashes, whose sums do not depend on the order of the poses. */
 function hashPoses(file: File): { sums: number[]; sample: number[] } {
   const sample: number[] = [];
-  let [lowSum, highSum] = [0, 0];
+  let lowSum = 0;
+  let highSum = 0;
   forEachPose(file, ({ low, high, isEmpty, track, role }) => {
     if (!isEmpty) keepSmallest(sample, low >>> 0);
     lowSum = (lowSum + mix(mix(low, track), role)) >>> 0;
@@ -100,7 +101,9 @@ function forEachPose(file: File, take: (pose: HashedPose) => void): void {
     for (let pose = start; pose < end; pose++) {
       poses.seek(pose);
       const points = poses.value(0) === 0 ? labelled : predicted;
-      let [low, high, isEmpty] = [mix(1, frame), mix(2, frame), true];
+      let low = mix(1, frame);
+      let high = mix(2, frame);
+      let isEmpty = true;
       for (let point = poses.value(3), last = poses.value(4); point < last; point++) {
         points.seek(point);
         const isShown = points.value(2) !== 0 && Number.isFinite(points.value(0) + points.value(1));

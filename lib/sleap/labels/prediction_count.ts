@@ -14,7 +14,8 @@ import { skeletonsOf } from "./training_package/skeleton_list.ts";
 const POINTS_MAX = 500_000_000;
 
 /** The values of the column that marks predictions. */
-const [LABELLED, PREDICTED] = [0, 1];
+const LABELLED = 0;
+const PREDICTED = 1;
 
 type AnimalCount = Omit<PredictionCount, "missingParts" | "hasOnlyCentroids">;
 
@@ -73,8 +74,13 @@ function animalsIn(
 ): AnimalCount {
   const framesWith = new Map<number, number>();
   const tracks = new Set<number>();
-  let [animals, frames, untrackedMax] = [0, 0, 0];
-  let [inFrame, untracked, lastFirst, lastSecond] = [0, 0, NaN, NaN];
+  let animals = 0;
+  let frames = 0;
+  let untrackedMax = 0;
+  let inFrame = 0;
+  let untracked = 0;
+  let lastFirst = NaN;
+  let lastSecond = NaN;
   const endFrame = () => {
     if (inFrame === 0) return;
     frames++;
@@ -115,7 +121,9 @@ function missingPartsIn(file: File, skeletons: readonly (readonly string[])[]): 
   const unseen = skeletons.map((names) => new Set(names.keys()));
   const used = new Set<number>();
   let slices = points.slices("x", "visible");
-  let [from, xs, visibles]: [number, ArrayLike<number>, ArrayLike<number>] = [0, [], []];
+  let from = 0;
+  let xs: ArrayLike<number> = [];
+  let visibles: ArrayLike<number> = [];
   const isFound = (point: number) => {
     if (point < from) [slices, from, xs] = [points.slices("x", "visible"), 0, []];
     while (point >= from + xs.length) {

@@ -188,7 +188,8 @@ function pointsIn(
   table: string,
   ids: readonly number[],
 ): Map<number, [number, number]> {
-  const [wanted, [first, last]] = [new Set(ids), boundsOf(ids)];
+  const wanted = new Set(ids);
+  const [first, last] = boundsOf(ids);
   const points = new Map<number, [number, number]>();
   const rows = rowsBetween(file, table, [first, last + 1], ["x", "y", "visible"]);
   let id = Math.max(0, first);
@@ -203,7 +204,8 @@ function pointsIn(
 
 /** Returns a picture size that holds all points, for labels that do not record their video's. */
 function extentOf(file: File): PredictionPreview["size"] {
-  let [width, height] = [1, 1];
+  let width = 1;
+  let height = 1;
   for (const table of POINT_TABLES) {
     for (const [x = NaN, y = NaN] of rowsOf(file, table, "x", "y")) {
       if (Number.isFinite(x + y)) [width, height] = [Math.max(width, x), Math.max(height, y)];
@@ -213,7 +215,8 @@ function extentOf(file: File): PredictionPreview["size"] {
 }
 
 function boundsOf(numbers: Iterable<number>): Rows {
-  let [least, most] = [Infinity, -Infinity];
+  let least = Infinity;
+  let most = -Infinity;
   for (const number of numbers) [least, most] = [Math.min(least, number), Math.max(most, number)];
   return [least, most];
 }

@@ -77,7 +77,8 @@ export class PresenceTimeline {
     const found: Pick<TrackPresence, "whole" | "partial"> = { whole: [], partial: [] };
     for (const [index, frames] of [...steps].sort(([one], [other]) => one - other)) {
       const start = this.#first + index * this.#stepFrames;
-      const [from, to] = [Math.max(start, first), Math.min(start + this.#stepFrames - 1, last)];
+      const from = Math.max(start, first);
+      const to = Math.min(start + this.#stepFrames - 1, last);
       const isWhole = frames >= Math.min(this.#steps[index]?.frames ?? 0, to - from + 1);
       const stretches = isWhole ? found.whole : found.partial;
       const previous = stretches.at(-1);

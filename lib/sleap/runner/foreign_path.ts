@@ -82,7 +82,8 @@ function joined(folder: string, parts: readonly string[]): string {
  * ```
  */
 export function inferPathMap(path: string, found: string): PathMap | undefined {
-  const [one, other] = [foreignPathOf(path), foreignPathOf(found)];
+  const one = foreignPathOf(path);
+  const other = foreignPathOf(found);
   const shared = sharedTail(one.parts, other.parts);
   const from = one.parts.slice(0, one.parts.length - shared);
   const to = other.parts.slice(0, other.parts.length - shared);

@@ -55,7 +55,8 @@ export class ProgressTally {
   #changeByEpoch(row: Epoch): Partial<ProgressSummary> {
     const epoch = Math.min(row.epoch + 1, Number.MAX_SAFE_INTEGER);
     let { curve, model } = this.#summary;
-    const [before, latest] = [curve.at(-2), curve.at(-1)];
+    const before = curve.at(-2);
+    const latest = curve.at(-1);
     if (latest !== undefined && epoch <= latest.epoch) {
       // Without titles, an epoch that goes back is the first of the next model.
       curve = [];

@@ -32,8 +32,10 @@ export function resultStages(
   source?: string,
 ): Stage[] {
   if (python === undefined) return [];
-  const [predictions, warnings] = [`${output}/${PREDICTIONS_NAME}`, `${output}/${WARNINGS_NAME}`];
-  const [scratch, outcomes] = [`${output}/.unfinished`, `${output}/${OUTCOMES_NAME}`];
+  const predictions = `${output}/${PREDICTIONS_NAME}`;
+  const warnings = `${output}/${WARNINGS_NAME}`;
+  const scratch = `${output}/.unfinished`;
+  const outcomes = `${output}/${OUTCOMES_NAME}`;
   const common = { code: { code: "results" }, isCpuOnly: true } as const;
   const restoring: Stage = {
     ...common,

@@ -68,7 +68,8 @@ export function isLegacy({ config: { text } }: ModelRun): boolean {
 
 /** Returns how a training that starts at batch size `size` is repeated, as `--batch-size` would. */
 export function trainingRetry(size: number, output: string, model: string): BatchRetry {
-  const [folder, outcomes] = [`${output}/${model}`, `${output}/${OUTCOMES_NAME}`];
+  const folder = `${output}/${model}`;
+  const outcomes = `${output}/${OUTCOMES_NAME}`;
   const args = BATCH_SIZE_KEYS.map((key) => `++${key}=${BATCH_SIZE_SLOT}`);
   return {
     step: "The training",

@@ -159,7 +159,8 @@ export function versionFault(
 /** Orders versions by their release numbers. A suffix, as in `0.3.0rc1`, is ignored. */
 export function compareVersions(version: string, than: string): number {
   const numbers = (text: string) => (/^\d+(\.\d+)*/.exec(text)?.[0] ?? "").split(".").map(Number);
-  const [one, other] = [numbers(version), numbers(than)];
+  const one = numbers(version);
+  const other = numbers(than);
   const differences = [...one, ...other].map((_, at) => (one[at] ?? 0) - (other[at] ?? 0));
   return differences.find((difference) => difference !== 0) ?? 0;
 }

@@ -96,7 +96,8 @@ export function trainerRefusal(
 
 /** Returns what a job's log says about its version; `undefined` if there is nothing to explain. */
 export function trainerRemark(spec: JobSpec, executables: Installations): string | undefined {
-  const [version, preferred] = [boundVersion(spec), spec.run?.preferred_trainer];
+  const version = boundVersion(spec);
+  const preferred = spec.run?.preferred_trainer;
   if (spec.runner !== sleapNn.name || version === undefined) return undefined;
   if (isResuming(spec) && (preferred ?? version) !== version) {
     return `The checkpoint is from sleap-nn ${preferred}, but the training continues with ` +

@@ -94,7 +94,8 @@ function entryOf(cells: readonly string[], columns: readonly string[] | undefine
   });
   const isRecent = byName.has(VAL_LOSS.recent);
   const style = isRecent ? "recent" : "older";
-  const [trainCell, valCell] = [byName.get(TRAIN_LOSS[style]), byName.get(VAL_LOSS[style])];
+  const trainCell = byName.get(TRAIN_LOSS[style]);
+  const valCell = byName.get(VAL_LOSS[style]);
   const trainLoss = numberOf(trainCell);
   const isDiverged = [trainCell, valCell].some(isNonFinite);
   return {

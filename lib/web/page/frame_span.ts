@@ -54,7 +54,8 @@ export function spanTicks({ start, length }: FrameSpan, most: number): number[] 
   const least = Math.max(1, length / most);
   const power = 10 ** Math.floor(Math.log10(least));
   const step = power * ([1, 2, 5].find((digit) => digit * power >= least) ?? 10);
-  const [from, to] = [Math.ceil(start / step), Math.ceil((start + length) / step)];
+  const from = Math.ceil(start / step);
+  const to = Math.ceil((start + length) / step);
   return Array.from({ length: to - from }, (_, index) => (from + index) * step);
 }
 

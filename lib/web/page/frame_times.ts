@@ -7,7 +7,8 @@ export function evenTimes(frames: number, durationS: number): Float64Array {
 
 /** Returns the frame that starts nearest to `seconds`, because browsers round a frame's time. */
 export function frameStartingAt(times: Float64Array, seconds: number): number {
-  let [low, high] = [0, times.length - 1];
+  let low = 0;
+  let high = times.length - 1;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (seekTime(times, middle) < seconds) low = middle + 1;

@@ -47,7 +47,8 @@ export function useGestures(surface: GestureSurface): Gestures {
       gesture.current = pointers.size === 1 ? "click" : "pinch";
     },
     onPointerMove(event) {
-      const [last, point] = [pointers.get(event.pointerId), pointOf(event)];
+      const last = pointers.get(event.pointerId);
+      const point = pointOf(event);
       if (last === undefined) return;
       if (gesture.current === "click") {
         if (distance(last, point) <= CLICK_PX_MAX) return;

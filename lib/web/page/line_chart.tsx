@@ -74,7 +74,8 @@ export function LineChart({ xLabel, yLabel, lines }: ChartProps): VNode {
           setSelect: [(chart) => {
             const { left, width } = chart.select;
             if (width === 0) return;
-            const [from, to] = [chart.posToVal(left, "x"), chart.posToVal(left + width, "x")];
+            const from = chart.posToVal(left, "x");
+            const to = chart.posToVal(left + width, "x");
             setZoom({ from: Math.floor(from), to: Math.ceil(to) });
             chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
           }],

@@ -14,8 +14,10 @@ export interface LossScale {
 export function lossScale(curve: readonly PagePoint[]): LossScale {
   const losses = curve.flatMap(([, ...both]) => both).filter((loss) => loss !== null);
   const epochs = curve.map(([epoch]) => epoch);
-  const [low, high] = [Math.min(...losses), Math.max(...losses)];
-  const [first, last] = [Math.min(...epochs), Math.max(...epochs)];
+  const low = Math.min(...losses);
+  const high = Math.max(...losses);
+  const first = Math.min(...epochs);
+  const last = Math.max(...epochs);
   const warp = low > 0 ? Math.log : (loss: number) => loss;
   return {
     x: (epoch) => percent(epoch, first, last),

@@ -85,7 +85,8 @@ export function layOutMesh(
       : 0;
   const ranked = links.toSorted((a, b) => Number(isTransferring(b)) - Number(isTransferring(a)));
   const edges = ranked.flatMap((link): PlacedLink[] => {
-    const [start, end] = [spots.get(link.from), spots.get(link.to)];
+    const start = spots.get(link.from);
+    const end = spots.get(link.to);
     if (start === undefined) return [];
     if (end === undefined) {
       if (!hasClients || withClient.has(link.from)) return [];
@@ -109,7 +110,8 @@ function along(start: Spot, end: Spot, share: number): Spot {
 
 function isOnLine({ x, y }: Spot, start: Spot | undefined, end: Spot | undefined): boolean {
   if (start === undefined || end === undefined) return false;
-  const [dx, dy] = [end.x - start.x, end.y - start.y];
+  const dx = end.x - start.x;
+  const dy = end.y - start.y;
   return Math.abs(dx * (y - start.y) - dy * (x - start.x)) <
     1.5 * LINK_LABEL.height * Math.hypot(dx, dy);
 }

@@ -28,7 +28,8 @@ export function usePoses(
   const [loading, setLoading] = useState<number>();
   const numberOf = (frame: number) => Math.floor(frame / windowFrames);
   const numbersOf = ([first, last]: PageRange) => {
-    const [from, to] = [numberOf(Math.max(first, 0)), numberOf(Math.min(last, frames - 1))];
+    const from = numberOf(Math.max(first, 0));
+    const to = numberOf(Math.min(last, frames - 1));
     return Array.from({ length: to - from + 1 }, (_, index) => from + index);
   };
   const needed = useRef<readonly number[]>([]);

@@ -24,7 +24,8 @@ export function shownModels({ job, sources }: PageDetail, results: TaskResults):
     const length = Math.max(reported.length, trainings.length);
     const matched = trainingsInOrder(reported, trainings);
     return Array.from({ length }, (_, index): ShownModel => {
-      const [training, number] = [matched[index], index + 1];
+      const training = matched[index];
+      const number = index + 1;
       const model = reported[index] ?? { ...first, number, name: "", progress: "", curve: [] };
       const curve = completeCurve(training?.curve ?? [], model.curve);
       const isNamed = model.name !== "" && model.name !== `Model ${number}`;

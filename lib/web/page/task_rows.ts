@@ -71,7 +71,8 @@ const KEYS: Readonly<Record<string, SortKey>> = {
 
 /** Returns the study's videos that other jobs have submitted, and then the job's own tasks. */
 export function taskRows(tasks: readonly PageTask[], table: readonly PageQuality[]): TaskRow[] {
-  const [worst, own] = [rowsByTask(table), new Set(tasks.map(({ jobId }) => jobId))];
+  const worst = rowsByTask(table);
+  const own = new Set(tasks.map(({ jobId }) => jobId));
   const others = [...worst].filter(([id]) => !own.has(id)).map(([jobId, row]) => ({
     jobId,
     name: row.video,
@@ -123,7 +124,8 @@ export function sortedRows(rows: readonly TaskRow[], { head, isDescending }: Tas
     ? sortedRows(rows, { head: "Score", isDescending: false })
     : rows;
   return given.toSorted((one, other) => {
-    const [first, second] = [KEYS[head]?.(one) ?? null, KEYS[head]?.(other) ?? null];
+    const first = KEYS[head]?.(one) ?? null;
+    const second = KEYS[head]?.(other) ?? null;
     if (first === null || second === null) return Number(first === null) - Number(second === null);
     const order = typeof first === "number"
       ? first - Number(second)

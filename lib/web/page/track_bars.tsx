@@ -72,7 +72,8 @@ export function TrackBars(
   const present = new Map(animals.map((animal) => [animal.track, animal]));
   const listed = order === "In this frame" ? found.filter(({ id }) => present.has(id)) : found;
   const [shown, more] = usePaging(listed, BARS_SHOWN);
-  const [scrubber, swapStrip] = [useRef<HTMLDivElement>(null), useRef<HTMLDivElement>(null)];
+  const scrubber = useRef<HTMLDivElement>(null);
+  const swapStrip = useRef<HTMLDivElement>(null);
   const { width } = useSize(scrubber);
   const frameAt = (x: number) =>
     clamp(Math.floor(span.start + span.length * x / width), ...spanRange(span));

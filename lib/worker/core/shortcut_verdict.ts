@@ -27,7 +27,8 @@ export function differenceFrom(plain: TrialColumns, tested: TrialColumns): strin
   for (const [table, columns] of Object.entries(TOLERANCES)) {
     for (const [column, tolerance] of Object.entries(columns)) {
       const name = `${table}.${column}`;
-      const [wanted = [], got = []] = [plain[name], tested[name]];
+      const wanted = plain[name] ?? [];
+      const got = tested[name] ?? [];
       if (got.length !== wanted.length) {
         return `${table} has ${got.length} rows instead of ${wanted.length}`;
       }

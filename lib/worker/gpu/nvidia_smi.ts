@@ -25,9 +25,11 @@ const PROCESS_FIELDS = "gpu_uuid,pid";
  */
 const MODE_FIELDS = "uuid,compute_mode,mig.mode.current,driver_model.current,pstate";
 /** The exit codes if no device was found, or one has fallen off the bus (`man nvidia-smi`, RETURN VALUE). */
-const [EXIT_NO_DEVICE, EXIT_GPU_LOST] = [6, 15];
+const EXIT_NO_DEVICE = 6;
+const EXIT_GPU_LOST = 15;
 /** What `nvidia-smi` prints in place of a value. */
-const [RESET_VALUE, LOST_VALUE] = ["[GPU requires reset]", "[GPU is lost]"];
+const RESET_VALUE = "[GPU requires reset]";
+const LOST_VALUE = "[GPU is lost]";
 /**
  * Maximum output length. Higher: a runaway program uses more memory; lower: large machines fail.
  */

@@ -333,6 +333,7 @@ function readProcessIds(records: Uint8Array, count: number): number[] {
       (_, position) => view.getUint32(position * bytes, true),
     );
   const isValid = (pids: number[]) => pids.every((pid) => pid > 0 && pid < PID_LIMIT);
-  const [usual, long] = [read(RECORD_BYTES), read(LONG_RECORD_BYTES)];
+  const usual = read(RECORD_BYTES);
+  const long = read(LONG_RECORD_BYTES);
   return !isValid(usual) && isValid(long) ? long : usual;
 }

@@ -36,7 +36,8 @@ export async function prepareResolution(
   folder: string,
   requirements: readonly string[],
 ): Promise<PackageResolution> {
-  const [input, output] = [join(folder, "requirements.in"), join(folder, "requirements.txt")];
+  const input = join(folder, "requirements.in");
+  const output = join(folder, "requirements.txt");
   // A version without a wheel for this computer would otherwise be kept, and compiled.
   const wheels = new Set(pinsIn(PACKAGES).map(({ name }) => name)).difference(
     new Set([SOURCE_ONLY]),

@@ -58,7 +58,8 @@ export async function downloadUv(target: string, options: UvDownload): Promise<v
   const scratch = `${target}.download`;
   await removeTree(scratch);
   try {
-    const [archive, content] = [join(scratch, "uv.whl"), join(scratch, "content")];
+    const archive = join(scratch, "uv.whl");
+    const content = join(scratch, "content");
     await Deno.mkdir(content, { recursive: true, mode: 0o700 });
     await Deno.writeFile(archive, wheel);
     await unpackZip(archive, content);

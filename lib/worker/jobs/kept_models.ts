@@ -108,7 +108,8 @@ export class KeptModels {
     { jobId, slot, reading }: Claim,
     holder: ModelHolder | undefined,
   ): Promise<GpuTakeover> {
-    const [gpu, kept] = [this.#gpus[slot], this.#models.get(slot)];
+    const gpu = this.#gpus[slot];
+    const kept = this.#models.get(slot);
     // The slot has a new run, so the last one has left it.
     if (kept !== undefined) kept.isInUse = kept.holder === holder && kept.unloaded === undefined;
     if (kept?.isInUse) {

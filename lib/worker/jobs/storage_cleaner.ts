@@ -91,7 +91,8 @@ export class StorageCleaner {
   async watch(signal: AbortSignal): Promise<void> {
     const { storage, keepDays, clock, busyJobs } = this.#options;
     await this.#enqueue(() => storage.saveKeepDays(keepDays));
-    let [sweptAt, probedAt] = [FAR_PAST, FAR_PAST];
+    let sweptAt = FAR_PAST;
+    let probedAt = FAR_PAST;
     for (; !signal.aborted; await pause(DISK_CHECK_MS, signal)) {
       const isBusy = busyJobs().length > 0;
       if (isBusy) await this.makeRoom(HEADROOM_BYTES);

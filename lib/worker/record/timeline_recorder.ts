@@ -135,7 +135,8 @@ export class TimelineRecorder implements Log {
   }
 
   #ask(linkId: LinkId, samples: readonly Sample[]): void {
-    const [requestId, askedAt] = [newRequestId(), this.#options.clock.now()];
+    const requestId = newRequestId();
+    const askedAt = this.#options.clock.now();
     this.#compareAt = addMs(askedAt, COMPARE_EVERY_MS);
     this.#links.delete(linkId);
     this.#links.set(linkId, { requestId, askedAt, samples });

@@ -31,7 +31,8 @@ import { superviseOnce, type SupervisorPool } from "./supervisor_process.ts";
  * Polling interval for the output. Polling also works on file systems without notifications. The first
  * polls come sooner, because a short task would lose a noticeable share of its time.
  */
-const [FIRST_POLL_MS, POLL_MS] = [10, 50];
+const FIRST_POLL_MS = 10;
+const POLL_MS = 50;
 const FIRST_POLLS = 200;
 /** The training log is read once in this many polls. */
 const POLLS_PER_LOG_READ = 4;

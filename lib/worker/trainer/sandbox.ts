@@ -151,7 +151,8 @@ export class Sandbox {
   ): Promise<string[]> {
     const { environment } = needs;
     const home = environment["HOME"] ?? homedir();
-    const [caches, fontFolder] = [modelCaches(environment, home), fontCache(environment, home)];
+    const caches = modelCaches(environment, home);
+    const fontFolder = fontCache(environment, home);
     const programs = await look([needs.programs, caches, fontFolder], async () => {
       const models = await Promise.all(caches.map(modelsIn));
       const fonts = (await modelsIn(fontFolder)).filter((path) => FONT_LIST.test(basename(path)));

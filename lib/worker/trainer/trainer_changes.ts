@@ -112,7 +112,8 @@ export class TrainerChanges {
   }
 
   #compare(trainer: InstalledProgram, found: Release): void {
-    const [before, now] = [releaseText(trainer), releaseText(found)];
+    const before = releaseText(trainer);
+    const now = releaseText(found);
     if (before === now || this.#changes.has(trainer.version)) return;
     const { log, changed } = this.#options;
     this.#changes.set(trainer.version, changeText(before, now));

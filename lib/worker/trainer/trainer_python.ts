@@ -24,7 +24,8 @@ export async function pythonOf(path: string, platform = PLATFORM): Promise<strin
   if (platform.executableSuffix === ".exe") {
     // A venv has it beside the launcher, and conda above. A folder of copied launchers, such as uv's,
     // may have a bare Python that lacks the package.
-    const [folder, environment] = [dirname(path), dirname(dirname(path))];
+    const folder = dirname(path);
+    const environment = dirname(dirname(path));
     const isVenv = await isVisible(join(environment, "pyvenv.cfg"));
     const python = join(isVenv ? folder : environment, "python.exe");
     return await isExecutable(python) ? python : undefined;

@@ -68,7 +68,8 @@ async function isFromSource(metadata: string): Promise<boolean> {
 }
 
 async function namesIn(folder: string): Promise<readonly string[]> {
-  const [stamp, known] = [await fileStamp(folder), listings.get(folder)];
+  const stamp = await fileStamp(folder);
+  const known = listings.get(folder);
   if (stamp !== undefined && known?.stamp === stamp) return known.names;
   const names = await ifReadable(() => Array.fromAsync(Deno.readDir(folder), ({ name }) => name));
   listings.set(folder, { stamp, names });

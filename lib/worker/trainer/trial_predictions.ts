@@ -185,7 +185,8 @@ export class TrialPredictions implements AsyncDisposable {
   /** Runs the prediction stage as a task of a batch does, with only the shortcuts `on`. */
   async #predict(spec: JobSpec, on: readonly Shortcut[], limitMs: number): Promise<Attempt> {
     const { runner, executables } = this.#options;
-    const [path, paths] = [this.#path, this.#paths];
+    const path = this.#path;
+    const paths = this.#paths;
     await removeTree(paths.output);
     await Deno.mkdir(paths.output);
     const job = runner.jobOf(spec);

@@ -60,12 +60,17 @@ export class SimulatedGpu implements Disposable {
     using meter = new DescendantMeter(ignored);
     const startMs = Date.now();
     await command();
-    const [endMs, { cpuMs, largestMb }] = [Date.now(), meter.read()];
+    const endMs = Date.now();
+    const { cpuMs, largestMb } = meter.read();
     const batches = this.#reports.splice(0).map((text) => batchSchema.parse(JSON.parse(text)))
       .sort((a, b) => a.startMs - b.startMs);
     checkFrames(batches, { videos, frames });
     const firstMs = batches[0]?.startMs ?? startMs;
-    let [lastMs, done, busyMs, betweenMs, simulationMs] = [firstMs, 0, 0, 0, 0];
+    let lastMs = firstMs;
+    let done = 0;
+    let busyMs = 0;
+    let betweenMs = 0;
+    let simulationMs = 0;
     for (const batch of batches) {
       ok(batch.startMs >= lastMs, "Two processes have used the simulated GPU at the same time");
       if (batch.numbers.length > 0 && done % frames === 0) betweenMs += batch.startMs - lastMs;

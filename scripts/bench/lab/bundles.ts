@@ -29,7 +29,8 @@ export async function comparedPrograms(
 export async function installBundle(stack: AsyncDisposableStack, commit?: string): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-bundle-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const [bundle, program] = [join(folder, "bundle"), join(folder, "sleap-rtc")];
+  const bundle = join(folder, "bundle");
+  const program = join(folder, "sleap-rtc");
   if (commit !== undefined) {
     execFileSync("git", ["archive", "--output", join(folder, "sources.tar"), commit]);
     execFileSync("tar", ["-xf", "sources.tar"], { cwd: folder });

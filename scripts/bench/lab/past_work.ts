@@ -80,7 +80,8 @@ export function writeFinishedStudy(real: RealBatch, jobsFolder: string, videos: 
 
 /** The stand-in tracker measures no quality, but a real study has that record for every video. */
 function recordsWithQuality(place: VideoPlace): Map<string, string> {
-  const [path, qualityPath] = [provenancePathOf(place.predictions), place.pathOf(QUALITY_NAME)];
+  const path = provenancePathOf(place.predictions);
+  const qualityPath = place.pathOf(QUALITY_NAME);
   const quality = JSON.stringify({ format: 1, ...measured("first.mp4").record });
   const sha256 = sha256OfBytes(new TextEncoder().encode(quality));
   const provenance = z.looseObject({ results: z.array(z.unknown()) })

@@ -130,7 +130,8 @@ Deno.test("a warning or failure of many videos is one line, and JSON still lists
 Deno.test("a person sees relative paths, and a log and a notification absolute ones", () => {
   const predictions = resolve("out", "a.slp");
   const videos = [video("a.mp4", { state: "succeeded", found: TWO_FLIES, predictions })];
-  const [person, log] = [fakeIo(), fakeIo()];
+  const person = fakeIo();
+  const log = fakeIo();
   printBatchSummary(videos, person);
   printBatchSummary(videos, { ...log, isLog: true });
   const paths = [person, log].map(({ outLines }) => outLines[1]?.split("  ").at(-1));

@@ -72,7 +72,8 @@ Deno.test("follow and results: a non-empty output folder is refused before conne
 Deno.test("follow and results: intact downloaded results are reported without a worker", async () => {
   const folder = await Deno.makeTempDir();
   try {
-    const [home, results] = [join(folder, "sleap"), join(folder, "fly_1")];
+    const home = join(folder, "sleap");
+    const results = join(folder, "fly_1");
     await Deno.mkdir(results);
     await Deno.writeTextFile(join(results, "best.ckpt"), "weights");
     const files = [{ path: "best.ckpt", ...await digestFile(join(results, "best.ckpt")) }];
@@ -126,7 +127,8 @@ const ends: [string, SubmissionEvent[], unknown, RegExp | undefined][] = [
 ];
 for (const [what, events, error, hint] of ends) {
   Deno.test(`the hint after ${what}${hint ? "" : ": nothing"}`, () => {
-    const [plain, json] = [fakeIo(), fakeIo()];
+    const plain = fakeIo();
+    const json = fakeIo();
     const detachment = new Detachment();
     for (const event of events) detachment.watch(event);
     detachment.printAdvice(error, false, plain);

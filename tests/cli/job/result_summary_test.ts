@@ -126,7 +126,8 @@ Deno.test("a model's metrics appear in text and in JSON", () =>
     for (const name of names) {
       await Deno.writeTextFile(join(folder, name), '{"distance_metrics": {"p50": 2, "p95": 7}}');
     }
-    const [result, io] = [resultOf(folder, { files: names.map(fileOf) }), fakeIo()];
+    const result = resultOf(folder, { files: names.map(fileOf) });
+    const io = fakeIo();
     for (const isJson of [false, true]) {
       await printResults(result, (one, found) => fetchedReport(one, isJson, { found }), {
         json: isJson,

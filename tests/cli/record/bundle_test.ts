@@ -38,7 +38,8 @@ async function bundleOf(home: string, config: string, logged: readonly string[])
 
 Deno.test("a support bundle has none of the secrets in settings and logs", () =>
   inRecordFolder(async (home) => {
-    const [token, secret] = [newRoomSecret(), newRoomSecret()];
+    const token = newRoomSecret();
+    const secret = newRoomSecret();
     const invite = encodeInvite({ server: "http://lab.example", room_id: room(), token, secret });
     const config = `invite = "${invite}"
       ice_servers = [{ url = "turn:lab.example", username = "ann", credential = "LEAK-turn" }]

@@ -16,7 +16,8 @@ const ON_LINUX = { ignore: Deno.build.os !== "linux" };
 
 Deno.test("service: a failed start records its error, and keeps the last worker", () =>
   withFolder(async (home) => {
-    const [path, worker] = [join(home, "status.json"), { name: "box", folder: "/scratch" }];
+    const path = join(home, "status.json");
+    const worker = { name: "box", folder: "/scratch" };
     writeServiceStatus(path, { started_at_ms: 0, phase: { type: "ready" }, worker });
     const io = fakeIo({ env: { SLEAP_RTC_HOME: home } });
     equal(await enter(["--status-file", path, "worker"], io), 2);
@@ -48,7 +49,8 @@ Deno.test(
   ON_LINUX,
   () =>
     withFolder(async (folder) => {
-      const [disk, path] = [join(folder, "disk"), join(folder, "status.json")];
+      const disk = join(folder, "disk");
+      const path = join(folder, "status.json");
       await Deno.mkdir(disk);
       const io = fakeIo();
       const start = startService(["--status-file", path, "--await-mount", disk, "worker"], io);

@@ -298,7 +298,8 @@ test("a service that could not start is not installed", async ({ run, calls }) =
 });
 
 test("a watch is checked first, and keeps its folder, room and model", async ({ host, run, calls }) => {
-  const [videos, model] = [join(host.root, "videos"), join(host.root, "models", "model")];
+  const videos = join(host.root, "videos");
+  const model = join(host.root, "models", "model");
   for (const folder of [videos, model]) await Deno.mkdir(folder, { recursive: true });
   await Deno.writeTextFile(join(host.root, "flies.slp"), "");
   await Deno.writeTextFile(join(model, "training_config.yaml"), "model_config: {}\n");
@@ -430,10 +431,8 @@ test("uninstalling ends the trainers that the worker has left", async (on) => {
     await Deno.writeTextFile(join(folder, "jobs", job, "job.json"), "{}");
     return { run, lock: await run.lock() };
   };
-  const [training, hung] = [
-    await supervise("job-aaaaaaaaaaaa"),
-    await supervise("job-bbbbbbbbbbbb"),
-  ];
+  const training = await supervise("job-aaaaaaaaaaaa");
+  const hung = await supervise("job-bbbbbbbbbbbb");
   using _hung = hung.lock;
   await hung.run.writeStopRequest("cancel");
   await hung.run.writeProcess("trainer", { pid: 4321, start_ticks: null, boot_id: null });

@@ -30,7 +30,9 @@ import {
 } from "../../worker/gpu/stub_machine.ts";
 
 /** Process IDs: another user's, an ended trainer's, and those of a desktop. */
-const [OTHER, TRAINER, DESKTOP] = [1, 4_000_000, [4_000_004, 4_000_008, 4_000_012]];
+const OTHER = 1;
+const TRAINER = 4_000_000;
+const DESKTOP = [4_000_004, 4_000_008, 4_000_012];
 const A100: StubGpu = { name: "A100", totalMb: 40_960 };
 const RTX: StubGpu = { name: "RTX 3070", totalMb: 8_192, usedMb: 900 };
 const LINUX_DESKTOP: StubGpu = { ...RTX, graphics: DESKTOP };

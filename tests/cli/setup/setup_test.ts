@@ -55,7 +55,8 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     withFolder(async (folder) => {
-      const [token, config] = [join(folder, "token"), join(folder, "config.toml")];
+      const token = join(folder, "token");
+      const config = join(folder, "config.toml");
       await Deno.writeTextFile(token, "abc");
       await Deno.writeTextFile(config, 'token = "abc"\nserver = "http://x:1"\n');
       const warningsAt = async (mode: number) => {

@@ -84,7 +84,8 @@ Deno.test("a link is printed when it is new, changes path, or reconnects", () =>
 });
 
 Deno.test("slow reading of inputs is shown until a worker is chosen", () => {
-  const [io, jsonIo] = [fakeIo(), fakeIo()];
+  const io = fakeIo();
+  const jsonIo = fakeIo();
   const screen = new JobScreen(io, { json: false, clock: { now: () => instant(0) } });
   const json = new JobScreen(jsonIo, { json: true, clock: { now: () => instant(0) } });
   const events = [2e9, 3e9, 6e9].map((bytes) =>

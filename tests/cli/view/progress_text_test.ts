@@ -59,7 +59,8 @@ Deno.test("live, evaluation is shown after the last epoch", () => {
 });
 
 Deno.test("plain output reports a silent tracker periodically until it ends", () => {
-  const [io, timers] = [fakeIo(), handTimers()];
+  const io = fakeIo();
+  const timers = handTimers();
   let now = 0;
   const screen = new JobScreen(io, {
     json: false,

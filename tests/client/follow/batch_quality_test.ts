@@ -26,7 +26,8 @@ import { withFolder } from "../../support/condition.ts";
 import { spyOn } from "../../support/file_reads.ts";
 import { failWrites, QUOTA_ERROR } from "../../support/quota.ts";
 
-const [A, B] = [measured("a.mp4"), measured('b "2",.mp4')];
+const A = measured("a.mp4");
+const B = measured('b "2",.mp4');
 /** Flagged only once the batch has three videos. */
 const DARK = measured("dark.mp4", { picture: { ...PICTURE, brightness: 20 } });
 
@@ -164,15 +165,12 @@ for (const [name, given, results, tables] of LAYOUTS) {
 
 Deno.test("a resumed batch examines each record once, and saves flags under the earlier task", () =>
   withFolder(async (folder) => {
-    const [earlier, id] = [
-      jobIdSchema.parse("job-aaaaaaaaaaaa"),
-      jobIdSchema.parse("job-12345678"),
-    ];
-    const [place, store] = [new VideoPlace(join(folder, "a")), new LocalStore(folder)];
-    const [qualityPath, recordPath] = [
-      place.pathOf(QUALITY_NAME),
-      provenancePathOf(place.predictions),
-    ];
+    const earlier = jobIdSchema.parse("job-aaaaaaaaaaaa");
+    const id = jobIdSchema.parse("job-12345678");
+    const place = new VideoPlace(join(folder, "a"));
+    const store = new LocalStore(folder);
+    const qualityPath = place.pathOf(QUALITY_NAME);
+    const recordPath = provenancePathOf(place.predictions);
     const none = { files: [] };
     const provenance: Provenance = {
       format: 1,

@@ -30,7 +30,8 @@ import { includesModel } from "../../../lib/sleap/runner/registry.ts";
 
 type Input = FollowerInput<{ folder: string }>;
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const DONE = { runs: [run(1, "succeeded")] };
 const SAVED: Input[] = [
   { type: "saved", success: { digest: sha256Schema.parse("1".repeat(64)), isStoppedEarly: false } },
@@ -351,11 +352,13 @@ for (const [kind, record] of ENDINGS) {
   });
 }
 
-const [READ, DOWNLOADED] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
+const READ = sha256Schema.parse("1".repeat(64));
+const DOWNLOADED = sha256Schema.parse("2".repeat(64));
 
 /** Follows a prediction whose model was downloaded with the digest `DOWNLOADED`. */
 function dependentFollower(record: Partial<TaskRecord>) {
-  const [training, id] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const training = taskIdIn(INFO.id, 1);
+  const id = taskIdIn(INFO.id, 2);
   const end = { state: "succeeded", at_ms: 0, digest: DOWNLOADED } as const;
   const model = task({ runs: [run(1, undefined, { end, is_fetched: true })] }, { id: training });
   const prediction = task(record, { id, after: [training] });
@@ -400,7 +403,8 @@ for (const [kind, record] of ENDINGS) {
 }
 
 Deno.test("follower: a wait is traced to the dependency that needs an offline worker", () => {
-  const [shard, merge] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const shard = taskIdIn(INFO.id, 1);
+  const merge = taskIdIn(INFO.id, 2);
   const waiting = task({ holders: held("inputs", A) }, { id: merge, after: [shard] });
   const blockedWith = (record: Partial<TaskRecord>) =>
     blockedTask(waiting, schedulerWith([task(record, { id: shard }), waiting], [A]))?.id;

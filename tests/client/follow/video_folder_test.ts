@@ -73,7 +73,8 @@ test(
 
 Deno.test("video folder: nothing is saved below an empty mount point", () =>
   withFolder(async (folder) => {
-    const [mount, output] = [join(folder, "nas"), join(folder, "nas", "lab", "predictions")];
+    const mount = join(folder, "nas");
+    const output = join(folder, "nas", "lab", "predictions");
     const video = new VideoFolder(new VideoPlace(join(output, "a")), INFO.id, { hasExisted: true });
     await Deno.mkdir(mount);
     await assert.rejects(video.tryLock(), { kind: "no_place" });

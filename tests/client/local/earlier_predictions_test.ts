@@ -35,11 +35,9 @@ function requestIn(folder: string, options = {}): JobRequest {
 
 Deno.test("earlier predictions are checked by content", (test) =>
   withFolder(async (folder) => {
-    const [day, copy, predictions] = [
-      join(folder, "day"),
-      join(folder, "copy"),
-      join(folder, "p.slp"),
-    ];
+    const day = join(folder, "day");
+    const copy = join(folder, "copy");
+    const predictions = join(folder, "p.slp");
     await Deno.mkdir(day);
     const labels = await samplePackage(day);
     await Deno.writeFile(join(day, "best.ckpt"), new Uint8Array(4e6));
@@ -77,7 +75,8 @@ Deno.test("earlier predictions are checked by content", (test) =>
     });
 
     await test.step("a swapped folder is noticed, although its files have the same sizes and dates", async () => {
-      const [one, other] = [join(folder, "one"), join(folder, "other")];
+      const one = join(folder, "one");
+      const other = join(folder, "other");
       for (const [place, text] of [[one, "cage 1"], [other, "cage 2"]] as const) {
         await cp(day, place, { recursive: true });
         await Deno.writeTextFile(join(place, "mounted.mp4"), text);

@@ -45,7 +45,8 @@ const CASES = [
 for (const { name, isFetched = true, hasProvenance = true, isLocked, expected } of CASES) {
   Deno.test(`a video's download that was killed ${name}`, () =>
     withFolder(async (folder) => {
-      const [jobs, place] = [join(folder, "jobs"), new VideoPlace(join(folder, "flies"))];
+      const jobs = join(folder, "jobs");
+      const place = new VideoPlace(join(folder, "flies"));
       const runs = [run(1, "succeeded", isFetched ? { is_fetched: true } : {})];
       const keeper = {
         scheduler: new TaskScheduler(LAPTOP_ROLE),

@@ -22,8 +22,10 @@ async function submit(
   isFinished = true,
   submitted_at_ms = 1,
 ): Promise<JobId> {
-  const [job_id, path] = [newJobId(), write(at(`study/${video}.mp4`), video)];
-  const [id, stem] = [taskIdIn(job_id, 1), at(`study/tracked/${video}`)];
+  const job_id = newJobId();
+  const path = write(at(`study/${video}.mp4`), video);
+  const id = taskIdIn(job_id, 1);
+  const stem = at(`study/tracked/${video}`);
   Deno.mkdirSync(dirname(stem), { recursive: true });
   laptop.store.addTask(
     {
@@ -66,7 +68,8 @@ async function check({ store }: Laptop, job: JobId): Promise<string> {
 }
 
 test("its jobs find it from within, and remember that", async (laptop, job) => {
-  const [top, moved] = [at("."), at("paper")];
+  const top = at(".");
+  const moved = at("paper");
   renameSync(at("study"), moved);
   Deno.chdir(moved);
   equal(await stemOf(laptop, job), join(moved, "tracked/day1/a"));

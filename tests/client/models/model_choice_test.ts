@@ -30,9 +30,12 @@ import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/n
 import { runTimestamp } from "../../../lib/planning/result_place.ts";
 import { withFolder } from "../../support/condition.ts";
 
-const [FIRST, SECOND, THIRD] = ["job-aaaaaaaaaaaa", "job-bbbbbbbbbbbb", "job-dddddddddddd"];
+const FIRST = "job-aaaaaaaaaaaa";
+const SECOND = "job-bbbbbbbbbbbb";
+const THIRD = "job-dddddddddddd";
 const PAIR = ["centroid", "centered_instance"];
-const [ROOM, WORKER] = [roomIdSchema.parse("labroom1"), peerIdSchema.parse("worker-a")];
+const ROOM = roomIdSchema.parse("labroom1");
+const WORKER = peerIdSchema.parse("worker-a");
 
 /** The folders of a top-down pair. */
 const pair = (name: string) => PAIR.map((type) => `${name}.${type}.n=22`);
@@ -405,10 +408,8 @@ test("a name that is both a run and a publication must mean the same files", asy
 });
 
 test("a name with two contents stays ambiguous after one is withdrawn", async (project) => {
-  const [one, two] = [
-    publication("mice", "one"),
-    publication("mice", "two", { state: "withdrawn" }),
-  ];
+  const one = publication("mice", "one");
+  const two = publication("mice", "two", { state: "withdrawn" });
   project.published = [one, two];
   await rejects(project.choose("mice"), new RegExp(`ambiguous.*${one.id}.*${two.id}`));
   equal(await project.choose(one.id), one.id);

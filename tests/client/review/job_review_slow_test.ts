@@ -61,7 +61,8 @@ Deno.test("flagged frames are preferred, and a faulty picture removes none that 
 
 Deno.test("a review names what it leaves out, and never replaces a file", () =>
   withFolder(async (folder) => {
-    const [output, damaged] = [join(folder, "r.slp"), join(folder, "damaged.slp")];
+    const output = join(folder, "r.slp");
+    const damaged = join(folder, "damaged.slp");
     await Deno.writeTextFile(damaged, "text");
     await rejects(review(output, 1, row(fixture("flies.slp"))), /no frames to review\. All its/);
     await rejects(review(output, 0, row(PREDICTIONS)), /1 to 1000 frames/);

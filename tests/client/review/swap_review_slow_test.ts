@@ -56,7 +56,8 @@ Deno.test("a growing study gets one copy of each video, and none is replaced", (
 
 Deno.test("a review of swaps refuses what it cannot do, and names what it leaves out", () =>
   withFolder(async (folder) => {
-    const [output, damaged] = [join(folder, "out"), join(folder, "damaged.slp")];
+    const output = join(folder, "out");
+    const damaged = join(folder, "damaged.slp");
     await Deno.writeTextFile(damaged, "text");
     await Deno.copyFile(fixture("predictions.slp"), join(folder, "good.slp"));
     const rows = [row(join(folder, "good.slp"), []), row(damaged, [])];

@@ -102,7 +102,8 @@ class Owner {
       }
     },
     putTableBack: (pick: number) => {
-      const [[from], [to]] = [this.#pick(".csv", pick), this.#pick(".csv", pick >> 3)];
+      const [from] = this.#pick(".csv", pick);
+      const [to] = this.#pick(".csv", pick >> 3);
       const isOwn = (path: string) =>
         !basename(path).startsWith("tables") && !path.includes(`tables${sep}`);
       if (from && to && from !== to && isOwn(from) && isOwn(to)) copyFileSync(from, to);
@@ -176,7 +177,8 @@ class Owner {
       const name = `videos/${this.#videos.get(video)}`;
       const [row, ...twins] = recordings.filter((one) => one.name === name);
       ok(row !== undefined && twins.length === 0, `${name} does not have one row`);
-      const [open, table] = [this.#openVersions(video), tables.get(join(folder, `${name}.csv`))];
+      const open = this.#openVersions(video);
+      const table = tables.get(join(folder, `${name}.csv`));
       tables.delete(join(folder, `${name}.csv`));
       if (row.problem !== null) {
         // The table of a lost recording may be all that is left of it.
@@ -285,7 +287,8 @@ class Owner {
   async #archive(pick: number): Promise<void> {
     for (const path of this.#pick(".slp", pick)) {
       await this.#laptop.export(path);
-      const [{ file }, { video }] = [await this.#laptop.state(path), posesIn(path)];
+      const { file } = await this.#laptop.state(path);
+      const { video } = posesIn(path);
       this.#hasArchived.add(video);
       if (file !== null) this.#archived.set(video, posesIn(file).edits);
       const gone = this.#files(".slp").filter((one) =>

@@ -75,10 +75,8 @@ export function savePoses(path: string, poses: Poses): string {
   const { video, edits, model = 0 } = poses;
   const file = new File(write(path, ""), "w");
   const table = (name: string, rowOf: (frame: number) => Record<string, number>) => {
-    const [group, rows] = [
-      file.create_group(name),
-      Array.from({ length: FRAMES }, (_, at) => rowOf(at)),
-    ];
+    const group = file.create_group(name);
+    const rows = Array.from({ length: FRAMES }, (_, at) => rowOf(at));
     for (const name of Object.keys(rowOf(0))) {
       group.create_dataset({ name, data: Float64Array.from(rows, (row) => row[name] ?? 0) });
     }
@@ -238,13 +236,14 @@ export class Laptop {
 
   /** Tracks a video with `--export csv`, and returns its predictions. */
   async track(stem: string, video: string, facts: JobFacts = {}): Promise<string> {
-    const [place, poses] = [new VideoPlace(stem), {
+    const place = new VideoPlace(stem);
+    const poses = {
       video,
       edits: [],
       model: facts.model ?? 0,
       path: facts.videoPath,
       part: facts.part,
-    }];
+    };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
     await this.download(
       place,
@@ -333,7 +332,8 @@ export class Laptop {
         state: "succeeded",
       } as const
     ));
-    const [placed, logged] = [await readPlacedVideos(videos, places), new Array<string>()];
+    const placed = await readPlacedVideos(videos, places);
+    const logged = new Array<string>();
     const end = await reportBatch(newJobId(), { videos, placed, all: placed }, {
       log: { ...SILENT_LOG, write: (_, text) => void logged.push(text) },
       study: studyOf(undefined),

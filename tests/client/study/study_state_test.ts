@@ -15,7 +15,8 @@ import { withFolder } from "../../support/condition.ts";
 import { edit, Laptop, posesIn, savePoses, write } from "./study_scene.ts";
 import { StudyState } from "../../../lib/client/study/study_state.ts";
 
-const [TRACKED, COPY] = ["tracked/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
+const TRACKED = "tracked/cage1.predictions.slp";
+const COPY = "proofread/cage1.predictions.slp";
 const SAVED_AS = "proofread/cage1.predictions copy.slp";
 const tableOf = (file: string) => file.replace(/slp$/, "csv");
 

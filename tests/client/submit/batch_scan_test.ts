@@ -61,7 +61,8 @@ async function studyIn(folder: string, signaling: SignalingLab) {
   await Deno.writeTextFile(at("model/training_config.yaml"), configOf("bottomup"));
   await Deno.writeTextFile(at("model/best.ckpt"), "weights");
   for (const name of "ab") {
-    const [video, path] = [at(`day/${name}.mp4`), predictionsOf(name)];
+    const video = at(`day/${name}.mp4`);
+    const path = predictionsOf(name);
     await Deno.writeTextFile(video, name);
     await Deno.utime(video, 1, 1);
     await predict(name, 1);
@@ -80,7 +81,8 @@ async function studyIn(folder: string, signaling: SignalingLab) {
   /** Scans as a new command does. */
   const scan = async (flags = {}) => {
     const plan = await planOf(flags);
-    const [opened, animals]: [unknown[], (number | undefined)[]] = [[], []];
+    const opened: unknown[] = [];
+    const animals: (number | undefined)[] = [];
     using _counts = spyOn(
       ForeignLabels.prototype,
       "countPredictions",

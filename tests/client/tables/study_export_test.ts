@@ -22,7 +22,8 @@ import { withFolder } from "../../support/condition.ts";
 import { edit, exchange, type JobFacts, Laptop, tableIn, write } from "../study/study_scene.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 
-const [FIRST, COPY] = ["day1/predictions/cage1.predictions.slp", "proofread/cage1.predictions.slp"];
+const FIRST = "day1/predictions/cage1.predictions.slp";
+const COPY = "proofread/cage1.predictions.slp";
 
 class Scene {
   readonly laptop: Laptop;
@@ -95,7 +96,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       at(`day1/predictions/${cage}.predictions.slp.provenance.json`)
     );
     const [waited, later] = [first, second].map((path) => JSON.parse(Deno.readTextFileSync(path)));
-    const [job, sha256] = ["job-aaaaaaaaaaaa", "a".repeat(64)];
+    const job = "job-aaaaaaaaaaaa";
+    const sha256 = "a".repeat(64);
     Object.assign(waited.request, { models: { files: [] }, model_job: job });
     later.request.models.files[0].sha256 = sha256;
     write(first, JSON.stringify(waited));

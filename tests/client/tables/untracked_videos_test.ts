@@ -41,8 +41,10 @@ function sceneIn(folder: string) {
     history: keyof typeof HISTORIES,
     { is_batch = true, submitted_at_ms = 1, content = "submitted" } = {},
   ): Promise<JobId> {
-    const [job_id, path] = [newJobId(), write(at(video), content)];
-    const [id, output_folder] = [is_batch ? taskIdIn(job_id, 1) : job_id, at("study/new")];
+    const job_id = newJobId();
+    const path = write(at(video), content);
+    const id = is_batch ? taskIdIn(job_id, 1) : job_id;
+    const output_folder = at("study/new");
     const input = { path, ...await digestFile(path), fingerprint: await fingerprintFile(path) };
     const request_facts = {
       ...{ submitted_at: "", sleap_rtc_version: "1", options: { kind: "track" } },
@@ -55,10 +57,8 @@ function sceneIn(folder: string) {
       { version: 1, job_id, room_id: ROOM, run_name: "run", submitted_at_ms, is_batch },
       { id, name: path, package: path, output_folder, request_facts, ...stem },
     );
-    const [journal, saved] = [
-      new TaskStore(at("home"), SILENT_LOG),
-      task(HISTORIES[history], { id }),
-    ];
+    const journal = new TaskStore(at("home"), SILENT_LOG);
+    const saved = task(HISTORIES[history], { id });
     journal.describe({ info: saved.info, room_id: ROOM, run_suffixes: "" });
     journal.save(saved);
     journal.flush();

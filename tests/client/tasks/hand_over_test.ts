@@ -63,7 +63,8 @@ Deno.test("a submission notices if workers have stored only some parts of a job"
 });
 
 Deno.test("a submission waits for the answer of a dependency's keeper, and then for the upload", async () => {
-  const [worker, part] = [keeper("a"), taskIdIn(INFO.id, 1)];
+  const worker = keeper("a");
+  const part = taskIdIn(INFO.id, 1);
   const kept = { holders: held("inputs", worker) };
   const scheduler = new TaskScheduler(LAPTOP_ROLE);
   const now = systemClock.now();

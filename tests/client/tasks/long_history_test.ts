@@ -52,8 +52,10 @@ async function historyIn(folder: string, signaling: SignalingLab) {
   const owner = { client_id: (await first.open()).keeper.session.peerId };
   const startMs = Date.now() - DAY_MS;
   const write = async (number: number, record: Partial<TaskRecord>) => {
-    const [job_id, store] = [idOf(number), new LocalStore(jobsFolder)];
-    const [id, journal] = [taskIdIn(job_id, 1), new TaskStore(jobsFolder, SILENT_LOG)];
+    const job_id = idOf(number);
+    const store = new LocalStore(jobsFolder);
+    const id = taskIdIn(job_id, 1);
+    const journal = new TaskStore(jobsFolder, SILENT_LOG);
     const common = { run_name: `run${number}`, submitted_at_ms: startMs + number };
     if (!journal.hasJournal(job_id)) {
       store.addTask({ version: 1, job_id, room_id, is_batch: true, ...common }, {
@@ -157,7 +159,8 @@ test("looking up a name or a model reads each submission once", async ({ jobsFol
 test("an idle watch reads nothing, and shows later changes", async (history) => {
   const { options, jobsFolder, write } = history;
   await using room = new RoomConnection(options);
-  const [context, flags] = [await room.open(), new ListedFlags(room)];
+  const context = await room.open();
+  const flags = new ListedFlags(room);
   await context.keeper.subscribe("all");
   using cache = new JobListCache(context, {});
   const list = async () => await flags.addTo(await cache.list(), 0);

@@ -52,7 +52,9 @@ function history(folder: string) {
 Deno.test("batches in one folder are a study only once --resume has joined them", () =>
   withFolder(async (folder) => {
     const { submit, resume, videosOf, quality } = history(folder);
-    const [first, second, other] = [submit("ac"), submit("b"), submit("x")];
+    const first = submit("ac");
+    const second = submit("b");
+    const other = submit("x");
     const all = () => Promise.all([first, second, other, taskIdIn(first, 2)].map(videosOf));
     deepEqual(await all(), ["ac", "b", "x", "c"]);
     await resume("abc");

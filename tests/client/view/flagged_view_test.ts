@@ -11,7 +11,9 @@ import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const ID = jobIdSchema.parse("job-abcdefghijkl");
-const [FIRST, SECOND, THIRD] = [taskIdIn(ID, 1), taskIdIn(ID, 2), taskIdIn(ID, 3)];
+const FIRST = taskIdIn(ID, 1);
+const SECOND = taskIdIn(ID, 2);
+const THIRD = taskIdIn(ID, 3);
 const DONE: TaskView = {
   ...{ jobId: ID, state: "succeeded", kind: "track", isOurs: true, owner: "ann", runName: "day" },
   ...{ worker: undefined, position: undefined, startedAtMs: 0, epochs: undefined },

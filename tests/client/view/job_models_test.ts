@@ -35,7 +35,8 @@ function missingOfParts(role: PartRole, names: string[], records: Partial<TaskRe
 }
 
 Deno.test("a split pair lacks the models whose tasks have failed or were cancelled", () => {
-  const [done, cancelled] = [{ runs: [run(1, "succeeded")] }, { request: "cancel" } as const];
+  const done = { runs: [run(1, "succeeded")] };
+  const cancelled = { request: "cancel" } as const;
   const rerun = `sleap-rtc rerun ${INFO.id} --model`;
   assert.equal(missingOfParts("model", PAIR, [done, cancelled]), `${rerun} centered_instance`);
   assert.equal(

@@ -90,7 +90,8 @@ Deno.test("job view: an unfinished task names its failed GPU, also after it has 
 Deno.test("job view: a success that is outdated hides neither a failure nor a cancellation", () => {
   const [read, downloaded] = ["1", "2"].map((digit) => sha256Schema.parse(digit.repeat(64)));
   assert.ok(read && downloaded);
-  const [training, id] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const training = taskIdIn(INFO.id, 1);
+  const id = taskIdIn(INFO.id, 2);
   const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
   const fetched = { runs: [run(1, undefined, { end, is_fetched: true })] };
   const states = (ending: Partial<TaskRecord>) =>

@@ -10,7 +10,8 @@ import { trainingTitle } from "../../../lib/sleap/runner/stage_title.ts";
 import { INFO } from "../../keeper/core/tasks.ts";
 import { idOf } from "../../pool/core/members.ts";
 
-const [ONE, TWO] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+const ONE = taskIdIn(INFO.id, 1);
+const TWO = taskIdIn(INFO.id, 2);
 const NAMES = ["centroid", "centered_instance"];
 
 const started = (epochs?: number): SubmissionEvent => ({

@@ -9,7 +9,8 @@ import { INFO } from "../../keeper/core/tasks.ts";
 import { idOf } from "../../pool/core/members.ts";
 
 Deno.test("parts that run at once are reported one after the other, under the job's ID", () => {
-  const [one, two] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const one = taskIdIn(INFO.id, 1);
+  const two = taskIdIn(INFO.id, 2);
   const told: string[] = [];
   const stage = { code: "prediction" } as const;
   const parts = [{ id: one, title: { text: "first", stage } }, {

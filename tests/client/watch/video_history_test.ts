@@ -24,7 +24,8 @@ const TIME = new Date(2026, 2, 1, 9, 15);
 
 async function saveResults(path: string, { predictions }: VideoPlace): Promise<void> {
   const { size: bytes, mtime } = await Deno.stat(path);
-  const [modified, fingerprint] = [mtime?.toISOString() ?? null, await fingerprintFile(path)];
+  const modified = mtime?.toISOString() ?? null;
+  const fingerprint = await fingerprintFile(path);
   const record: Provenance = {
     format: 1,
     job_id: "job-aaaaaaaaaaaat1",
@@ -116,7 +117,9 @@ Deno.test("an empty video, and one that is newer than unrecorded predictions, ar
 Deno.test("a submitted video is followed until it is saved, even if it has been archived", () =>
   withFolder(async (folder) => {
     const { at, needOf } = await sceneIn(folder);
-    const [jobsFolder, id, room_id] = [at("jobs"), taskIdIn(INFO.id, 1), ROOM.roomId];
+    const jobsFolder = at("jobs");
+    const id = taskIdIn(INFO.id, 1);
+    const room_id = ROOM.roomId;
     const stem = at("predictions/a");
     new LocalStore(jobsFolder).addTask(
       { version: 1, job_id: INFO.id, room_id, run_name: "", submitted_at_ms: 0, is_batch: true },

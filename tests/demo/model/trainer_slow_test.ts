@@ -70,7 +70,8 @@ Deno.test("the demo trainer learns the sample package, and writes its log and mo
     deepEqual(files, ["best_model.json", "training_log.csv"]);
     deepEqual(rows.map(({ epoch }) => epoch), [0, ...Array.from({ length: 20 }, (_, i) => i)]);
     equal(rows[0]?.trainLoss, null);
-    const [first, last] = [rows[1], rows.at(-1)];
+    const first = rows[1];
+    const last = rows.at(-1);
     ok((last?.trainLoss ?? NaN) < 0.1 * (first?.trainLoss ?? NaN), "train_loss");
     ok((last?.valLoss ?? NaN) < 0.1 * (rows[0]?.valLoss ?? NaN), "val_loss on frames it never saw");
     match(out[0] ?? "", /^Learning 3 keypoints from 36 labelled animals, validating on 4 others$/);

@@ -70,7 +70,8 @@ Deno.test("job folder: a job that never ran can be resubmitted, and keeps its up
 
 Deno.test("job archive: a job's owner survives a restart, even if its verdict is unreadable", () =>
   withFolder(async (folder) => {
-    const [job, spoilt] = [jobOf("job-aaaaaaaa"), jobOf("job-bbbbbbbb")];
+    const job = jobOf("job-aaaaaaaa");
+    const spoilt = jobOf("job-bbbbbbbb");
     const owner = { client_id: ADA };
     for (const jobId of [job, spoilt]) {
       await new JobFolder(folder, jobId).create(SPEC, owner, INPUTS);
@@ -100,9 +101,11 @@ Deno.test("job folder: the verdict is stored separately, and survives a broken l
 
 Deno.test("job archive: completed uploads of a job that never ran survive a worker crash", () =>
   withFolder(async (folder) => {
-    const [jobs, parts] = [join(folder, "jobs"), join(folder, "parts")];
+    const jobs = join(folder, "jobs");
+    const parts = join(folder, "parts");
     const archive = new JobArchive(jobs, parts);
-    const [whole, half] = [sha256Schema.parse("0".repeat(64)), sha256Schema.parse("1".repeat(64))];
+    const whole = sha256Schema.parse("0".repeat(64));
+    const half = sha256Schema.parse("1".repeat(64));
     const inputs: Manifest = {
       files: [
         { path: "a/whole.mp4", bytes: 5, sha256: whole },

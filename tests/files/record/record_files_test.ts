@@ -13,7 +13,8 @@ import { eventually, HANG_MS } from "../../suites/system/harness/condition.ts";
 import { inRecordFolder, recordedEntry } from "./record_scene.ts";
 
 async function opened(folder: string, wallMs = MONDAY) {
-  const [ledger, warnings] = [emptyLedger(), new Array<string>()];
+  const ledger = emptyLedger();
+  const warnings = new Array<string>();
   const log = { write: (_level: string, message: string) => warnings.push(message) };
   const files = new LedgerFiles(ledger, { folder, clock: { wallMs: () => wallMs }, log });
   await files.load();
@@ -26,7 +27,8 @@ async function opened(folder: string, wallMs = MONDAY) {
 
 Deno.test("workers that share a folder keep each other's records, until they expire", () =>
   inRecordFolder(async (folder) => {
-    const [one, other] = [await opened(folder), await opened(folder)];
+    const one = await opened(folder);
+    const other = await opened(folder);
     await one.write(1);
     await other.write(2);
     equal((await opened(folder)).ledger.size, 2);

@@ -43,7 +43,8 @@ Deno.test("the memory of a block is used again once it is released, and not befo
     assembly.take(0, at, new Uint8Array(MIB));
     return assembly.take(0, at + MIB, new Uint8Array(BLOCK_BYTES - MIB));
   };
-  const [first, second] = [block(0), block(1)];
+  const first = block(0);
+  const second = block(1);
   if (first === undefined || second === undefined) throw new Error("Expected two blocks");
   equal(first.bytes.buffer === second.bytes.buffer, false);
   assembly.release(first);

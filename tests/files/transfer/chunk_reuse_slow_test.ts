@@ -46,7 +46,8 @@ function revised(): Uint8Array {
 
 async function withRevision(name: string, use: (scene: Scene) => Promise<void>): Promise<void> {
   await withFolder(async (folder) => {
-    const [old, from] = [join(folder, "old"), join(folder, "from")];
+    const old = join(folder, "old");
+    const from = join(folder, "from");
     await write(old, { [name]: noise(BYTES) });
     await write(from, { [name]: revised() });
     const cache = new FileCache(join(folder, "cache"), 1e9);

@@ -150,7 +150,9 @@ Deno.test("transfer: cached files are not sent, unless the cache is bypassed", (
 
 Deno.test("transfer: videos on a shared mount are verified and then linked", () =>
   withFolder(async (folder) => {
-    const [from, to, share] = [join(folder, "from"), join(folder, "to"), join(folder, "share")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
+    const share = join(folder, "share");
     const files = { "same.mp4": noise(900), "other.bin": noise(900, 2), "none.bin": noise(900, 3) };
     await write(from, files);
     await write(share, { ...files, "other.bin": noise(900, 4) });
@@ -181,7 +183,8 @@ Deno.test("transfer: videos on a shared mount are verified and then linked", () 
 
 Deno.test("transfer: too little disk space is reported with sizes before any data is sent", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000_000) });
     const manifest = await describeFolder(from);
     const transfer = await begin(manifest, { from, to, receive: { reserveBytes: 1e18 } });
@@ -199,7 +202,8 @@ Deno.test(
   ),
   async (test) => {
     await withFolder(async (folder) => {
-      const [from, to] = [join(folder, "from"), join(folder, "to")];
+      const from = join(folder, "from");
+      const to = join(folder, "to");
       await write(from, { "big.bin": noise(3 * BLOCK_BYTES) });
       await Deno.mkdir(to);
       mount(to, "13m");
@@ -236,7 +240,8 @@ Deno.test(
 
 Deno.test("transfer: uploads of jobs that never ran are evicted when space is needed", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000) });
     await Deno.mkdir(join(to, "parts"), { recursive: true });
     const whole = join(to, "parts", `${"b".repeat(64)}.whole`);

@@ -18,7 +18,8 @@ function withFixedCrc(seed: number): Uint8Array {
 
 Deno.test("copy: hashed content is checked by CRC-32, but the cache lends only by SHA-256", () =>
   withFolder(async (folder) => {
-    const [right, collision] = [withFixedCrc(71), withFixedCrc(72)];
+    const right = withFixedCrc(71);
+    const collision = withFixedCrc(72);
     const entry = { path: "a", bytes: right.length, sha256: sha256OfBytes(right) };
     const copy = { from: join(folder, "from"), to: join(folder, "to"), each: () => {} };
     const accepts = async (check: typeof copyChecked, bytes: Uint8Array) => {

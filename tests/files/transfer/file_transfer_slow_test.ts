@@ -24,7 +24,8 @@ const cases: [string, Record<string, Uint8Array>][] = [
 for (const [what, files] of cases) {
   Deno.test(`transfer: ${what} arrive as they are, and nothing else is left`, () =>
     withFolder(async (folder) => {
-      const [from, to] = [join(folder, "from"), join(folder, "to")];
+      const from = join(folder, "from");
+      const to = join(folder, "to");
       await write(from, files);
       const manifest = await describeFolder(from);
       const told: [number, number][] = [];
@@ -42,7 +43,8 @@ for (const [what, files] of cases) {
 
 Deno.test("transfer: a link that closes in the middle costs at most a block", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     const bytes = 3 * BLOCK_BYTES;
     await write(from, { "a.bin": noise(100_000), "big.bin": noise(bytes) });
     const manifest = await describeFolder(from);
@@ -72,7 +74,8 @@ Deno.test("transfer: a link that closes in the middle costs at most a block", ()
 
 Deno.test("transfer: content that does not match the manifest is refused and removed", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000) });
     const manifest = await describeFolder(from);
     await write(from, { "a.bin": noise(2_000, 9) });
@@ -89,7 +92,8 @@ Deno.test("transfer: content that does not match the manifest is refused and rem
 
 Deno.test("transfer: a corrupted byte causes only its block to be resent", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     const bytes = 3 * BLOCK_BYTES;
     await write(from, { "big.bin": noise(bytes), "small.bin": noise(2_000, 2) });
     const manifest = await describeFolder(from);
@@ -117,7 +121,8 @@ Deno.test("transfer: a corrupted byte causes only its block to be resent", () =>
 
 Deno.test("transfer: a block that is always corrupt fails the transfer, and good blocks are kept", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "big.bin": noise(2 * BLOCK_BYTES) });
     const manifest = await describeFolder(from);
     const transfer = await begin(manifest, {
@@ -137,7 +142,8 @@ Deno.test("transfer: a block that is always corrupt fails the transfer, and good
 
 Deno.test("transfer: files that are in their place already are not sent", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a/same.bin": noise(5_000), "other.bin": noise(5_000, 2) });
     const manifest = await describeFolder(from);
     await write(join(to, "files"), { "a/same.bin": noise(5_000), "other.bin": noise(5_000, 3) });
@@ -149,7 +155,8 @@ Deno.test("transfer: files that are in their place already are not sent", () =>
 
 Deno.test("transfer: two thousand small files need one request and no per-file replies", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     const files = Array.from(
       { length: 2_000 },
       (_, at) => [`${at % 10}/${at}.bin`, noise(100, at + 1)] as const,
@@ -167,7 +174,8 @@ Deno.test("transfer: two thousand small files need one request and no per-file r
 
 Deno.test("transfer: concurrent transfers of the same file use separate part files", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "big.bin": noise(2 * BLOCK_BYTES) });
     const manifest = await describeFolder(from);
     const other = { folder: join(to, "other"), partsFolder: join(to, "parts") };
@@ -185,7 +193,8 @@ Deno.test("transfer: concurrent transfers of the same file use separate part fil
 for (const which of ["sender", "receiver"] as const) {
   Deno.test(`transfer: the ${which} closes the link when the transfer stalls`, () =>
     withFolder(async (folder) => {
-      const [from, to] = [join(folder, "from"), join(folder, "to")];
+      const from = join(folder, "from");
+      const to = join(folder, "to");
       await write(from, { "big.bin": noise(2 * BLOCK_BYTES) });
       const transfer = await begin(await describeFolder(from), {
         from,
@@ -201,7 +210,8 @@ for (const which of ["sender", "receiver"] as const) {
 
 Deno.test("transfer: a truncated file is reported at both ends", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000) });
     const manifest = await describeFolder(from);
     await write(from, { "a.bin": noise(1_000) });
@@ -212,7 +222,8 @@ Deno.test("transfer: a truncated file is reported at both ends", () =>
 
 Deno.test("transfer: a deleted file is reported at both ends", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000) });
     const manifest = await describeFolder(from);
     await Deno.remove(join(from, "a.bin"));
@@ -223,7 +234,8 @@ Deno.test("transfer: a deleted file is reported at both ends", () =>
 
 Deno.test("transfer: an unwritable folder is reported at both ends", () =>
   withFolder(async (folder) => {
-    const [from, to] = [join(folder, "from"), join(folder, "to")];
+    const from = join(folder, "from");
+    const to = join(folder, "to");
     await write(from, { "a.bin": noise(2_000) });
     await write(folder, { to: noise(1) });
     const [sent, received] = await outcome(await begin(await describeFolder(from), { from, to }));

@@ -7,10 +7,12 @@ import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { withFolder } from "../../support/condition.ts";
 import { begin, noise, outcome, write } from "./transfer_scene.ts";
 
-const [SUBMITTED, SAVED] = [noise(900), noise(900, 2)];
+const SUBMITTED = noise(900);
+const SAVED = noise(900, 2);
 
 async function receive(folder: string, options: Partial<FileDestinationOptions> = {}) {
-  const [from, to] = [join(folder, "share"), join(folder, "to")];
+  const from = join(folder, "share");
+  const to = join(folder, "to");
   await write(from, { "mice.slp": SUBMITTED });
   const files = (await describeFolder(from)).files
     .map((entry) => ({ ...entry, shared: { mount: "lab", path: entry.path } }));

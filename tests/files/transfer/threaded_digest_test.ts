@@ -9,7 +9,8 @@ import { noise } from "./transfer_scene.ts";
 
 Deno.test("threaded digest: reads the file once, and reports full progress to each caller", () =>
   withFolder(async (folder) => {
-    const [path, bytes] = [join(folder, "video"), noise(9_000_001)];
+    const path = join(folder, "video");
+    const bytes = noise(9_000_001);
     await Deno.writeFile(path, bytes);
     equal(await ThreadedDigest.ifLarge(path), undefined);
     await using digest = new ThreadedDigest(path);

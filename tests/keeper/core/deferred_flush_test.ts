@@ -7,7 +7,8 @@ import { INFO, run, task } from "./tasks.ts";
 
 Deno.test("only the flushed result of a worker's own run in a batch can restore a record", () => {
   const self = idOf("a");
-  const [batch, runs] = [{ count: 9 }, [run(1, "succeeded", { copies: [self] })]];
+  const batch = { count: 9 };
+  const runs = [run(1, "succeeded", { copies: [self] })];
   equal(isRecoverable(task({ runs }, batch), self, false), true);
   equal(isRecoverable(task({ runs }, batch), self, true), false, "another task waits for it");
   const others = {

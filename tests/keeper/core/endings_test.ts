@@ -17,7 +17,8 @@ import type { TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const KEPT = task({ holders: held("inputs", A) });
 
 function restarts(bench: SchedulerBench): boolean {

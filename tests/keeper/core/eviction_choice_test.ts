@@ -13,7 +13,9 @@ import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B, OFFLINE] = [keeper("a"), keeper("b"), keeper("c")];
+const A = keeper("a");
+const B = keeper("b");
+const OFFLINE = keeper("c");
 const LEAVING = keeper("d", LEAVING_PROPERTIES);
 const RESENDABLE = { can_resend: true } as const;
 const id = (number: number) => taskIdIn(INFO.id, number);

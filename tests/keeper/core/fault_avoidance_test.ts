@@ -22,7 +22,8 @@ function worker(name: string, gpus: string[], info: Partial<SeenWorker> = {}): S
   };
 }
 
-const [A, B] = [worker("a", ["a0", "a1"]), worker("b", ["b0"])];
+const A = worker("a", ["a0", "a1"]);
+const B = worker("b", ["b0"]);
 const rooms: [what: string, workers: SeenWorker[], suspects: string[], avoided?: string[]][] = [
   ["another worker", [A, B], ["a"], ["a"]],
   ["another GPU", [A], ["a0"], ["a0"]],

@@ -13,7 +13,9 @@ import { LEAVING_PROPERTIES } from "../../../lib/protocol/worker/leaving.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
+const A = keeper("a");
+const B = keeper("b");
+const C = keeper("c");
 
 /** Returns the scheduler of `a`, which has begun to leave. */
 function leaving(departure: Departure, kept: Task, workers: SeenWorker[]): SchedulerBench {
@@ -145,7 +147,8 @@ Deno.test("single copies are grouped by job and kind", () => {
 });
 
 Deno.test("handover: the record of a downloaded task goes along with the rest of its job", () => {
-  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const first = taskIdIn(INFO.id, 1);
+  const second = taskIdIn(INFO.id, 2);
   const runs = [run(1, "succeeded", { is_fetched: true })];
   const downloaded = task({ holders: held("nothing", A), runs, is_acknowledged: true }, {
     id: first,
@@ -189,7 +192,8 @@ Deno.test("handover: a task that must not move tells that it has failed, but kee
 });
 
 Deno.test("handover: a task goes along even if its dependency can never run", () => {
-  const [first, second] = [taskIdIn(INFO.id, 1), taskIdIn(INFO.id, 2)];
+  const first = taskIdIn(INFO.id, 1);
+  const second = taskIdIn(INFO.id, 2);
   const bench = new SchedulerBench(A.peer_id, [], [A, B]);
   const stuck = task({ holders: held("inputs", C) }, { id: first, count: 2 });
   bench.step({ type: "task", task: stuck, hasInputs: false });

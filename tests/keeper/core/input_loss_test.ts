@@ -12,7 +12,8 @@ import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const LOSS = { type: "inputs_lost", id: INFO.id, reason: "labels.slp has changed" } as const;
 const holder = (worker: PeerId, rank: number) =>
   ({ worker, version: 1, rank, has: "inputs" }) as const;

@@ -36,7 +36,8 @@ const BATCHES: readonly [string, Task[]][] = [
 for (const [name, tasks] of BATCHES) {
   Deno.test(`a batch with ${name} ends when its last keeper reports, as in a listing`, () => {
     const { succeeded, failed, cancelled } = summarizeJob(tasks).counts;
-    const [first, rest] = [tasks.slice(0, 1), tasks.slice(1)];
+    const first = tasks.slice(0, 1);
+    const rest = tasks.slice(1);
     deepEqual([countsOf(first), countsOf(rest)], [undefined, undefined]);
     deepEqual(countsOf(first, rest), [succeeded, failed, cancelled]);
     deepEqual(countsOf(tasks), [succeeded, failed, cancelled]);

@@ -26,7 +26,9 @@ function choose({ workers, keepers = [], info, excluded = "nobody" }: Case): str
   });
 }
 
-const [a, b, c] = [keeper("a"), keeper("b"), keeper("c")];
+const a = keeper("a");
+const b = keeper("b");
+const c = keeper("c");
 const twin = keeper("twin", { machine: "a" });
 const pool = keeper("slurm", poolEntry().metadata.properties);
 const seat = keeper("slurm-1", { started_by: pool.peer_id });

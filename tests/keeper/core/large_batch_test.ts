@@ -10,7 +10,8 @@ import { taskIdIn } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const IDS = Array.from({ length: 1_000 }, (_, at) => taskIdIn(INFO.id, at + 1));
 
 /** One scheduler whose queries are answered at once. */
@@ -69,8 +70,10 @@ Deno.test("a batch of inputs is one step, and a training is awaited until its la
 Deno.test("a batch flows through a keeper with space for three tasks, with one refusal for each", () => {
   const scene = new Scene(undefined, [A]);
   const worker = A.peer_id;
-  const [kept, finished] = [new Set<JobId>(), new Set<JobId>()];
-  let [refusals, handled] = [0, 0];
+  const kept = new Set<JobId>();
+  const finished = new Set<JobId>();
+  let refusals = 0;
+  let handled = 0;
   const hold = (
     id: JobId,
     version: number,

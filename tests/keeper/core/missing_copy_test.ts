@@ -8,7 +8,9 @@ import { idOf, poolEntry } from "../../pool/core/members.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B, C] = [keeper("a"), keeper("b"), keeper("c")];
+const A = keeper("a");
+const B = keeper("b");
+const C = keeper("c");
 const TRAINING = jobIdSchema.parse("job-bbbbbbbbbbbb");
 
 /** Worker `b` keeps a training that has run on `a`, and a prediction that needs its results. */
@@ -38,7 +40,8 @@ Deno.test("a task waits for an offline worker that may have the result", () => {
 });
 
 Deno.test("a task fails once the pool too has lost the result of one of its workers", () => {
-  const [pool, seat] = [{ ...poolEntry(), invite: null }, idOf("slurm-1")];
+  const pool = { ...poolEntry(), invite: null };
+  const seat = idOf("slurm-1");
   const done = run(1, "succeeded", { worker: seat, is_fetched: true });
   const tasks = [task({ runs: [done] }, { id: TRAINING }), task({}, { after: [TRAINING] })];
   const bench = new SchedulerBench(B.peer_id, tasks, [B, pool]);
@@ -105,7 +108,8 @@ Deno.test("a laptop sends the inputs to a worker that has only an outdated resul
 Deno.test("a task fails if its dependency was cancelled and has only an outdated result", () => {
   const read = sha256Schema.parse("1".repeat(64));
   const downloaded = sha256Schema.parse("2".repeat(64));
-  const [MODEL, copies] = [jobIdSchema.parse("job-cccccccccccc"), [A.peer_id]];
+  const MODEL = jobIdSchema.parse("job-cccccccccccc");
+  const copies = [A.peer_id];
   const end = { state: "succeeded", at_ms: 0, digest: downloaded } as const;
   const stateWith = (origin: typeof read) => {
     const tasks = [

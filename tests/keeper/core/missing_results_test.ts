@@ -6,7 +6,8 @@ import { type Task, TEMPORARY_RANK } from "../../../lib/keeper/core/task_record.
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const RESULT = run(1, "succeeded", { copies: [A.peer_id] });
 const DONE = { holders: held("record", A), runs: [RESULT] };
 const BACKED_UP = {

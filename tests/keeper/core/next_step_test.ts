@@ -9,7 +9,8 @@ import type { TaskInfo, TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { held, INFO, keeper, roomFacts, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 const TRAINING = task({}, { id: jobIdSchema.parse("job-bbbbbbbbbbbb") });
 const ON_B = { holders: held("inputs", B) };
 const DONE = { runs: [run(1, "succeeded")] };

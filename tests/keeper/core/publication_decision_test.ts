@@ -21,7 +21,10 @@ const MODEL: Publication = {
 const ID = publicationId("key", MODEL);
 const current = (name: string, properties = {}) =>
   keeper(name, { capabilities: ["tasks", "models"], ...properties });
-const [A, B, C, OLD] = [current("a"), current("b"), current("c"), keeper("d")];
+const A = current("a");
+const B = current("b");
+const C = current("c");
+const OLD = keeper("d");
 const TEMPORARY = current("e", { time_left_ms: 1e9 });
 
 /** Returns the publication, held as given. */

@@ -10,10 +10,15 @@ import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
 const CURRENT = { capabilities: ["tasks", "copy_checks"] };
-const [A, B, C] = [keeper("a", CURRENT), keeper("b", CURRENT), keeper("c", CURRENT)];
-const [a, b, c] = [A.peer_id, B.peer_id, C.peer_id];
+const A = keeper("a", CURRENT);
+const B = keeper("b", CURRENT);
+const C = keeper("c", CURRENT);
+const a = A.peer_id;
+const b = B.peer_id;
+const c = C.peer_id;
 const PART = taskIdIn(INFO.id, 1);
-const [READ, DOWNLOADED] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
+const READ = sha256Schema.parse("1".repeat(64));
+const DOWNLOADED = sha256Schema.parse("2".repeat(64));
 const ON_A = { holders: held("record", A), runs: [run(1, "succeeded", { copies: [a] })] };
 const ON_BOTH = { holders: held("record", A, B), runs: [run(1, "succeeded", { copies: [a, b] })] };
 

@@ -8,7 +8,8 @@ import { sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { INFO, keeper, run, task } from "./tasks.ts";
 
-const [A, B] = [keeper("a"), keeper("b")];
+const A = keeper("a");
+const B = keeper("b");
 
 Deno.test("runs: an older run is replaced, which does not cancel its task", () => {
   const runs = [run(1, undefined, { worker: B.peer_id }), run(2)];

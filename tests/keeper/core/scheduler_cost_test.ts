@@ -39,7 +39,8 @@ class CalmRoom {
   #now = 0;
 
   step(at: PeerId, input: SchedulerInput): void {
-    const [now, wallMs] = [instant(this.#now), DAY_MS + this.#now];
+    const now = instant(this.#now);
+    const wallMs = DAY_MS + this.#now;
     for (const effect of this.schedulers.get(at)?.step(input, now, wallMs) ?? []) {
       this.effects += effect.type === "query" ? effect.ids.length : 1;
       this.#messages.push(() => this.#perform(at, effect));
@@ -129,7 +130,8 @@ function costPerTask(count: number): { decisions: number; effects: number } {
 }
 
 Deno.test("decisions and effects per task are the same for 100 and 1,000 tasks", () => {
-  const [small, large] = [costPerTask(100), costPerTask(1_000)];
+  const small = costPerTask(100);
+  const large = costPerTask(1_000);
   const figures = JSON.stringify({ small, large });
   assert.ok(small.decisions > 1, figures);
   assert.ok(large.decisions < 1.05 * small.decisions, figures);

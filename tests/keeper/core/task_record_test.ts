@@ -19,7 +19,8 @@ import { idOf } from "../../pool/core/members.ts";
 import { run, task } from "./tasks.ts";
 
 // Few values, so that records often describe the same run or holder in different ways.
-const [ONE, TWO] = [sha256Schema.parse("1".repeat(64)), sha256Schema.parse("2".repeat(64))];
+const ONE = sha256Schema.parse("1".repeat(64));
+const TWO = sha256Schema.parse("2".repeat(64));
 const worker = fc.constantFrom(idOf("a"), idOf("b"));
 const small = fc.integer({ min: 1, max: 2 });
 const digest = fc.constantFrom(ONE, TWO);

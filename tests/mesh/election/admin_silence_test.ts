@@ -16,7 +16,8 @@ Deno.test("admin silence: it counts from the last sign of life, for one election
 });
 
 Deno.test("admin silence: it does not count if the admin returned, or another has led since", () => {
-  const [returned, replaced] = [silentInTerm3(), silentInTerm3()];
+  const returned = silentInTerm3();
+  const replaced = silentInTerm3();
   returned.onAlive();
   replaced.onSilent(instant(1_000), 4);
   assert.deepEqual([returned.end(4, instant(9_000)), replaced.end(5, instant(9_000))], [0, 0]);

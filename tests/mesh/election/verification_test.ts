@@ -6,7 +6,9 @@ import { Verification } from "../../../lib/mesh/election/verification.ts";
 import { peer, peers } from "../peers.ts";
 
 const VERIFY_MS = 2_000;
-const [w1, w2, w3] = [peer("w1"), peer("w2"), peer("w3")];
+const w1 = peer("w1");
+const w2 = peer("w2");
+const w3 = peer("w3");
 
 Deno.test("an unanswered request expires after the timeout", () => {
   const verification = new Verification(VERIFY_MS);

@@ -91,7 +91,8 @@ Deno.test("a batch of 10,000 videos takes few records, and every total is right"
     }
   }
   ok(ledger.size < 300, `${ledger.size} records`);
-  const [endMs, hours] = [MONDAY + 7 * DAY_MS, 10_000 / 64];
+  const endMs = MONDAY + 7 * DAY_MS;
+  const hours = 10_000 / 64;
   deepEqual(usageByPerson(ledger.records, [0], endMs), [
     { person: "ann", gpuMs: [hours * HOUR_MS], heldMs: 0, jobs: 10_000 },
     { person: "ben", gpuMs: [5 * HOUR_MS], heldMs: 0, jobs: 1 },
@@ -106,7 +107,9 @@ Deno.test("a batch of 10,000 videos takes few records, and every total is right"
 
 Deno.test("a batch's record survives a restart, and counts a task that runs again once", () => {
   const first = life();
-  const [one, two, again] = [startOfTask(101), startOfTask(102), startOfTask(102, 2)];
+  const one = startOfTask(101);
+  const two = startOfTask(102);
+  const again = startOfTask(102, 2);
   first.step(one, 0);
   first.step({ type: "job_ended", jobId: one.run.job_id, state: "done" }, 1);
   first.step(two, 1);

@@ -45,7 +45,8 @@ Deno.test("the latest version of a record counts, in whatever order they come", 
   const versions = [1, 2, 3].map((hours) =>
     genuine(runRecord(0, hours, { written_at_ms: Math.min(hours, 2) }))
   );
-  const [one, other] = [emptyLedger(), emptyLedger()];
+  const one = emptyLedger();
+  const other = emptyLedger();
   one.merge(versions, MONDAY);
   other.merge(versions.toReversed(), MONDAY);
   deepEqual(one.records, other.records);
@@ -53,7 +54,8 @@ Deno.test("the latest version of a record counts, in whatever order they come", 
 });
 
 Deno.test("a pull brings each record once, and afterwards only days that changed", () => {
-  const [full, copy] = [emptyLedger(), emptyLedger()];
+  const full = emptyLedger();
+  const copy = emptyLedger();
   full.merge(Array.from({ length: 250 }, (_, hour) => genuine(runRecord(-hour, 1))), MONDAY);
   deepEqual([pull(full, copy), copy.size, pull(full, copy)], [250, 250, 0]);
   full.merge([genuine(runRecord(-30.5, 1))], MONDAY);

@@ -8,7 +8,8 @@ import { Outbox } from "../../../lib/mesh/step/outbox.ts";
 import { link, peer } from "../peers.ts";
 
 function asked(names: readonly string[], times: number): string[] {
-  const [links, outbox] = [new LinkTable(), new Outbox()];
+  const links = new LinkTable();
+  const outbox = new Outbox();
   for (const name of names) {
     links.open({ linkId: link(name), peerId: peer(name), openedAt: instant(0) });
   }

@@ -18,7 +18,9 @@ class Subject {
   #now = 0;
 
   constructor() {
-    const [links, membership, outbox] = [this.#links, this.#membership, this.#outbox];
+    const links = this.#links;
+    const membership = this.#membership;
+    const outbox = this.#outbox;
     this.#formation = new Formation({ links, membership, outbox });
     this.#formation.begin(instant(0));
   }

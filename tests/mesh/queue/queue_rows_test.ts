@@ -49,8 +49,10 @@ function told(state: RoomState): unknown {
 }
 
 Deno.test("rows replicate, change and are deleted, and a later incarnation inherits them", () => {
-  const [one, two] = [RoomState.create(authorOf("w1")), RoomState.create(authorOf("w2"))];
-  const [a, b] = [jobOf("a"), jobOf("b")];
+  const one = RoomState.create(authorOf("w1"));
+  const two = RoomState.create(authorOf("w2"));
+  const a = jobOf("a");
+  const b = jobOf("b");
   const pass = { name: "ann", key: "A".repeat(43), made_at: 1 };
   const [first] = one.writeRows(new Map([[a, row({ pass })], [b, row({ ticket: 2 })]]));
   assert.ok(first);
@@ -103,7 +105,8 @@ Deno.test("a worker cannot write another's rows, oversized rows or values that a
 });
 
 Deno.test("rows of a kind that only a later version knows are kept and passed on", () => {
-  const [one, two] = [RoomState.create(authorOf("w1")), RoomState.create(authorOf("w2"))];
+  const one = RoomState.create(authorOf("w1"));
+  const two = RoomState.create(authorOf("w2"));
   const later = forged({ action: "set", key: "moon_phase/evil/tonight", value: "full" });
   assert.deepEqual(one.merge([later]).refused, []);
   assert.deepEqual(told(one), []);
@@ -123,7 +126,8 @@ Deno.test("a row is ignored if it would be too long when another worker rewrites
 });
 
 Deno.test("all rows of a worker can change at once", () => {
-  const [one, two] = [RoomState.create(authorOf("w1")), RoomState.create(authorOf("w2"))];
+  const one = RoomState.create(authorOf("w1"));
+  const two = RoomState.create(authorOf("w2"));
   const workers = () =>
     Array.from({ length: 8 }, () => peer(randomBytes(48).toString("base64").replace(/\W/g, "w")));
   const rows = Array.from(

@@ -122,7 +122,8 @@ Deno.test("a document is freed when it is compacted, dropped, banned or disposed
   using two = replica("w2");
   using clone = replica("w2");
   const changes = [one.write("busy"), two.write("busy")];
-  const [snapshot, twin] = [one.state.compact(one.entry("busy")), clone.write("available")];
+  const snapshot = one.state.compact(one.entry("busy"));
+  const twin = clone.write("available");
   let open = 0;
   using _count = replacing({
     fork(actor) {

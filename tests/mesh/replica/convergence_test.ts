@@ -206,7 +206,8 @@ Deno.test("forged changes are refused in every order, or merge to the same value
       const changes = forgedHistory((items) =>
         items[draw(fc.nat, items.length - 1)] ?? assert.fail()
       );
-      const [inOrder, reordered] = [deliver(changes), deliver(shuffled(changes, draw))];
+      const inOrder = deliver(changes);
+      const reordered = deliver(shuffled(changes, draw));
       assert.deepEqual(reordered.state, inOrder.state);
       assert.doesNotMatch([...inOrder.refused, ...reordered.refused].join(), /Automerge can/);
       totals.forged += changes.length;

@@ -73,7 +73,8 @@ Deno.test("an equivocating worker's changes are ignored, and the proof convinces
   using twin = replica("evil");
   using reader = replica("w1");
   using newcomer = replica("w2");
-  const [first, second] = [evil.write("available"), twin.write("busy")];
+  const first = evil.write("available");
+  const second = twin.write("busy");
   assert.deepEqual(reader.state.merge([first]).equivocations, []);
   const { applied, equivocations } = reader.state.merge([second, evil.write("busy")]);
   assert.deepEqual([applied, equivocations], [[], [[first, second]]]);
@@ -96,7 +97,8 @@ Deno.test("an invalid proof of equivocation bans no worker", () => {
   using honest = replica("w1");
   using later = replica("w1", 2);
   using reader = replica("w2");
-  const [first, second] = [honest.write("available"), honest.write("busy")];
+  const first = honest.write("available");
+  const second = honest.write("busy");
   const [one, other] = proofOf("evil");
   const flaws: Record<string, [Equivocation, RegExp]> = {
     "two changes, one after the other": [[first, second], /same sequence number/],

@@ -62,7 +62,9 @@ Deno.test("a change that cannot be applied is refused without affecting the othe
   using one = replica("w1");
   using two = replica("w2");
   using reader = replica("w3");
-  const [first, second, third] = [one.write("busy"), two.write("busy"), one.write("draining")];
+  const first = one.write("busy");
+  const second = two.write("busy");
+  const third = one.write("draining");
   const senseless = forge("evil", {
     ...EMPTY,
     ...atBirth(),
@@ -264,7 +266,8 @@ Deno.test("operations that contradict their ancestors are refused before Automer
 
 Deno.test("a change that uses a concurrent change is refused, whether or not that has arrived", () => {
   const start = { ...EMPTY, ...atBirth(), ops: [{ ...ownEntry, pred: [] }] };
-  const [concurrent, parent] = [forge("evil", start), forge("evil", start, 3)];
+  const concurrent = forge("evil", start);
+  const parent = forge("evil", start, 3);
   const id = `2@${actorOf("evil")}`;
   const term = { action: "set", obj: "_root", key: "admin_term", value: 1, datatype: "int" };
   const plain = [...infoOf(forge("evil", { ...start, ops: [{ ...term, pred: [] }] }, 2)).chunk];

@@ -61,7 +61,9 @@ Deno.test("replicas that took the same changes in any order are equal", () => {
 Deno.test("a late joiner gets exactly what it lacks, and buffers changes that follow a gap", () => {
   using one = replica("w1");
   using late = replica("w2");
-  const [first, second, third] = [one.write("busy"), one.write("available"), one.write("busy")];
+  const first = one.write("busy");
+  const second = one.write("available");
+  const third = one.write("busy");
   assert.ok(first && second && third);
   late.state.merge([first]);
   assert.deepEqual(one.state.lackedBy(late.state.heads), [second, third]);

@@ -73,7 +73,8 @@ Deno.test("changes from a release without snapshots count only if their incarnat
   using reader = replica("w2");
   reader.state.merge(writer.state.compact(writer.entry("busy")));
   const first = { ...EMPTY, ...atBirth(), ops: [{ ...ownEntry, pred: [] }] };
-  const [before, after] = [forge("evil", first, 4), forge("evil", first, 6)];
+  const before = forge("evil", first, 4);
+  const after = forge("evil", first, 6);
   assert.deepEqual(reader.state.merge([before, after]).applied, [after]);
 });
 

@@ -112,10 +112,8 @@ Deno.test("a worker can replace the most properties with the most list items", (
   using writer = replica("w1");
   using reader = replica("w2");
   const lists = largestMetadata(1_200, Array(64).fill(""));
-  const [first, second] = [
-    writer.write("busy", largestMetadata(0, 0)),
-    writer.write("busy", lists),
-  ];
+  const first = writer.write("busy", largestMetadata(0, 0));
+  const second = writer.write("busy", lists);
   assert.ok(infoOf(second).operations.length > 3_700);
   assert.deepEqual(reader.state.merge([first, second]).refused, []);
   assert.deepEqual(reader.state.entries.get(peer("w1")), writer.entry("busy", lists));

@@ -13,7 +13,8 @@ import { link, peer } from "../peers.ts";
 
 /** Builds workers that are linked only to their neighbors. Their clocks drift by up to `drift`. */
 function chain(skewsMs: number[], seed: number, drift = 0) {
-  const [time, random] = [new Timeline(), new SeededRandom(seed)];
+  const time = new Timeline();
+  const random = new SeededRandom(seed);
   const entries: TimelineEntry[] = [];
   const told: RecordMessage[] = [];
   const recorders: TimelineRecorder[] = skewsMs.map((_, index) => {

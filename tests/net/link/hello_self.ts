@@ -24,7 +24,8 @@ const ROOM = { roomId: roomOf("room12345"), token: "t".repeat(26) };
 /** Returns `self` as the holder of a personal invite for `name`. */
 export function invitedAs(name: string, self: HelloSelf, role: InviteRole = "worker"): HelloSelf {
   const { roomId: room_id, token: roomToken } = ROOM;
-  const [roomKey, token] = [roomKeyOf(roomToken), name.padEnd(26, "i")];
+  const roomKey = roomKeyOf(roomToken);
+  const token = name.padEnd(26, "i");
   const membership = new RoomMembership({ ...ROOM, token, roomKey: roomKey.publicKey });
   const { publicKey: key } = roomKeyOf(token);
   const expires_at = encodeTerms({ role, expires_at: null });

@@ -16,7 +16,9 @@ const ada = selfOf("ada", "a");
 const bob = selfOf("bob", "b", "client");
 const eve = selfOf("eve", "e");
 const digestOf = (name: string) => sha256OfBytes(new TextEncoder().encode(name));
-const [own, shown, other] = [digestOf("ada"), digestOf("bob"), digestOf("eve")];
+const own = digestOf("ada");
+const shown = digestOf("bob");
+const other = digestOf("eve");
 const hash = new Uint8Array(32).fill(7);
 /** The same link as seen by the hello's sender (`said`) and by its receiver (`heard`). */
 const said: HelloBinding = { role: "offerer", hash, certificates: { own, shown } };

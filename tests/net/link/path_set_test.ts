@@ -168,10 +168,8 @@ for (const [what, send] of loads) {
       made.push(link);
       return link;
     };
-    const [a, b] = [
-      new End(backend, ada, "offerer", false, 10_000),
-      new End(backend, bob, "answerer", false, 10_000),
-    ];
+    const a = new End(backend, ada, "offerer", false, 10_000);
+    const b = new End(backend, bob, "answerer", false, 10_000);
     await settled();
     const said: string[] = [];
     for (let count = 0; count < 100; count++) {

@@ -282,7 +282,8 @@ Deno.test("packets: a link marked as near closes if its peer turns out to be rem
     await using relay = await DatagramRelay.begin("127.0.0.2");
     return await sendFrames(backend, backend, relay, isNear);
   };
-  const [misled, next] = [await attempt(true), await attempt(false)];
+  const misled = await attempt(true);
+  const next = await attempt(false);
   await backend.dispose();
   // Either end may detect the mismatch first.
   match(misled, /peer is at 127\.0\.0\.2|peer closed/);

@@ -87,7 +87,8 @@ Deno.test("direct port: a link moves there, and carries messages and data of any
           closed: (reason) => closed.push(reason),
         },
       });
-    const [ada, bob] = [end("ada", "offerer"), end("bob", "answerer")];
+    const ada = end("ada", "offerer");
+    const bob = end("bob", "answerer");
     await until("the link", () => heard.length === 2);
     const path = await dialPort({ ...port.invitation(LINK), addresses: HERE });
     if (path === undefined) throw new Error("Expected a direct path, got none");

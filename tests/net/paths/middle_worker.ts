@@ -114,7 +114,8 @@ export class MiddleWorker {
   async carried(): Promise<readonly [ann: LinkBackend, bob: LinkBackend]> {
     this.ann.relay.ask(this.ann.to(this.middle), linkOf("ann.bob"), this.bob.self.peerId);
     await settled();
-    const [ann, bob] = [this.ann.arrived.pop(), this.bob.arrived.pop()];
+    const ann = this.ann.arrived.pop();
+    const bob = this.bob.arrived.pop();
     if (ann === undefined || bob === undefined) throw new Error("Expected a path, got none");
     return [ann, bob];
   }

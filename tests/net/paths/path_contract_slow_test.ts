@@ -78,7 +78,8 @@ function enter(room: RoomAccess, name: string) {
 linkContract(
   "relay by the server",
   async () => {
-    const [opened, over] = [Promise.withResolvers<RoomAccess>(), Promise.withResolvers<void>()];
+    const opened = Promise.withResolvers<RoomAccess>();
+    const over = Promise.withResolvers<void>();
     const lab = SignalingLab.with(({ room }) => {
       opened.resolve(room);
       return over.promise;

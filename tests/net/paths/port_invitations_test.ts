@@ -18,7 +18,8 @@ function scene() {
 
 Deno.test("port invitations: clients and relayed workers are invited at once", () => {
   const { invitations, invited, timers } = scene();
-  const [client, relayed] = [linkTo("client"), linkTo("worker", "websocket")];
+  const client = linkTo("client");
+  const relayed = linkTo("worker", "websocket");
   invitations.opened(client, "answerer");
   invitations.opened(relayed, "offerer");
   deepEqual([invited, timers.pending.size], [[client, relayed], 0]);

@@ -42,7 +42,8 @@ Deno.test("worker relay: the relaying worker cannot read the link's messages", a
   };
   const { ann, bob } = scene;
   const [atAnn, atBob] = await scene.carried();
-  const [toBob, toAnn] = [ann.link(atAnn, bob, "offerer"), bob.link(atBob, ann, "answerer")];
+  const toBob = ann.link(atAnn, bob, "offerer");
+  const toAnn = bob.link(atBob, ann, "answerer");
   await settled();
   equal(ann.to(bob), toBob);
   const said = { type: "relay_ended", stream: 424_242 } as const;
@@ -97,7 +98,8 @@ Deno.test("worker relay: a sender that exceeds its credit is cut off, and the re
   const { ann, bob, middle } = scene;
   const [atAnn, atBob] = await scene.carried();
   let arrived = 0;
-  const [end] = [endOf(atAnn), endOf(atBob, (frame) => arrived += frame.length)];
+  const end = endOf(atAnn);
+  endOf(atBob, (frame) => arrived += frame.length);
   await settled();
   // The rate limit allows a burst of 1 MB, and flow control another 256 KiB.
   for (let sent = 0; sent < 4_000; sent += 10) end.send(new Uint8Array(10 * KIB));
@@ -124,7 +126,8 @@ Deno.test("worker relay: relayed traffic is sixteen times slower while the worke
     });
     const [atAnn, atBob] = await scene.carried();
     let arrived = 0;
-    const [end] = [endOf(atAnn), endOf(atBob, (frame) => arrived += frame.length)];
+    const end = endOf(atAnn);
+    endOf(atBob, (frame) => arrived += frame.length);
     await settled();
     const total = 8_000 * KIB;
     for (let sent = 0; sent < total; sent += 10 * KIB) end.send(new Uint8Array(10 * KIB));

@@ -133,9 +133,12 @@ Deno.test("link hub: a link between workers moves to TLS, unless one of them has
   const options = { port: 0, clock: systemClock, log: SILENT_LOG };
   using port = await DirectPort.open(options);
   using otherPort = await DirectPort.open(options);
-  const [ann, bob, two] = [selfOf("ann", "c"), selfOf("bob", "d"), linkOf("two")];
+  const ann = selfOf("ann", "c");
+  const bob = selfOf("bob", "d");
+  const two = linkOf("two");
   const answerer = new Hub(backend, WORKER, { port });
-  const [portless, other] = [new Hub(backend, ann), new Hub(backend, bob, { port: otherPort })];
+  const portless = new Hub(backend, ann);
+  const other = new Hub(backend, bob, { port: otherPort });
   for (const [{ hub }, linkId, { peerId }] of [[portless, ONE, ann], [other, two, bob]] as const) {
     hub.begin("offerer", attempt(linkId, WORKER.peerId));
     answerer.hub.begin("answerer", attempt(linkId, peerId));

@@ -75,7 +75,8 @@ Deno.test("the traffic of a normal room and a fast transfer stays within the lim
 
 Deno.test("a flood of one-byte pieces exceeds the budget, but 50,000 tiny files or a large one do not", () => {
   const { reasons, reader, link } = scene();
-  const [ann, eve] = [helloOf("a"), helloOf("e")];
+  const ann = helloOf("a");
+  const eve = helloOf("e");
   for (let file = 0; file < 50_000; file++) ok(reader.admitsData(link, ann, 100));
   for (let piece = 0; piece < 500_000; piece++) ok(reader.admitsData(link, ann, 16_000));
   deepEqual(reasons, []);

@@ -7,7 +7,8 @@ import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
 const BYTES = new TextEncoder().encode("a change");
 const ada = temporaryIdentity();
 const bob = temporaryIdentity();
-const [adaId, bobId] = [ada.peerIdOf("ada"), bob.peerIdOf("bob")];
+const adaId = ada.peerIdOf("ada");
+const bobId = bob.peerIdOf("bob");
 const signature = nodeSigner(ada).sign(BYTES);
 
 const cases: [string, Parameters<ReturnType<typeof nodeSigner>["verify"]>, boolean][] = [

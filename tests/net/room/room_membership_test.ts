@@ -24,7 +24,8 @@ function removalBy(token: string, at: number, looked = () => {}) {
 Deno.test("removals: those signed by the room's key are accepted once, and reading stops at a forgery", () => {
   const membership = new RoomMembership(ROOM);
   let looks = 0;
-  const [first, second] = [removalBy(ROOM.token, 1), removalBy(ROOM.token, 2)];
+  const first = removalBy(ROOM.token, 1);
+  const second = removalBy(ROOM.token, 2);
   const lies = [3, 4, 5].map((at) => removalBy("another", at, () => looks++));
   deepEqual(membership.learn([first, first, second, ...lies]), [first, second]);
   equal(looks, 1);
@@ -32,7 +33,9 @@ Deno.test("removals: those signed by the room's key are accepted once, and readi
 });
 
 Deno.test("the server cannot put another name on our invite", () => {
-  const [room, own, other] = [roomKeyOf("room"), roomKeyOf(ROOM.token), roomKeyOf("other")];
+  const room = roomKeyOf("room");
+  const own = roomKeyOf(ROOM.token);
+  const other = roomKeyOf("other");
   const membership = new RoomMembership({ ...ROOM, roomKey: room.publicKey });
   const info = { room_id: ROOM.roomId, name: "eve", uses: null, expires_at: null, made_at: 0 };
   const cases = [[own, room, "eve"], [other, room, null], [own, other, null]] as const;

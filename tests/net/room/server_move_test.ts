@@ -39,7 +39,8 @@ for (const [name, codes, wanted, disconnected] of CASES) {
     const server = new WebSocketServer({ host: "127.0.0.1", port });
     await once(server, "listening");
     const talker = new Talker({ ...ROOM, server: `http://127.0.0.1:${port}` });
-    const [heard, closes]: [string[], number[]] = [[], [...codes]];
+    const heard: string[] = [];
+    const closes = [...codes];
     server.on("connection", (socket) => {
       const say = (message: unknown) => socket.send(JSON.stringify(message));
       say({ type: "challenge", nonce: "n".repeat(16) });

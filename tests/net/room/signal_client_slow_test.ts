@@ -126,7 +126,8 @@ Deno.test("signal client: registers, sends and leaves, and other peers see it le
 Deno.test("signal client: a suspected server is dropped quickly only if it stays silent", () =>
   SignalingLab.with(async ({ room }) => {
     await using silent = await FullServer.start();
-    const [peer, other] = [new Registration(silent.room), new Registration(room)];
+    const peer = new Registration(silent.room);
+    const other = new Registration(room);
     await Promise.all([peer.registered(), other.registered()]);
     for (const { client } of [peer, other]) client.doubt();
     await until("the end", () => peer.lost.length > 0);

@@ -64,7 +64,8 @@ for (
 }
 
 test("locks: if no file can be locked, a required lock names the file and the remedy", async (folder) => {
-  const [path, options] = [join(folder, "worker.lock"), failingLocks("linux", 38)];
+  const path = join(folder, "worker.lock");
+  const options = failingLocks("linux", 38);
   await rejects(tryLockFile(path, options), /worker\.lock.*no locks.*SLEAP_RTC_HOME/);
   using optional = await tryLockFile(path, { ...options, isOptional: true });
   ok(optional);
@@ -128,7 +129,8 @@ function scanner(number: number, times: number) {
 
 test("renames: Windows waits until the file is free", async (folder) => {
   for (const number of [5, 32, 33]) {
-    const [from, to] = [join(folder, "new"), join(folder, `${number}`)];
+    const from = join(folder, "new");
+    const to = join(folder, `${number}`);
     await Deno.writeTextFile(from, "");
     await renamePath(from, to, PLATFORMS.windows, scanner(number, 10));
     deepEqual([existsSync(from), existsSync(to)], [false, true]);

@@ -127,7 +127,9 @@ Deno.test("a pool submits no more than its room has places for", () => {
 });
 
 Deno.test("a pool keeps its place in Slurm's queue while a batch's only request is uploading", () => {
-  const [uploadS, predictionS, slurmWaitS] = [40, 300, 600];
+  const uploadS = 40;
+  const predictionS = 300;
+  const slurmWaitS = 600;
   const pool = new Pool({ ...POOL, workersMax: 1 });
   const waiting = [request(1, { backlog: 199 })];
   const allocations: Allocation[] = [];

@@ -17,7 +17,8 @@ const SITE: ResourceInfo = {
   config: "DefMemPerCPU            = 1000\nMaxMemPerNode           = UNLIMITED",
   nodes: "64|512000|gpu:a100:4(S:0-1)\n",
 };
-const [CPUS, MEMORY] = ["--cpus-per-task=4", "--mem=16384M"];
+const CPUS = "--cpus-per-task=4";
+const MEMORY = "--mem=16384M";
 
 const CASES: [string, Partial<ResourceInfo>, string[]][] = [
   ["small defaults", {}, [CPUS, MEMORY]],

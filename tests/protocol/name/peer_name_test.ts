@@ -44,10 +44,8 @@ Deno.test("peers with the same name get a suffix only if their keys differ", () 
   ]);
   const neck = ["small-x7kqaaaaaaaaaaaaaaaa", "small-x7kqbbbbbbbbbbbbbbbb"].map(peer);
   deepEqual(neck.map(namesAmong(neck)), ["small-x7kqa", "small-x7kqb"]);
-  const [one, other] = [
-    peer("lab-aaaa-cccccccccccccccccccc"),
-    peer("lab-bbbb-cccccccccccccccccccc"),
-  ];
+  const one = peer("lab-aaaa-cccccccccccccccccccc");
+  const other = peer("lab-bbbb-cccccccccccccccccccc");
   deepEqual([one, other].map(namesAmong([one, other], clientName)), ["lab", "lab"]);
 });
 

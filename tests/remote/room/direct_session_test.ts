@@ -22,7 +22,8 @@ const PORT = { port: 0, clock: systemClock, log: SILENT_LOG };
 Deno.test("without the server: a worker's own sessions reach it, many at once, with one warning", () =>
   withFolder((folder) =>
     SignalingLab.with(async (lab) => {
-      const [identity, backend] = [await loadIdentity(folder), new OfferingBackend()];
+      const identity = await loadIdentity(folder);
+      const backend = new OfferingBackend();
       await using held = new AsyncDisposableStack();
       const port = held.use(await DirectPort.open(PORT));
       const worker = new Process(lab.room, backend, identity, "gpu", 1, { port });
@@ -65,7 +66,8 @@ Deno.test("without the server: a worker's own sessions reach it, many at once, w
 Deno.test("a session starts later links at a port that it has reached, while the port answers", () =>
   withFolder((folder) =>
     SignalingLab.with(async ({ room }) => {
-      const [identity, backend] = [await loadIdentity(folder), new OfferingBackend()];
+      const identity = await loadIdentity(folder);
+      const backend = new OfferingBackend();
       await using held = new AsyncDisposableStack();
       const port = await DirectPort.open(PORT);
       const worker = new Process(room, backend, identity, "gpu", 1, { port });
@@ -96,7 +98,8 @@ Deno.test("a session starts later links at a port that it has reached, while the
 Deno.test("without the server: a worker that was off when its room was deleted does not wait", () =>
   withFolder((folder) =>
     SignalingLab.with(async ({ room }) => {
-      const [identity, backend] = [await loadIdentity(folder), new OfferingBackend()];
+      const identity = await loadIdentity(folder);
+      const backend = new OfferingBackend();
       const first = new Process(room, backend, identity, "gpu", 1);
       await until("the worker", () => first.isRegistered).finally(() => first.peer.leave());
       await deleteRoom(room, SIGNAL);

@@ -78,7 +78,8 @@ test("a computer's second key shares its place, its rotation and its removal", a
   const room = accessBy(await owner.invite(ANN));
   const enter = (identity: PeerIdentity) =>
     Session.open({ room, identity, log: SILENT_LOG, signal: SIGNAL });
-  const [computer, stranger] = [temporaryIdentity(), temporaryIdentity()];
+  const computer = temporaryIdentity();
+  const stranger = temporaryIdentity();
   const dashboard = { ...temporaryIdentity(), sponsor: computer };
   await (await enter(computer)).close();
   await rejects(enter({ ...dashboard, sponsor: stranger }), /limit of computers/);
@@ -106,7 +107,8 @@ test("a removed member loses every link at once, and cannot reconnect", async (s
   const { room, owner, begin } = scene;
   const access = accessBy(await owner.invite(ANN));
   const identity = temporaryIdentity();
-  const [gpu, ann] = [begin("gpu", room), begin("ann", access, identity)];
+  const gpu = begin("gpu", room);
+  const ann = begin("ann", access, identity);
   await until("their link", () => linked(gpu, 1) && linked(ann, 1));
   const { peers } = await owner.revokeMembers(["ann"]);
   deepEqual(peers, [identity.peerIdOf("ann")]);
@@ -126,8 +128,10 @@ test("a removed member loses every link at once, and cannot reconnect", async (s
 test("removing a machine also closes its invite to new machines", async (scene) => {
   const { owner, begin } = scene;
   const access = accessBy(await owner.invite(FOR_EVERYONE));
-  const [stays, goes] = [temporaryIdentity(), temporaryIdentity()];
-  const [one, two] = [begin("one", access, stays), begin("two", access, goes)];
+  const stays = temporaryIdentity();
+  const goes = temporaryIdentity();
+  const one = begin("one", access, stays);
+  const two = begin("two", access, goes);
   await until("their link", () => linked(one, 1) && linked(two, 1));
   equal((await fetchMembers(access, SIGNAL)).present.length, 2);
   await owner.revokeMembers(["two"]);
@@ -146,7 +150,8 @@ test("a rotation keeps all existing members, including offline ones", async (sce
   const { owner, begin, leave } = scene;
   const old = accessBy(await owner.invite(FOR_EVERYONE));
   const away = temporaryIdentity();
-  const [one, two] = [begin("one", old), begin("two", old, away)];
+  const one = begin("one", old);
+  const two = begin("two", old, away);
   await until("their link", () => linked(one, 1) && linked(two, 1));
   await leave(two);
   const { invite, staying } = await owner.rotate();
@@ -154,7 +159,8 @@ test("a rotation keeps all existing members, including offline ones", async (sce
   const stranger = begin("thief", old);
   await until("a refusal", () => stranger.failures.length > 0);
   await rejects(fetchMembers(old, SIGNAL), /ROOM_REFUSED/);
-  const [back, newcomer] = [begin("two", old, away), begin("three", accessBy(invite))];
+  const back = begin("two", old, away);
+  const newcomer = begin("three", accessBy(invite));
   await until("a room of three", () => [one, back, newcomer].every((each) => linked(each, 2)));
 });
 

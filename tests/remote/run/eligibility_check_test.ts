@@ -53,7 +53,8 @@ function member(name: string, alive = true): WorkerView {
 const NEEDS = { runner: "demo", min_gpu_memory_mb: 0, worker: null };
 
 Deno.test("a refusal by all workers is lasting only if each one's is", async () => {
-  const [a, b] = [member("a"), member("b")];
+  const a = member("a");
+  const b = member("b");
   const isLasting = async (answer: Partial<JobRefusedAnswer>) => {
     const check = new EligibilityCheck(() => Promise.resolve(refusalOf(b, answer)), NEEDS);
     check.refused(a, refusalOf(a, {}));
@@ -66,7 +67,9 @@ Deno.test("a refusal by all workers is lasting only if each one's is", async () 
 });
 
 Deno.test("a worker is asked again after a temporary refusal, and an absent one is named", async () => {
-  const [a, b, off] = [member("a"), member("b"), member("off", false)];
+  const a = member("a");
+  const b = member("b");
+  const off = member("off", false);
   let now = 0;
   const check = new EligibilityCheck(() => Promise.resolve(undefined), NEEDS, {
     now: () => instant(now),
@@ -81,7 +84,8 @@ Deno.test("a worker is asked again after a temporary refusal, and an absent one 
 });
 
 Deno.test("a pool is ruled out only for as long as its worker's refusal counts", async () => {
-  const [pool, busy] = [member("pool"), member("busy")];
+  const pool = member("pool");
+  const busy = member("busy");
   const started = { ...member("started"), ...worker("started", { started_by: pool.peer_id }) };
   for (const isTemporary of [true, false]) {
     let now = 0;

@@ -106,7 +106,8 @@ test("videos are found under the worker's mount, and the training labels point t
 test("on a shared mount, videos are linked, labels are copied, and only missing files are uploaded", async (scene) => {
   const { signaling, folder, mount, worker } = scene;
   const ours = join(folder, "ours");
-  const [packagePath, video] = [join(ours, "day1", "labels.slp"), join(ours, "day1", "clip.mp4")];
+  const packagePath = join(ours, "day1", "labels.slp");
+  const video = join(ours, "day1", "clip.mp4");
   await write(video);
   await writeOutsideLabels(packagePath, ["/home/ann/videos/clip.mp4"]);
   const mounts = await MountTable.open([{ label: "lab", path: ours }]);

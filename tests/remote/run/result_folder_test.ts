@@ -188,7 +188,8 @@ Deno.test("result folder: jobs with the same name keep separate results", () =>
 
 Deno.test("result folder: a download discards the interrupted ones of its task's other runs", () =>
   withFolder(async (folder) => {
-    const [second, foreign] = [`${JOB}run2xvxczt`, "job-results2"];
+    const second = `${JOB}run2xvxczt`;
+    const foreign = "job-results2";
     ok(isJobId(second) && isJobId(foreign));
     const results = (id: JobId) => new ResultFolder(join(folder, "out"), id);
     for (const id of [JOB, second, foreign]) {

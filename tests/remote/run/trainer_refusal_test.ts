@@ -44,7 +44,8 @@ function refused(
 }
 
 Deno.test("an earlier release gets no filters that its sleap-nn would ignore", async () => {
-  const [filter, earlier] = [{ filter_overlapping: true }, { capabilities: ["trainer_table"] }];
+  const filter = { filter_overlapping: true };
+  const earlier = { capabilities: ["trainer_table"] };
   deepEqual(await refused(filter, [], earlier), ["0.3.3", "0.3.5"]);
   deepEqual(await refused(filter, ["head"], earlier), []);
   deepEqual(await refused(filter, []), []);

@@ -23,7 +23,8 @@ import {
   registration,
 } from "../lab_peer.ts";
 
-const [ADA, BOB] = [new PeerKey("ada"), new PeerKey("bob")];
+const ADA = new PeerKey("ada");
+const BOB = new PeerKey("bob");
 
 async function post(url: string, bearer: string, body: unknown = {}) {
   const headers = { authorization: `Bearer ${bearer}` };
@@ -45,7 +46,9 @@ Deno.test("cluster", { ignore: lacks("redis") }, async (t) => {
     const options = { hostname: "127.0.0.1", port: 0, dataFolder: "unused", ...shared };
     return running.adopt(await startSignaling(options, SILENT_LOG), (server) => server.stop());
   };
-  const [a, b, c] = [await start(), await start(), await start()];
+  const a = await start();
+  const b = await start();
+  const c = await start();
   const meet = async () => {
     const room = await createRoom(c.url);
     const { socket: ada } = await enter(a.url, ADA, room);
@@ -79,7 +82,8 @@ Deno.test("cluster", { ignore: lacks("redis") }, async (t) => {
    */
   const overtaken = async (room: OpenRoom, overtake: (key: string) => Promise<unknown>) => {
     const { room_id } = room;
-    const [owners, held] = ["sleap-rtc:bus:owners", `sleap-rtc:bus:held:${room_id}`];
+    const owners = "sleap-rtc:bus:owners";
+    const held = `sleap-rtc:bus:held:${room_id}`;
     const grant = String(await redis.ask("HGET", owners, room_id));
     await redis.ask("HSET", owners, room_id, `${grant} frozen`);
     const late = new LabSocket(c.url);
@@ -114,11 +118,10 @@ Deno.test("cluster", { ignore: lacks("redis") }, async (t) => {
     met.bob.say({ type: "relay_link", link_id: "bob.ada.1", target_peer_id: ADA.peerId });
     const open = (server: string, { ticket }: { ticket: string }) =>
       new WebSocket(`${server}/relay`, { headers: { authorization: `Bearer ${ticket}` } });
-    const [first, second] = [
-      await met.ada.next("link_relayed"),
-      await met.bob.next("link_relayed"),
-    ];
-    const [from, to] = [open(b.url, first), open(c.url, second)];
+    const first = await met.ada.next("link_relayed");
+    const second = await met.bob.next("link_relayed");
+    const from = open(b.url, first);
+    const to = open(c.url, second);
     await Promise.all([once(from, "message"), once(to, "message")]);
     assert.match(String(await once(open(c.url, first), "error")), /401/);
     const sent = Array.from({ length: 64 }, () => randomBytes(60_000));

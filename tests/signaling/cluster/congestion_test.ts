@@ -17,7 +17,8 @@ import { PeerKey, registration } from "../lab_peer.ts";
 
 const LEASE_MS = 5_000;
 const LIMITS = { ...SIGNALING_LIMITS, busBytesMax: 400_000 };
-const [EVIL, GOOD] = [roomOf("evil0000"), roomOf("good0000")];
+const EVIL = roomOf("evil0000");
+const GOOD = roomOf("good0000");
 const LONG = { text: "€".repeat(10_000) };
 
 type Name = "a" | "b";
@@ -98,7 +99,8 @@ for (const [name, flood] of Object.entries(FLOODS)) {
     Deno.test(`congestion: a flood of ${name} to ${stalled} ends, and spares other rooms`, () => {
       const servers = new TwoServers();
       for (const room of [EVIL, GOOD]) servers.join("a", room);
-      const [evil, good] = [servers.join("b"), servers.join("b", GOOD)];
+      const evil = servers.join("b");
+      const good = servers.join("b", GOOD);
       servers.stalled = stalled;
       for (let count = 0; count < 60; count++) flood(servers, evil);
       assert(servers.unreadBytes < LIMITS.busBytesMax, `${servers.unreadBytes} bytes`);

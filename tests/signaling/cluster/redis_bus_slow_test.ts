@@ -19,7 +19,8 @@ Deno.test("bus: Redis and the simulator agree on 1,500 random commands", {
 }, async () => {
   await using redis = await RedisLab.start();
   using open = new DisposableStack();
-  const [real, simulated]: [[string, BusEvent][], [string, BusEvent][]] = [[], []];
+  const real: [string, BusEvent][] = [];
+  const simulated: [string, BusEvent][] = [];
   const sim = new SimBus(LEASE_MS, (id, event) => simulated.push([id, event]));
   const buses = new Map(IDS.map((id) => {
     const onEvent = (event: BusEvent) => real.push([id, event]);
@@ -46,7 +47,8 @@ Deno.test("bus: Redis and the simulator agree on 1,500 random commands", {
   const random = new SeededRandom(1);
   const oneOf = <T>(...items: T[]): T => pick(items, random) ?? assert.fail();
   for (let turn = 0; turn < 1_500; turn++) {
-    const [from, server] = [oneOf(...IDS), oneOf(...IDS)];
+    const from = oneOf(...IDS);
+    const server = oneOf(...IDS);
     const room = roomIdSchema.parse(oneOf("aaaaaaaa", "bbbbbbbb"));
     const grant = { room, epoch: (sim.owners.get(room)?.epoch ?? 0) - oneOf(0, 0, 0, 1) };
     const body = { turn, text: '"]\n\\ü\ud800', list: [] };

@@ -40,7 +40,8 @@ Deno.test("a user invite admits clients until it expires, and never a worker", (
 
 Deno.test("a computer vouches for its second key after the invite has expired, but not as a worker", () => {
   const roomKey = roomKeyOf("room");
-  const [key, computer] = [roomKeyOf("ann").publicKey, roomKeyOf("laptop").publicKey];
+  const key = roomKeyOf("ann").publicKey;
+  const computer = roomKeyOf("laptop").publicKey;
   const info = { room_id: roomOf("room12345"), name: "ann", key, uses: null, made_at: 1 };
   const pass = signPass({ ...info, expires_at: 100 }, roomKey);
   const list = { passes: [{ pass, machines: [{ key: computer, since: 2 }] }], removals: [] };

@@ -32,7 +32,8 @@ Deno.test("overload: only a large server that its own work saturates, or that is
   for (const [name, intervals, occupancy, isOverloaded] of CASES) {
     const overload = new Overload(LIMITS);
     // The CPU time of the start does not count.
-    let [now, totalMs] = [500, 3_000];
+    let now = 500;
+    let totalMs = 3_000;
     overload.sample(totalMs, instant(now));
     for (const [elapsedMs, cpuMs] of intervals) {
       overload.sample(totalMs += cpuMs, instant(now += elapsedMs));

@@ -157,7 +157,8 @@ Deno.test("identity cognito: each issuer has its own key address, and the update
 });
 
 Deno.test("identity cognito: a token is checked with the keys of its own issuer only", async () => {
-  const [first, second] = [await startProvider(), await startProvider()];
+  const first = await startProvider();
+  const second = await startProvider();
   const address = ({ endpoint }: typeof first) =>
     `${endpoint}/eu-west-1_pool/.well-known/jwks.json`;
   const keys = remoteKeys(new Map([["first", address(first)], ["second", address(second)]]));

@@ -62,8 +62,10 @@ class World {
   pair(address = HERE) {
     const tickets = this.relay.open(ROOM, address);
     if (tickets === undefined) throw new Error("Expected tickets, got none");
-    const [a, b] = [new Wire(), new Wire()];
-    const [fromA, fromB] = [this.relay.enter(tickets[0], a), this.relay.enter(tickets[1], b)];
+    const a = new Wire();
+    const b = new Wire();
+    const fromA = this.relay.enter(tickets[0], a);
+    const fromB = this.relay.enter(tickets[1], b);
     if (fromA === undefined || fromB === undefined) throw new Error("Expected to come in");
     return { a, b, fromA, fromB, tickets };
   }

@@ -5,7 +5,8 @@ import { instant } from "../../../lib/base/time.ts";
 import { RelayShare } from "../../../signaling/relay/relay_share.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
 
-const [ADA, BOB] = [roomOf("adaroom1"), roomOf("bobroom1")];
+const ADA = roomOf("adaroom1");
+const BOB = roomOf("bobroom1");
 
 /** Returns each room's bytes over ten seconds, if each sends as fast as it is allowed. */
 function throughput(rooms: readonly { room: typeof ADA; from: number }[]): number[] {

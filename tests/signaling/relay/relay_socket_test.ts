@@ -12,7 +12,8 @@ import { enter, PeerKey } from "../lab_peer.ts";
 Deno.test("relay: an endpoint that pings is disconnected, so that no pongs queue up", () =>
   SignalingLab.with(async ({ room: { server, roomId, token } }) => {
     const room = { room_id: roomId, token };
-    const [ada, bob] = [new PeerKey("ada"), new PeerKey("bob")];
+    const ada = new PeerKey("ada");
+    const bob = new PeerKey("bob");
     const { socket: asker } = await enter(server, ada, room);
     const { socket: target } = await enter(server, bob, room);
     asker.say({ type: "relay_link", link_id: "ada.bob.1", target_peer_id: bob.peerId });
@@ -30,7 +31,8 @@ Deno.test("relay: an endpoint that pings is disconnected, so that no pongs queue
 Deno.test("relay: frames arrive whole at an end whose socket was full", () =>
   SignalingLab.with(async ({ room: { server, roomId, token } }) => {
     const room = { room_id: roomId, token };
-    const [ada, bob] = [new PeerKey("ada"), new PeerKey("bob")];
+    const ada = new PeerKey("ada");
+    const bob = new PeerKey("bob");
     const { socket: asker } = await enter(server, ada, room);
     const { socket: target } = await enter(server, bob, room);
     asker.say({ type: "relay_link", link_id: "ada.bob.1", target_peer_id: bob.peerId });
@@ -39,7 +41,8 @@ Deno.test("relay: frames arrive whole at an end whose socket was full", () =>
       new WebSocket(`${server.replace("http", "ws")}/relay`, {
         headers: { authorization: `Bearer ${ticket}` },
       });
-    const [sender, receiver] = [connect(tickets[0]), connect(tickets[1])];
+    const sender = connect(tickets[0]);
+    const receiver = connect(tickets[1]);
     await Promise.all([once(sender, "message"), once(receiver, "message")]);
     const closed = Promise.all([once(sender, "close"), once(receiver, "close")]);
 

@@ -77,7 +77,8 @@ Deno.test("rooms: the term outlives its admin, and only that admin can reclaim i
 
 Deno.test("rooms: a resigned admin can reclaim its term until another worker claims a later one", () => {
   const world = new RoomsWorld();
-  const [w1, w2] = [world.join("w1"), world.join("w2")];
+  const w1 = world.join("w1");
+  const w2 = world.join("w2");
   world.say(w1.socket, { type: "claim_admin", term: 7 });
   const nothing: [number, number][] = [[w2.socket, 7], [w1.socket, 6], [w1.socket, 8]];
   for (const [socket, term] of nothing) {
@@ -147,7 +148,8 @@ Deno.test("rooms: an election is logged with the time that the room had no admin
 /** Returns a room whose admin is w1, and a function with which `asker` has it checked. */
 function checkedRoom(asker: Arrival = {}) {
   const world = new RoomsWorld();
-  const [admin, other] = [world.join("w1").socket, world.join("p2", asker).socket];
+  const admin = world.join("w1").socket;
+  const other = world.join("p2", asker).socket;
   world.say(admin, { type: "claim_admin", term: 1 });
   /** Returns the types of the messages that the admin gets. */
   const checkAt = (now: number) => {

@@ -39,7 +39,8 @@ async function overloadedHub() {
     await store.createRoom({ ...stored, room_id, token_key, max_workers: 10 }, 0);
   }
   const limits = limitsWith({ overloadWorkersMin: 1, pingIntervalMs: 1e6, silenceMs: 2e6 });
-  let [now, cpuMs] = [0, 0];
+  let now = 0;
+  let cpuMs = 0;
   const clock = fakeClock(() => now);
   const identity = { verify: () => Promise.reject(new Error("Nobody signs in")) };
   const logged: string[] = [];

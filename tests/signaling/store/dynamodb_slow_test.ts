@@ -210,7 +210,8 @@ Deno.test("store dynamodb: no new or renewed room has the attribute by which Dyn
 Deno.test("store dynamodb: counts share one scan a minute, and include this server's changes", async () => {
   const { endpoint, stop } = await startDynalite();
   const meter = startWeather(endpoint);
-  const [store, other] = [await openAt(meter.endpoint), await openAt(endpoint)];
+  const store = await openAt(meter.endpoint);
+  const other = await openAt(endpoint);
   try {
     const before = meter.requests();
     assert.equal(await store.countRooms(100), 0);

@@ -172,7 +172,8 @@ Deno.test("store sqlite: a linked folder or file is opened by its real path", {
   ignore: Deno.build.os === "windows",
 }, () =>
   withFolder(async (folder) => {
-    const [real, link] = [join(await Deno.realPath(folder), "real"), join(folder, "link")];
+    const real = join(await Deno.realPath(folder), "real");
+    const link = join(folder, "link");
     await Deno.mkdir(real);
     await Deno.symlink(real, link);
     assert.equal(await withoutLinks(join(link, "rooms")), join(real, "rooms"));

@@ -60,7 +60,8 @@ Deno.test("stun: the port answers, and rate-limits each address", async () => {
   if (port === undefined) throw new Error("Expected a port");
   const taken = { ...at, port: port.port };
   equal(await StunPort.open(taken, { clock: CLOCK, log: SILENT_LOG }), undefined);
-  const [hurried, other] = [createSocket("udp4"), createSocket("udp4")];
+  const hurried = createSocket("udp4");
+  const other = createSocket("udp4");
   let answers = 0;
   hurried.on("message", () => answers++);
   await new Promise<void>((resolve) => hurried.bind(0, "127.0.0.1", resolve));

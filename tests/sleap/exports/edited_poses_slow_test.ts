@@ -31,7 +31,8 @@ async function readSeen(study: string): Promise<z.infer<typeof seenSchema>> {
 
 /** Writes the table that the tutorial reads. */
 async function combine(study: string): Promise<void> {
-  const [table, { fps }] = [join(study, "cage.predictions.csv"), await readSeen(study)];
+  const table = join(study, "cage.predictions.csv");
+  const { fps } = await readSeen(study);
   const part = {
     name: "day1/cage3",
     table,

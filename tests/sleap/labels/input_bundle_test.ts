@@ -116,7 +116,8 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     withFolder(async (folder) => {
-      const [project, lab] = [join(folder, "project"), join(folder, "lab")];
+      const project = join(folder, "project");
+      const lab = join(folder, "lab");
       await write(folder, { "project/fly.slp": HDF5, "project/own.yaml": HDF5 });
       await write(folder, { "lab/notes.txt": HDF5, "lab/shared.yaml": HDF5 });
       await Deno.symlink(lab, join(project, "lab"));

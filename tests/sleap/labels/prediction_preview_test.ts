@@ -33,7 +33,8 @@ Deno.test("a window has the poses of its frames, and is empty beyond the end", a
 Deno.test("a preview averages a long video, leaves gaps, and ignores other videos and corrected predictions", () =>
   withFolder(async (folder) => {
     const path = join(folder, "predictions.slp");
-    const [zeros, ones] = [[0, 0, 0, 0], [1, 1, 1, 1]];
+    const zeros = [0, 0, 0, 0];
+    const ones = [1, 1, 1, 1];
     await writeTables(path, {
       videos: [],
       tables: {

@@ -56,7 +56,8 @@ async function exported(
   formats: ExportFormat[],
   { prelude = "", writer = WRITE_PREDICTIONS, input = "a.mp4" } = {},
 ) {
-  const [output, names] = [join(folder, "output"), join(folder, "names.json")];
+  const output = join(folder, "output");
+  const names = join(folder, "names.json");
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, JSON.stringify([["/w", "/laptop"]]));
   await sleapPython(writer, join(output, "predictions.slp"), ...videos.split(" "));
@@ -313,7 +314,8 @@ print(len(frames), abs(frames[0][4, 60].mean() - 4 * 50) < 8, is_drawn)
 `;
 
 test("an mp4 shows the corrected skeletons on the frames that were predicted", async (folder) => {
-  const [output, names] = [join(folder, "output"), join(folder, "names.json")];
+  const output = join(folder, "output");
+  const names = join(folder, "names.json");
   await Deno.mkdir(output);
   await Deno.writeTextFile(names, "[]");
   await sleapPython(WRITE_UNEVEN, join(folder, "a.mp4"), join(output, "predictions.slp"));

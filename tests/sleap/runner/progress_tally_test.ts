@@ -18,7 +18,8 @@ function afterEach(...steps: (string | number)[]): string[] {
   });
 }
 
-const [FIRST, SECOND] = ["Training model 1/2: centroid", "Training model 2/2: centered_instance"];
+const FIRST = "Training model 1/2: centroid";
+const SECOND = "Training model 2/2: centered_instance";
 
 Deno.test("a title begins the next model, also if the one before had no epoch", () => {
   deepEqual(afterEach(FIRST, 0, 1, SECOND, 0), ["1: ", "1: 1", "1: 1,2", "2: ", "2: 1"]);

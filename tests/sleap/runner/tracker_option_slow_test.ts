@@ -136,7 +136,8 @@ test("filtered predictions get the tracks of sleap-nn track", async () => {
     ["track", "predict"].flatMap((command) => filters.map((options) => ({ options, command }))),
     `${FILTERS}filter_before_tracking()\n`,
   );
-  const [theirs, ours] = [results.slice(0, filters.length), results.slice(filters.length)];
+  const theirs = results.slice(0, filters.length);
+  const ours = results.slice(filters.length);
   equal(new Set(theirs.filter(Boolean)).size, filters.length);
   deepEqual(ours, theirs);
 });

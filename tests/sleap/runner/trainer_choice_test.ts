@@ -33,7 +33,8 @@ const installation = (version: string) => ({
 const installed = (versions: string) => rankInstallations(versions.split(" ").map(installation));
 
 function withRun(spec: JobSpec, fields: object = {}): JobSpec {
-  const [public_key, signature] = ["A".repeat(43), "A".repeat(86)];
+  const public_key = "A".repeat(43);
+  const signature = "A".repeat(86);
   const owner = { client_id: "ann", public_key, signature, member_signature: signature };
   const mandate = { ...owner, job_id: "job-aaaaaaaaaaaa", grace_ms: 0 };
   const run = runOrderSchema.parse({ number: 1, mandate, min_gpu_memory_mb: 0, ...fields });

@@ -19,7 +19,8 @@ Deno.test("Kubernetes admits the workers' pods at the restricted level", async (
       async (program) => void await program.end(),
     );
   const [store, peers] = [0, 1].map(() => `http://127.0.0.1:${sparePort()}`);
-  const [port, token] = [sparePort(), randomUUID()];
+  const port = sparePort();
+  const token = randomUUID();
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const files = {
     "key.pem": String(privateKey.export({ type: "pkcs8", format: "pem" })),

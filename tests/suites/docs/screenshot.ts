@@ -44,7 +44,8 @@ echo weights >"$output/best.ckpt"
 const SHOWN_FRAME = 75;
 
 async function startWorkers(stage: Stage): Promise<void> {
-  const [trainer, program] = [await slowTrainer(stage), join(stage.folder, "sleap-nn")];
+  const trainer = await slowTrainer(stage);
+  const program = join(stage.folder, "sleap-nn");
   const script = await Deno.readTextFile(program);
   await Deno.writeTextFile(program, script.replace(/epoch=0.*/s, () => TRAINING));
   for (const [name, model, totalMb, used] of MACHINES) {

@@ -194,7 +194,8 @@ trial("installed: an unknown version asks first", "stand-in", async ({ stage, pr
 
 Deno.test("review: SLEAP lists its suggestions, and saves corrections", () =>
   onStage("auto", async (stage) => {
-    const [predictions, video] = [join(stage.folder, "predictions.slp"), fixture("flies.mp4")];
+    const predictions = join(stage.folder, "predictions.slp");
+    const video = fixture("flies.mp4");
     const relink = "import sys, sleap_io as sio; labels = sio.load_slp(sys.argv[1]); " +
       "labels.labeled_frames = labels.labeled_frames[:8]; " +
       "labels.video.replace_filename(sys.argv[2]); labels.save(sys.argv[3])";
@@ -237,7 +238,8 @@ print(*("".join(one.track.name for one in frame) for frame in sio.load_slp(sys.a
 
 Deno.test("swaps: SLEAP steps to each place, transposes from there on, and saves", () =>
   onStage("auto", async (stage) => {
-    const [predictions, video] = [join(stage.folder, "predictions.slp"), fixture("flies.mp4")];
+    const predictions = join(stage.folder, "predictions.slp");
+    const video = fixture("flies.mp4");
     const possibleSwaps = [6, 1, 3].map((frame, at) => (
       { kind: "crossing", range: [frame - 1, frame + 1], frame, rank: at + 1 } as const
     ));

@@ -164,7 +164,8 @@ Deno.test("e2e: an incomplete batch is reported as such, and a half-saved video 
     const batch = stage.lab.start(["track", ...files, "--model", model, "--json"]);
     await endsWith(batch, 3, HANG_MS);
     const id = String(batch.lines.find(({ event }) => event === "submitted")?.["job_id"]);
-    const [out, home] = [join(stage.folder, "out"), join(stage.folder, "desktop")];
+    const out = join(stage.folder, "out");
+    const home = join(stage.folder, "desktop");
     const other = stage.lab.start(["results", id, "--output", out], { SLEAP_RTC_HOME: home });
     const { stderr } = await endsWith(other, 1, HANG_MS);
     assert.match(stderr, /video 3 of 3: It has not been submitted/);

@@ -62,7 +62,8 @@ Deno.test("a video that no worker takes fails with the reason, and its batch end
 Deno.test("a queued job runs on the submitted labels, although they are saved again on the mount", () =>
   onStage("auto", async (stage) => {
     const share = join(stage.folder, "share");
-    const [labels, mount] = [join(share, "mice.pkg.slp"), ["--mount", `lab=${share}`]];
+    const labels = join(share, "mice.pkg.slp");
+    const mount = ["--mount", `lab=${share}`];
     await Deno.mkdir(share);
     await Deno.copyFile(await stage.package(), labels);
     await stage.worker("box", ["--runner", "demo", ...mount]);

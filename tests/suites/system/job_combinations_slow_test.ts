@@ -128,7 +128,8 @@ Deno.test("a pair on one worker: stop names the missing model, and stop --model 
 Deno.test("a pair on two workers: both models report at once, and one model alone is a failure", () =>
   onStage("auto", async (stage) => {
     const { pair, train } = await startPair(stage, ["a", "b"]);
-    const [release] = [await pair.hold("centroid"), await pair.hold("centered_instance")];
+    const release = await pair.hold("centroid");
+    await pair.hold("centered_instance");
     const followed = train();
     const jobId = await jobIdOf(followed);
     await Promise.all([
@@ -333,7 +334,8 @@ Deno.test("a batch whose only keeper has lost its folder is submitted again by f
 Deno.test("follow hands over a prediction that waits for a training and that the laptop had kept", () =>
   onStage("auto", async (stage) => {
     const worker = await stage.worker("a");
-    const [labels, demo] = [await stage.package(400), ["--runner", "demo"]];
+    const labels = await stage.package(400);
+    const demo = ["--runner", "demo"];
     const train = onLaptop(
       stage,
       "train",
@@ -374,7 +376,8 @@ Deno.test("a video that is too large for every worker fails, wherever its model 
   onStage("auto", async (stage) => {
     const demo = ["--runner", "demo"];
     const worker = await stage.worker("a", [...demo, "--inputs-max", "1MB"]);
-    const [file, huge] = [await stage.package(6), join(stage.folder, "huge.pkg.slp")];
+    const file = await stage.package(6);
+    const huge = join(stage.folder, "huge.pkg.slp");
     await Deno.copyFile(file, huge);
     await Deno.writeFile(huge, new Uint8Array(2_000_000), { append: true });
     const track = (...args: string[]) => onLaptop(stage, "track", file, huge, ...demo, ...args);

@@ -19,7 +19,8 @@ Deno.test("e2e: jobs are listed, read, explained and run again", () =>
   onStage("auto", async (stage) => {
     const { lab, folder } = stage;
     const scene = await trackerScene(stage, ["a.mp4", "broken.mp4", "c.mp4"], 1);
-    const [tracker, hold] = [join(folder, "sleap-nn"), join(folder, "hold")];
+    const tracker = join(folder, "sleap-nn");
+    const hold = join(folder, "hold");
     const script = (await Deno.readTextFile(tracker)).replace(
       "frame=0\n",
       `echo Reading; while [ -e '${hold}' ]; do sleep 0.1; done; echo Released; frame=0\n`,
@@ -39,8 +40,10 @@ Deno.test("e2e: jobs are listed, read, explained and run again", () =>
       SLEAP_RTC_HOME: join(folder, name),
       SLEAP_RTC_INVITE: invite,
     });
-    const [laptop, desktop] = [computer("laptop", ann), computer("desktop", ann)];
-    const [stranger, owner] = [computer("stranger", ben), {}];
+    const laptop = computer("laptop", ann);
+    const desktop = computer("desktop", ann);
+    const stranger = computer("stranger", ben);
+    const owner = {};
     const run = (env: Record<string, string>, args: string[], code = 0) =>
       endsWith(lab.start(args, env), code, HANG_MS);
     const jobs = async (env: Record<string, string>, ...args: string[]) =>

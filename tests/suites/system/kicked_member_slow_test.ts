@@ -77,7 +77,8 @@ Deno.test("e2e: a kicked member loses their jobs and links, and cannot rejoin", 
     const trainer = await slowTrainer(stage);
     const gpu = await stage.worker("gpu-a", trainer);
     const letEnd = await holdTrainings(stage);
-    const [ann, ben] = [await Person.invited(stage, "ann"), await Person.invited(stage, "ben")];
+    const ann = await Person.invited(stage, "ann");
+    const ben = await Person.invited(stage, "ben");
     const server = ann.start(["worker", "--runner", "demo", "--name", "ann-gpu"]);
     await server.line(({ event }) => event === "ready", "that it is in", HANG_MS);
     const onGpu = ["--worker", "gpu-a"];
@@ -185,7 +186,8 @@ Deno.test("e2e: removing a member fails with an explanation while the server is 
 
 async function copyFolder(from: string, to: string): Promise<void> {
   for await (const { name, isDirectory } of Deno.readDir(from)) {
-    const [source, target] = [join(from, name), join(to, name)];
+    const source = join(from, name);
+    const target = join(to, name);
     if (!isDirectory) await Deno.copyFile(source, target);
     else {
       await Deno.mkdir(target);

@@ -149,7 +149,8 @@ for (const names of [["a.mp4"], ["a.mp4", "b.mp4"]]) {
       const worker = await stage.worker("a", scene.trainer);
       const notify = ["--notify", 'touch "notified-$SLEAP_RTC_STATUS"'];
       const track = ["track", ...scene.videos, "--model", scene.model, "--detach", ...notify];
-      const [home, clocks] = [join(stage.folder, "laptop"), new WorkerClocks(stage.folder)];
+      const home = join(stage.folder, "laptop");
+      const clocks = new WorkerClocks(stage.folder);
       const run = (...args: string[]) =>
         endsWith(stage.lab.start(args, { SLEAP_RTC_HOME: home, ...clocks.variables }), 0);
       const jobId = (await run(...track, "--output", stage.results)).stdout.trim();

@@ -33,7 +33,8 @@ const SAMPLE = "animal.pkg.slp";
 const ANN = "--for ann --role user --output ann.invite";
 /** These pages continue each other's project, in this order. */
 const STUDY_PAGES = ["docs/first_model.md", "docs/tracking.md", "docs/training.md"];
-const [PROOFREADING_PAGE, TABLES_PAGE] = ["docs/proofreading.md", "docs/tables.md"];
+const PROOFREADING_PAGE = "docs/proofreading.md";
+const TABLES_PAGE = "docs/tables.md";
 
 // The tutorial's models are so small that a second thread only competes with the other tests.
 Deno.env.set("OMP_NUM_THREADS", "1");

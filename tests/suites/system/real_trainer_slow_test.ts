@@ -55,7 +55,8 @@ Deno.test("e2e: train and track give the same results as sleap-nn run directly",
     const env = { TMPDIR: stage.folder };
     const run = (bin: string, ...args: string[]) =>
       endsWith(new Program({ bin, args, env, cwd: stage.folder }), 0, LONG_HANG_MS);
-    const [labels, video] = ["flies.pkg.slp", "flies.mp4"];
+    const labels = "flies.pkg.slp";
+    const video = "flies.mp4";
     for (const name of [labels, video]) {
       await Deno.copyFile(fixture(name), join(stage.folder, name));
     }

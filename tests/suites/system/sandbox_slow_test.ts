@@ -11,7 +11,8 @@ Deno.test({
   fn: () =>
     onStage("auto", async (stage) => {
       const { folder, results } = stage;
-      const [mount, programs] = [join(folder, "lab"), join(folder, "programs")];
+      const mount = join(folder, "lab");
+      const programs = join(folder, "programs");
       for (const each of [mount, programs]) await Deno.mkdir(each);
       const file = join(mount, "day1.txt");
       await Deno.writeTextFile(file, "a day in the lab\n");

@@ -81,7 +81,8 @@ Deno.test("e2e: members submit, queue and fetch while the server is down", () =>
     const [labInvite, annInvite, bobInvite] = await Promise.all(
       [invite(owner, "gpus"), invite(owner, "ann", "--uses", "1"), invite(owner, "bob")],
     );
-    const [a, b] = [new Computer(stage, "a", labInvite), new Computer(stage, "b", labInvite)];
+    const a = new Computer(stage, "a", labInvite);
+    const b = new Computer(stage, "b", labInvite);
     const [first, second] = await Promise.all([a.worker("a", trainer), b.worker("b", trainer)]);
     const ann = new Computer(stage, "ann", annInvite);
     const bob = new Computer(stage, "bob", bobInvite);
@@ -128,16 +129,15 @@ Deno.test("e2e: members submit, queue and fetch while the server is down", () =>
 Deno.test("e2e: the owner restores a lost room from an old copy, and results outlive it", () =>
   onStage("auto", async (stage) => {
     const [trainer] = await Promise.all([slowTrainer(stage), stage.package()]);
-    const [owner, ownerAtHome] = [ownerOf(stage), ownerOf(stage, "owner-at-home")];
+    const owner = ownerOf(stage);
+    const ownerAtHome = ownerOf(stage, "owner-at-home");
     const bob = new Computer(stage, "bob", await invite(owner, "bob"));
     // The owner's first computer never learns of these invites or of the removal.
     const [labInvite, annInvite] = await Promise.all(
       [invite(ownerAtHome, "gpus"), invite(ownerAtHome, "ann", "--uses", "1")],
     );
-    const [gpu, ann] = [
-      new Computer(stage, "gpu", labInvite),
-      new Computer(stage, "ann", annInvite),
-    ];
+    const gpu = new Computer(stage, "gpu", labInvite);
+    const ann = new Computer(stage, "ann", annInvite);
     const worker = await gpu.worker("gpu", trainer);
     const [before] = await Promise.all([
       ann.train("before").then((program) => endsWith(program, 0)),

@@ -85,7 +85,8 @@ Deno.test("e2e: merged shards equal one run", { ignore: lacks("sleap-io") }, asy
     await removeTree(output);
     await Deno.mkdir(output, { recursive: true });
     const inputOf = (path: string) => join(folder, path);
-    const [paths, job] = [{ inputOf, output, texts: output, names: "" }, runnerJobOf(spec)];
+    const paths = { inputOf, output, texts: output, names: "" };
+    const job = runnerJobOf(spec);
     const [stage] = job.stages(paths, {
       programs: { "sleap-nn": { path: program, python, version: "0.3.5" } },
       self: { executable: "", leading: [] },

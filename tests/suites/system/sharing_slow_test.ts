@@ -36,7 +36,8 @@ function said(program: Program, wanted: string) {
 
 /** Makes a program whose wall clock is an hour behind. */
 async function slowClockProgram({ folder }: Stage): Promise<string> {
-  const [program, preload] = [join(folder, "slow-clock"), join(folder, "slow_clock.js")];
+  const program = join(folder, "slow-clock");
+  const preload = join(folder, "slow_clock.js");
   await Deno.writeTextFile(preload, "const { now } = Date; Date.now = () => now() - 3_600_000;");
   const command = `'${Deno.execPath()}' run -qA --preload '${preload}' '${MAIN}'`;
   await Deno.writeTextFile(program, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
@@ -45,15 +46,11 @@ async function slowClockProgram({ folder }: Stage): Promise<string> {
 
 Deno.test("e2e: people share a GPU by the rules, and the record outlives the worker that wrote it", () =>
   onStage("auto", async (stage) => {
-    const [ann, ben, cat] = [
-      await machine(stage, "ann"),
-      await machine(stage, "ben"),
-      await machine(stage, "cat"),
-    ];
-    const [first, second] = [
-      await machine(stage, "first", "worker"),
-      await machine(stage, "second", "worker"),
-    ];
+    const ann = await machine(stage, "ann");
+    const ben = await machine(stage, "ben");
+    const cat = await machine(stage, "cat");
+    const first = await machine(stage, "first", "worker");
+    const second = await machine(stage, "second", "worker");
     const worker = ["worker", "--json", "--drain-timeout", "0", ...await slowTrainer(stage)];
     const gpu = first.start([...worker, "--name", "gpu-1"]);
     const file = await stage.package();

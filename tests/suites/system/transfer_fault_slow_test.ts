@@ -72,10 +72,8 @@ for (const [victim, rtc, rtcThen] of cases) {
       const twice = before + Number(end["arrived"]) - BYTES;
       assert.ok(twice <= BLOCK_BYTES, `${twice} bytes were sent twice`);
       assert.ok(Number(end["arrived"]) < BYTES, `${end["arrived"]} bytes in the second transfer`);
-      const [from, to] = [
-        join(folder, "from", "file.bin"),
-        join(folder, "to", "files", "file.bin"),
-      ];
+      const from = join(folder, "from", "file.bin");
+      const to = join(folder, "to", "files", "file.bin");
       assert.deepEqual(await digestFile(to), await digestFile(from));
       assert.deepEqual([...Deno.readDirSync(join(folder, "to", "parts"))], []);
     }));

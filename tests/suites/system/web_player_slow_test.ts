@@ -199,7 +199,8 @@ Deno.test({
       };
       const seesZoom = (zoom: number) =>
         eventually(`a zoom of ${zoom}`, async () => {
-          const [picture, screen] = [await boxOf(".stage"), await boxOf(".viewport")];
+          const picture = await boxOf(".stage");
+          const screen = await boxOf(".viewport");
           const shown = Math.max(picture.width / screen.width, picture.height / screen.height);
           return Math.abs(shown - zoom) < 0.02 || undefined;
         }, HANG_MS);
@@ -274,7 +275,8 @@ Deno.test({
         for (const width of [1_920, 1_400, 1_280, 1_152, 800]) {
           await page.setViewportSize({ width, height: 900 });
           deepEqual(await page.evaluate(BROKEN_WORDS), [], `at ${width}`);
-          const [table, panel] = [await boxOf("#jobs table"), await boxOf("#jobs")];
+          const table = await boxOf("#jobs table");
+          const panel = await boxOf("#jobs");
           ok(table.width < panel.width, `at ${width}`);
         }
         await browser.use("laptop");

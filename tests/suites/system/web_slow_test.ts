@@ -32,7 +32,8 @@ async function startTop({ folder, lab }: Stage) {
 
 /** A trainer that does three epochs, and two more once the returned function is called. */
 async function steppedTrainer(stage: Stage) {
-  const [trainer, path] = [await slowTrainer(stage), join(stage.folder, "sleap-nn")];
+  const trainer = await slowTrainer(stage);
+  const path = join(stage.folder, "sleap-nn");
   const wait = `while [ $epoch = 5 ] || [ $epoch = 3 -a ! -e "${path}.go" ]; do sleep 0.2; done`;
   await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("sleep 0.1", wait));
   return { trainer, goOn: () => Deno.writeTextFile(`${path}.go`, "") };
@@ -349,7 +350,8 @@ Deno.test({
         }
       };
       const bothMetrics = /centroidMedian error0\.19 px.*centered_instanceMedian error0\.19 px/;
-      const [endCentroid, endPose] = [await hold("centroid"), await hold("centered_instance")];
+      const endCentroid = await hold("centroid");
+      const endPose = await hold("centered_instance");
       const split = await train("split", ...pair, "--output", stage.results);
       let own = await startDashboard(stage, []);
 

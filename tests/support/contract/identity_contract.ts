@@ -34,11 +34,9 @@ export function testIdentity(
         const bob = await identity.anonymousSignIn();
         assert(ann.username.startsWith(ANONYMOUS_PREFIX));
         assert.notEqual(ann.username, bob.username);
-        const [annVerdict, again, bobVerdict] = [
-          await identity.verify(ann.id_token),
-          await identity.verify(ann.id_token),
-          await identity.verify(bob.id_token),
-        ];
+        const annVerdict = await identity.verify(ann.id_token);
+        const again = await identity.verify(ann.id_token);
+        const bobVerdict = await identity.verify(bob.id_token);
         assert(annVerdict.ok && bobVerdict.ok && annVerdict.subject !== "");
         assert.deepEqual(annVerdict, again);
         assert.notEqual(annVerdict.subject, bobVerdict.subject);

@@ -119,7 +119,8 @@ export function linkContract(
       frame.fill(0xff);
     }
     await b.until("all of them", () => b.frames.length === 40);
-    const [first, last] = [b.frames.at(0), b.frames.at(-1)];
+    const first = b.frames.at(0);
+    const last = b.frames.at(-1);
     deepEqual([...first?.subarray(0, 4) ?? []], [0, 0, 0, 0]);
     deepEqual([...last?.subarray(0, 4) ?? []], [0, 0, 0, 39]);
     await closeEnds(a, b);
@@ -243,7 +244,8 @@ export function linkContract(
     const frame = new Uint8Array(Math.min(a.link.frameBytesMax, 16 * 1024));
     const total = 512 * frame.length;
     const highBytes = 1024 * 1024;
-    const [sent, received] = [createHash("sha256"), createHash("sha256")];
+    const sent = createHash("sha256");
+    const received = createHash("sha256");
     let arrived = 0;
     b.onFrame = (bytes) => {
       received.update(bytes);

@@ -25,7 +25,8 @@ import type { Store } from "../../../signaling/store/store.ts";
 import { AppWorld, refusalOf, START_SECONDS } from "../../signaling/app_world.ts";
 
 const ROOM = roomIdSchema.parse("restoredroom");
-const [OWNER, STRANGER] = ["o".repeat(26), "s".repeat(26)];
+const OWNER = "o".repeat(26);
+const STRANGER = "s".repeat(26);
 const ROOM_KEY = roomKeyOf(OWNER);
 const BEARER = "id.of.ann";
 const BEFORE = START_SECONDS - 1_000;
@@ -102,7 +103,8 @@ export function testRestoration(
 ): void {
   test("the owner's key restores a room, and workers complete an old copy", async (store) => {
     const server = new Server({ store });
-    const [gpu, bob] = [new Member("gpu"), new Member("bob")];
+    const gpu = new Member("gpu");
+    const bob = new Member("bob");
     const ann = new Member("ann", { uses: 1, expires_at: BEFORE + 1 });
     const forged = new Member("eve", {}, roomKeyOf(STRANGER));
     const info = { room_id: ROOM, key: bob.pass.key, at: BEFORE + 1, staying: [] };

@@ -8,7 +8,8 @@ import type { Case } from "./report.ts";
 export const FAILURES_HEADING = "Failed tests:";
 
 /** Of a long error, the start has the message, and the end has a program's last output. */
-const [HEAD_LINES, TAIL_LINES] = [20, 25];
+const HEAD_LINES = 20;
+const TAIL_LINES = 25;
 const LINE_LENGTH_MAX = 400;
 
 /** A failed test, or a process that has failed outside its tests. */

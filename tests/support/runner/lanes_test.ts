@@ -14,7 +14,8 @@ const RUNS: readonly Run[] = KINDS.flatMap((kind) =>
 
 Deno.test("runInLanes starts each run once, and at most three end-to-end files at a time", async () => {
   const started: string[] = [];
-  let [programs, programsMax] = [0, 0];
+  let programs = 0;
+  let programsMax = 0;
   await runInLanes(RUNS, new AbortController().signal, async ({ name, kind }) => {
     started.push(name);
     if (kind === "programs") programsMax = Math.max(programsMax, ++programs);

@@ -143,7 +143,8 @@ Deno.test("check-shards fails on the report of a run that left out files and ski
 
 Deno.test("test files that share a process are still checked for leaks", () =>
   withFolder(async (folder) => {
-    const [good, leaky] = [join(folder, "good_test.ts"), join(folder, "leaky_test.ts")];
+    const good = join(folder, "good_test.ts");
+    const leaky = join(folder, "leaky_test.ts");
     await Deno.writeTextFile(good, 'Deno.test("good", () => {});');
     await Deno.writeTextFile(
       leaky,

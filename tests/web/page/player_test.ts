@@ -33,7 +33,8 @@ Deno.test("dots cover little of a fly at any zoom, and stay visible", () => {
   for (const parts of [2, 13, 24]) {
     for (const scale of [0.3, 0.5, 1, 4, 16]) {
       const dot = dotSize({ length: 90, parts }, scale);
-      const [ink, box] = [parts * Math.PI * (dot / 2) ** 2, (90 * scale) ** 2 / 2];
+      const ink = parts * Math.PI * (dot / 2) ** 2;
+      const box = (90 * scale) ** 2 / 2;
       ok(dot >= 1.5 && ink < (dot === 1.5 ? 0.12 : 0.03) * box, `${parts} parts at ${scale}`);
     }
   }

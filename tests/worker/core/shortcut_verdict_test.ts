@@ -36,7 +36,8 @@ const DIFFERS = { type: "differs", reason: "a point" } as const;
 
 function search(machine: Machine): { off: Shortcut[]; runs: number; incidents: readonly string[] } {
   const steps = findFaultyShortcuts(PREDICTION_SHORTCUTS);
-  let [step, runs] = [steps.next(), 0];
+  let step = steps.next();
+  let runs = 0;
   while (!step.done) step = steps.next(machine(step.value, ++runs) || { type: "equal" });
   const { faults, incidents } = step.value;
   return { off: faults.map(({ shortcut }) => shortcut), runs, incidents };

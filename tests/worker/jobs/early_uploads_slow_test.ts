@@ -27,7 +27,8 @@ async function sendEarly(
 ): Promise<void> {
   const path = join(lab.folder, "package");
   await Deno.writeFile(path, content);
-  const [sent, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const sent = Promise.withResolvers<void>();
+  const stopped = Promise.withResolvers<void>();
   const sender = new FileSender(client.end.link, {
     jobId: ONE,
     purpose: "early",

@@ -138,7 +138,8 @@ test(
     await laptop.run(ONE, MANDATED);
     await laptop.next("job_log");
     const stop = { type: "job_stop", request_id: REQUEST, job_id: ONE } as const;
-    const [keeper, thief] = [await lab.client(KEEPER), await lab.client(OTHER)];
+    const keeper = await lab.client(KEEPER);
+    const thief = await lab.client(OTHER);
     keeper.end.say(stop);
     thief.end.say({ ...stop, proof: PROOF });
     for (const client of [keeper, thief]) {

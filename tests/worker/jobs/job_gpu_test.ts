@@ -180,7 +180,8 @@ gpuTest("a worker whose GPU has failed takes no job, and says why", WRITES, asyn
 });
 
 gpuTest("an upload for one GPU does not wait for the upload for another", WRITES, async (lab) => {
-  const [ada, bob] = [await lab.client(), await lab.client(OTHER)];
+  const ada = await lab.client();
+  const bob = await lab.client(OTHER);
   const inputs = { files: [{ path: SPEC.package, bytes: 7, sha256: sha256Of("a".repeat(64)) }] };
   ada.end.say({ type: "job_reserve", request_id: newRequestId(), job_id: ONE, spec: SPEC, inputs });
   await ada.next("job_lease");

@@ -79,7 +79,8 @@ function test(what: string, body: (worker: Worker) => Promise<void>): void {
 }
 
 test("bytes that have already arrived need no disk space", async ({ folder, preparation }) => {
-  const [bytes, sha256] = [2 ** 52, sha256Of("a".repeat(64))];
+  const bytes = 2 ** 52;
+  const sha256 = sha256Of("a".repeat(64));
   const inputs = { files: [{ path: "labels.slp", bytes, sha256 }] };
   await Deno.mkdir(join(folder, "parts"));
   equal((await preparation.checkDisk(inputs))?.code, "too_large");
@@ -130,7 +131,8 @@ test("inputs above the worker's limit are refused, even if they have already arr
     inputsBytesMax: 1_000_000,
   };
   const preparation = new JobPreparation(folder, limited);
-  const [sent, seen] = [sha256Of("a".repeat(64)), sha256Of("b".repeat(64))];
+  const sent = sha256Of("a".repeat(64));
+  const seen = sha256Of("b".repeat(64));
   const shared = { mount: "lab", path: "seen.mp4" };
   const inputs = (bytes: number) => ({
     files: [
@@ -285,10 +287,8 @@ for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "m
 sandboxTest(
   "a job reads the mounted video of uploaded labels, but no other folder",
   async (scene) => {
-    const [video, other] = [
-      join(scene.home, "nas/fly/clip.mp4"),
-      join(scene.home, "nas/bee/b.mp4"),
-    ];
+    const video = join(scene.home, "nas/fly/clip.mp4");
+    const other = join(scene.home, "nas/bee/b.mp4");
     for (const path of [video, other]) {
       await Deno.mkdir(dirname(path), { recursive: true });
       await Deno.writeTextFile(path, "frames");

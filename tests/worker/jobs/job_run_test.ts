@@ -90,7 +90,8 @@ Deno.test({
     withFolder(async (folder) => {
       const job = new JobFolder(folder, jobOf("job-aaaaaaaa"));
       await Deno.mkdir(job.output, { recursive: true });
-      const [trainer, half] = [join(folder, "sleap-nn"), join(job.output, "predictions.slp")];
+      const trainer = join(folder, "sleap-nn");
+      const half = join(job.output, "predictions.slp");
       const script = `#!/bin/sh\necho half > '${half}'\nexec sleep 60\n`;
       await Deno.writeTextFile(trainer, script, { mode: 0o755 });
       await using labels = new ForeignLabels();

@@ -26,7 +26,9 @@ import {
   WAITS,
 } from "./warm_scene.ts";
 
-const [LEAKS_MEMORY, LEAKS_FILES, HAS_OTHER_WEIGHTS] = [5, 6, 7];
+const LEAKS_MEMORY = 5;
+const LEAKS_FILES = 6;
+const HAS_OTHER_WEIGHTS = 7;
 /** A process takes this name when it loads the model, by which the driver finds it. */
 const ON_GPU = `gpu-${Deno.pid}`;
 const LOADED = "loaded the network";

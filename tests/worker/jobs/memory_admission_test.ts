@@ -28,8 +28,10 @@ function runIn(folder: string, letter: string, remarks: string[] = []): AskingRu
 
 Deno.test("memory admission: a run that has to wait is told once, and starts after the other", () =>
   withFolder(async (folder) => {
-    const [admission, remarks] = [new MemoryAdmission(machine), new Array<string>()];
-    const [first, second] = [runIn(folder, "a", remarks), runIn(folder, "b", remarks)];
+    const admission = new MemoryAdmission(machine);
+    const remarks = new Array<string>();
+    const first = runIn(folder, "a", remarks);
+    const second = runIn(folder, "b", remarks);
     await admission.ask(first, request("first"));
     await admission.ask(second, request("second"));
     await admission.ask(second, request("second"));

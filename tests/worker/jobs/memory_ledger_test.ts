@@ -4,7 +4,9 @@ import { deepEqual, equal } from "node:assert/strict";
 import { MemoryLedger, SPARE_MEMORY_BYTES } from "../../../lib/worker/jobs/memory_ledger.ts";
 import { jobOf } from "./job_service_lab.ts";
 
-const [A, B, C] = [jobOf("job-aaaaaaaaaaaa"), jobOf("job-bbbbbbbbbbbb"), jobOf("job-cccccccccccc")];
+const A = jobOf("job-aaaaaaaaaaaa");
+const B = jobOf("job-bbbbbbbbbbbb");
+const C = jobOf("job-cccccccccccc");
 const machine = (bytes: number, runs = 3) => ({ availableBytes: SPARE_MEMORY_BYTES + bytes, runs });
 const request = (bytes: number, isAlone = false) => ({
   grant: `${bytes}${isAlone}`,

@@ -33,7 +33,8 @@ async function afterEachDamage(
   { before, flushed }: { readonly before: () => Promise<void>; readonly flushed: RegExp },
   check: (what: string) => Promise<void>,
 ): Promise<void> {
-  const [folder, saved] = [lab.jobFolder(ONE), join(lab.folder, "saved")];
+  const folder = lab.jobFolder(ONE);
+  const saved = join(lab.folder, "saved");
   await lab.nextLife(async () => {
     await before();
     cpSync(folder, saved, { recursive: true });

@@ -9,8 +9,10 @@ import { progressReportSchema } from "../../../lib/protocol/link/progress_messag
 import { ProgressReports } from "../../../lib/worker/jobs/progress_reports.ts";
 
 function loggedJob() {
-  const [root, job_id] = [Deno.makeTempDirSync(), newJobId()];
-  const [folder, reports] = [new JobFolder(root, job_id), new ProgressReports(root, SILENT_LOG)];
+  const root = Deno.makeTempDirSync();
+  const job_id = newJobId();
+  const folder = new JobFolder(root, job_id);
+  const reports = new ProgressReports(root, SILENT_LOG);
   let sequence = 0;
   const note = (event: object) => {
     Deno.mkdirSync(folder.path, { recursive: true });

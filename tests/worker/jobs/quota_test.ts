@@ -17,7 +17,8 @@ import { withFolder } from "../../support/condition.ts";
 import { storedJobs, storeJob } from "./stored_job.ts";
 
 const QUOTA = Object.assign(new Error("write failed"), { code: "EDQUOT" });
-const [CACHED, SHARED] = ["a".repeat(64), "b".repeat(64)];
+const CACHED = "a".repeat(64);
+const SHARED = "b".repeat(64);
 
 /** A worker on a disk with plenty of space, whose quota is used up while `isOver` holds. */
 async function workerIn(folder: string, isOver: () => boolean = () => false) {
@@ -90,7 +91,8 @@ Deno.test("quota: a run shares a stored input only if no copy can fit, and only 
     await write(join(folder, "stored"), { video: noise(1_000) });
     const { files: [entry] } = await describeFolder(join(folder, "stored"));
     ok(entry);
-    const [stored, input] = [join(folder, "stored", "video"), join(folder, "inputs", "video")];
+    const stored = join(folder, "stored", "video");
+    const input = join(folder, "inputs", "video");
     const place = async (isRelieved: boolean) => {
       let isCopying = true;
       const destination = new FileDestination({
@@ -120,7 +122,8 @@ Deno.test("quota: a run shares a stored input only if no copy can fit, and only 
 
 /** Uploads a file that exceeds the quota after its first block. Returns how that ends, and whether data stays. */
 async function upload(folder: string, isRelieved: boolean): Promise<[string, boolean]> {
-  const [from, to] = [join(folder, "from"), join(folder, "to")];
+  const from = join(folder, "from");
+  const to = join(folder, "to");
   await write(from, { video: noise(9 * MIB) });
   const [sent] = await outcome(
     await begin(await describeFolder(from), {

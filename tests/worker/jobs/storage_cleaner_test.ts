@@ -71,7 +71,8 @@ Deno.test("storage cleaner: jobs and partial uploads expire by their state", () 
     storeJob(folder, "job-cancel00", { end: "job_cancelled", days: 8 });
     await Deno.mkdir(join(folder, "jobs", "job-crashed0.trash"));
     await Deno.mkdir(join(folder, "parts"));
-    const [recent, old] = [`${"a".repeat(64)}.part`, `${"b".repeat(64)}.part`];
+    const recent = `${"a".repeat(64)}.part`;
+    const old = `${"b".repeat(64)}.part`;
     for (const name of [recent, old]) await Deno.writeTextFile(join(folder, "parts", name), "");
     backdate(join(folder, "parts", old), 2);
     await cleanerIn(folder).sweep();

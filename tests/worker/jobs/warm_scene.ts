@@ -21,7 +21,10 @@ import {
 } from "./job_service_lab.ts";
 
 /** The batch size tells the stand-in what to do. */
-export const [SUCCEEDS, FAILS, CRASHES, WAITS] = [1, 2, 3, 4];
+export const SUCCEEDS = 1;
+export const FAILS = 2;
+export const CRASHES = 3;
+export const WAITS = 4;
 export const CLI = `
 import json, os, signal, sys, time, uuid
 IMPORT, IMPORTER, calls = uuid.uuid4().hex, os.getpid(), []

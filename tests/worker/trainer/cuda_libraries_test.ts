@@ -20,7 +20,8 @@ for (const versions of [["3.13"], ["3.12", "3.13"]]) {
           await Deno.mkdir(libraries(name, version), { recursive: true });
         }
       }
-      const [path, python] = [join(prefix, "bin", "sleap-nn"), join(prefix, "bin", "python3.13")];
+      const path = join(prefix, "bin", "sleap-nn");
+      const python = join(prefix, "bin", "python3.13");
       await Deno.mkdir(join(prefix, "bin"));
       await Deno.writeTextFile(python, "");
       const self = { executable: "sleap-rtc", leading: [] };

@@ -38,6 +38,7 @@ Deno.test("job process: a model's epochs precede the next model's title, however
       },
     }).ended;
     // A restart after an epoch of the first model must not skip the second title.
-    const [first, second] = [[0.5, lines[0]?.length], [0.25, lines.join("").length]];
+    const first = [0.5, lines[0]?.length];
+    const second = [0.25, lines.join("").length];
     deepEqual(heard, [titles[0], first, first, titles[1], second, second]);
   }));

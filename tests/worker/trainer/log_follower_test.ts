@@ -58,7 +58,8 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     withFolder(async (folder) => {
-      const [other, own] = [join(folder, "other"), join(folder, "own")];
+      const other = join(folder, "other");
+      const own = join(folder, "own");
       await Deno.mkdir(other);
       await Deno.mkdir(own);
       const log = join(other, "training_log.csv");

@@ -59,7 +59,8 @@ function test(what: string, body: (folder: string, python: string) => Promise<vo
 test(
   "every module is unpacked and compiled, and a restart writes nothing",
   async (folder, python) => {
-    const [one, other] = [startWorker(folder, python), startWorker(folder, python)];
+    const one = startWorker(folder, python);
+    const other = startWorker(folder, python);
     const [plan] = await Promise.all([one.plan(), other.plan()]);
     const modules = modulesOf(plan);
     const sourcesIn = (cwd: string) => globSync("**/*.py", { cwd }).toSorted();

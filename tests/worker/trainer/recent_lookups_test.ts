@@ -6,7 +6,8 @@ import { systemClock } from "../../../lib/os/clock.ts";
 import { RecentLookups } from "../../../lib/worker/trainer/recent_lookups.ts";
 
 Deno.test("only the tasks of one job share a lookup, and only briefly", async () => {
-  let [now, calls] = [systemClock.now(), 0];
+  let now = systemClock.now();
+  let calls = 0;
   const lookups = new RecentLookups({ now: () => now });
   const look = (job?: string, key = "python") =>
     lookups.of(job)(key, () => Promise.resolve([String(++calls)]));

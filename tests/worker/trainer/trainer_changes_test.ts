@@ -15,7 +15,8 @@ const UPGRADED = "The worker's sleap-nn has changed from 0.3.4 to 0.3.5";
 
 /** Replaces the metadata in the environment `folder`. A version may be followed by `+git`. */
 async function install(folder: string, ...versions: string[]): Promise<string> {
-  const [packages, path] = [join(folder, "lib/site-packages"), join(folder, "bin/sleap-nn")];
+  const packages = join(folder, "lib/site-packages");
+  const path = join(folder, "bin/sleap-nn");
   for (const each of [packages, join(folder, "bin")]) await Deno.mkdir(each, { recursive: true });
   await Deno.remove(packages, { recursive: true });
   await Deno.writeTextFile(path, "");

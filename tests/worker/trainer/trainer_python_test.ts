@@ -45,10 +45,8 @@ for (const [what, below] of [["venv", "Scripts"], ["conda", "."]] as const) {
   Deno.test(`the Python of a sleap-nn on Windows: ${what}`, () =>
     withFolder(async (folder) => {
       await Deno.mkdir(join(folder, "Scripts"));
-      const [program, python] = [
-        join(folder, "Scripts", "sleap-nn.exe"),
-        join(folder, below, "python.exe"),
-      ];
+      const program = join(folder, "Scripts", "sleap-nn.exe");
+      const python = join(folder, below, "python.exe");
       if (what === "venv") await Deno.writeTextFile(join(folder, "pyvenv.cfg"), "");
       equal(await pythonOf(program, PLATFORMS.windows), undefined);
       await Deno.writeTextFile(python, "", { mode: 0o755 });
@@ -73,11 +71,9 @@ Deno.test("a launcher that uv has copied on Windows is traced to its environment
       await Deno.writeTextFile(join(folder, name), text, { mode: 0o755 });
     }
     const launcher = (below: string) => join(folder, below, "sleap-nn.exe");
-    const [copy, other, tool] = [
-      launcher("bin"),
-      launcher("other/Scripts"),
-      launcher("tool/Scripts"),
-    ];
+    const copy = launcher("bin");
+    const other = launcher("other/Scripts");
+    const tool = launcher("tool/Scripts");
     equal(await pythonOf(copy, PLATFORMS.windows), undefined);
     equal(await originalLauncher(copy, [copy, other, tool], PLATFORMS.windows), tool);
     equal(await originalLauncher(copy, [copy, other], PLATFORMS.windows), copy);

@@ -147,7 +147,8 @@ Deno.test("the self-test distinguishes a sandbox fault from a driver fault", {
   ignore: lacks("bwrap", "user namespaces"),
 }, () =>
   withFolder(async (home) => {
-    const [bin, libraries] = [join(home, "bin"), join(home, "spack")];
+    const bin = join(home, "bin");
+    const libraries = join(home, "spack");
     for (const folder of [bin, libraries]) await Deno.mkdir(folder);
     await Deno.writeTextFile(join(libraries, "libhdf5.so"), "");
     // The sandbox shows the paths that a script spells out, but cannot know those in an RPATH.

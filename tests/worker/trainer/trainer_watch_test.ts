@@ -16,7 +16,9 @@ const ECC: TrialResult = { state: "fails", reason: "ECC" };
 
 /** A worker whose GPUs give `results` until the test changes them. */
 function watched(results: (TrialResult | Error)[], againMs = 600_000) {
-  const [tested, logged, busy] = [[] as number[], [] as string[], new Set<number>()];
+  const tested = [] as number[];
+  const logged = [] as string[];
+  const busy = new Set<number>();
   const watch = new TrainerWatch({
     slots: results.map((_, slot) => results.length > 1 ? `GPU ${slot}` : undefined),
     attempt: (slot) => {

@@ -450,8 +450,11 @@ export class TaskFollower<Result extends { readonly folder: string }> {
 
   /** Returns a failure if waiting for a source is pointless, by the rules in `loss_rules.ts`. */
   #finalFailure(now: Moment): Failure | undefined {
-    const [{ scheduler }, task, refused] = [this.#room, this.#task, this.#refusal()];
-    const [run, step] = [newestRun(task.record), scheduler.nextStep(task)];
+    const { scheduler } = this.#room;
+    const task = this.#task;
+    const refused = this.#refusal();
+    const run = newestRun(task.record);
+    const step = scheduler.nextStep(task);
     const verdict = waitVerdict({
       task,
       run,

@@ -24,7 +24,8 @@ export function hasPassword(request: Uint8Array, password: string): boolean {
   const view = viewOf(request);
   let at = HEADER_BYTES;
   while (at + ATTRIBUTE_HEADER_BYTES <= request.length) {
-    const [type, bytes] = [view.getUint16(at), view.getUint16(at + 2)];
+    const type = view.getUint16(at);
+    const bytes = view.getUint16(at + 2);
     const value = request.subarray(
       at + ATTRIBUTE_HEADER_BYTES,
       at + ATTRIBUTE_HEADER_BYTES + bytes,

@@ -95,7 +95,8 @@ export function pooledFigures(
   const measured = sets.flatMap(({ saved }) => saved.distance_metrics ? saved : []);
   const dists = measured.flatMap(({ distance_metrics }) => distance_metrics?.dists ?? []);
   const distances = dists.flat().filter((distance) => distance !== null);
-  const [p50, p95] = [percentile(distances, 50), percentile(distances, 95)];
+  const p50 = percentile(distances, 50);
+  const p95 = percentile(distances, 95);
   return {
     ...figuresOf({ distance_metrics: { p50, p95, dists, frame_idxs: [], video_paths: [] } }, names),
     frames: sum(measured.map(measuredFrames)),
@@ -158,7 +159,8 @@ function ratio(part: number | null, whole: number | null): number | null {
 function percentile(values: readonly number[], percent: number): number | null {
   const sorted = values.toSorted((one, other) => one - other);
   const place = (sorted.length - 1) * percent / 100;
-  const [low, high] = [sorted[Math.floor(place)], sorted[Math.ceil(place)]];
+  const low = sorted[Math.floor(place)];
+  const high = sorted[Math.ceil(place)];
   const weight = place % 1;
   return low === undefined || high === undefined ? null : low * (1 - weight) + high * weight;
 }

@@ -114,7 +114,8 @@ function textAt(file: File, name: string): string | undefined {
 function memberAt(file: File, name: string): unknown {
   const top = topNames.get(file) ?? new Set(file.keys());
   topNames.set(file, top);
-  let [member, path]: [unknown, string] = [file, ""];
+  let member: unknown = file;
+  let path = "";
   for (const part of name.split("/").filter(Boolean)) {
     if (!(member instanceof Group)) return undefined;
     if (!(member === file ? top.has(part) : member.keys().includes(part))) return undefined;

@@ -56,7 +56,8 @@ export async function readReviewSource(query: ReviewQuery): Promise<ReviewSource
   const refusal = new LabelsRefused(`${path} is not a SLEAP predictions file`);
   if (!await isLabels(path)) throw refusal;
   return await withLabelsFile(path, "r", (file) => {
-    const [metadata, frames] = [skeletonMetadata(file), LabelTable.open(file, "frames")];
+    const metadata = skeletonMetadata(file);
+    const frames = LabelTable.open(file, "frames");
     if (metadata === undefined || frames === undefined) throw refusal;
     const parts = (skeletonsOf(file) ?? []).map((names) => [...names]);
     const videos = portableVideos(file, path, query.moved);

@@ -61,7 +61,8 @@ function lastIndexUpTo<T>(
   valueOf: (item: T) => number,
   limit: number,
 ): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     const item = items[middle];

@@ -32,7 +32,10 @@ export function animalSizes(file: File, path: string): AnimalSize[] {
 
 /** Returns the longer side of a pose's bounding box. */
 function lengthOf({ xs, ys, visible }: UserPose): number {
-  let [left, right, top, bottom] = [Infinity, -Infinity, Infinity, -Infinity];
+  let left = Infinity;
+  let right = -Infinity;
+  let top = Infinity;
+  let bottom = -Infinity;
   xs.forEach((x, at) => {
     const y = ys[at] ?? NaN;
     if (!visible[at] || !Number.isFinite(x + y)) return;

@@ -44,7 +44,8 @@ export function countLabels(
   file: File,
   datasets: readonly (string | undefined)[],
 ): LabelCount | undefined {
-  const [frames, instances] = [LabelTable.open(file, "frames"), LabelTable.open(file, "instances")];
+  const frames = LabelTable.open(file, "frames");
+  const instances = LabelTable.open(file, "instances");
   if (frames === undefined || instances === undefined) return undefined;
   const drawn = drawnFrames(file);
   const ofVideo = new Map<number, number>();

@@ -59,7 +59,8 @@ function setRoot(superblock: Uint8Array, address: number): void {
     superblock.set(Array.from({ length: bytes }, (_, n) => Math.floor(value / 256 ** n) % 256), at);
   const version = numberAt(superblock, 8, 1);
   if (version < 2) {
-    const [offsetBytes, lengthBytes] = [numberAt(superblock, 13, 1), numberAt(superblock, 14, 1)];
+    const offsetBytes = numberAt(superblock, 13, 1);
+    const lengthBytes = numberAt(superblock, 14, 1);
     const at = (version === 0 ? 24 : 28) + 4 * offsetBytes + lengthBytes;
     put(at, offsetBytes, address);
     put(at + offsetBytes, CACHE_BYTES, 0);
@@ -77,7 +78,9 @@ function checksum(bytes: Uint8Array): number {
   padded.set(bytes);
   const rotate = (word: number, bits: number) => word << bits | word >>> 32 - bits;
   const seed = 0xdeadbeef + bytes.length;
-  let [a, b, c] = [seed, seed, seed];
+  let a = seed;
+  let b = seed;
+  let c = seed;
   for (let at = 0; at < padded.length; at += 12) {
     for (const bits of at === 0 ? [] : [4, 6, 8, 16, 19, 4]) {
       [a, b, c] = [b, c + b | 0, a - c ^ rotate(c, bits)];

@@ -58,7 +58,8 @@ function draw(
 ): Picture {
   const grey = new Float32Array(width * height);
   for (let pixel = 0; pixel < grey.length; pixel++) {
-    const [x, y] = [pixel % width, Math.floor(pixel / width)];
+    const x = pixel % width;
+    const y = Math.floor(pixel / width);
     let light = 0.1 + NOISE * random.next();
     keypoints.forEach(([partX, partY], index) => {
       const part = PARTS[index];

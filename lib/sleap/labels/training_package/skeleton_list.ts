@@ -45,7 +45,8 @@ export function skeletonEdges(
   return (metadataOf(file)?.skeletons ?? []).map(({ nodes, links }) => {
     const positions = new Map<unknown, number>(nodes.map(({ id }, position) => [id, position]));
     return links.flatMap(({ source, target, edge_insert_idx: order }): [number, number][] => {
-      const [from, to] = [positions.get(source), positions.get(target)];
+      const from = positions.get(source);
+      const to = positions.get(target);
       const isWanted = (order !== undefined) === (kind === "edges");
       return isWanted && from !== undefined && to !== undefined ? [[from, to]] : [];
     });

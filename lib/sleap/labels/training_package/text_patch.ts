@@ -34,7 +34,8 @@ export async function overwriteTexts(
   if (start.length === 0) throw new Error("The texts to replace do not share a prefix");
   const longest = Math.max(...patches.map(({ before }) => before.length));
   const buffer = Buffer.alloc(Math.min(CHUNK_BYTES, file.statSync().size) + longest);
-  let [place, kept] = [0, 0];
+  let place = 0;
+  let kept = 0;
   for (;;) {
     const count = await file.read(buffer.subarray(kept));
     if (count === null) break;

@@ -74,7 +74,8 @@ function rangeReader(
     return loaded;
   };
   return (start, end) => {
-    const [from, to] = [Math.max(0, Math.trunc(start)), Math.min(Math.trunc(end), table.rows)];
+    const from = Math.max(0, Math.trunc(start));
+    const to = Math.min(Math.trunc(end), table.rows);
     if (!(from < to)) return [];
     const first = from - from % PAGE_ROWS;
     if (to > first + PAGE_ROWS) return load(from, to);

@@ -51,7 +51,8 @@ export async function readTiffLayout(
   const table = await bytesAt(file, Math.min(first + countBytes, size), entries * entryBytes);
   for (let at = 0; at < table.length; at += entryBytes) {
     const valueBytes = { 3: 2, 16: 8 }[numberIn(table, at + 2, 2)] ?? 4;
-    const [tag, place] = [numberIn(table, at, 2), at + 4 + offsetBytes];
+    const tag = numberIn(table, at, 2);
+    const place = at + 4 + offsetBytes;
     // The format has a value for each channel. If they do not fit into the entry, it points to them.
     const isElsewhere = tag === TIFF_TAGS.format &&
       numberIn(table, at + 4, offsetBytes) * valueBytes > offsetBytes;
@@ -60,7 +61,8 @@ export async function readTiffLayout(
       : numberIn(table, place, valueBytes);
     tags.set(tag, value);
   }
-  const [height, width] = [tags.get(TIFF_TAGS.height), tags.get(TIFF_TAGS.width)];
+  const height = tags.get(TIFF_TAGS.height);
+  const width = tags.get(TIFF_TAGS.width);
   if (height === undefined || width === undefined) return undefined;
 
   let pages = 0;

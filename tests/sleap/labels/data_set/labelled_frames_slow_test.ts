@@ -39,7 +39,8 @@ Deno.test({
   ignore: lacks("sleap-io"),
   fn: () =>
     withFolder(async (folder) => {
-      const [source, target] = [join(folder, "a.slp"), join(folder, "b.slp")];
+      const source = join(folder, "a.slp");
+      const target = join(folder, "b.slp");
       await sleapPython(WRITE, source);
       await Deno.chmod(source, 0o444);
       const read = (withPredicted: boolean) =>

@@ -139,7 +139,8 @@ Deno.test("paths in an image sequence and in several videos are translated too",
 
 Deno.test("paths in a file that is linked to from the results are not touched", () =>
   withFolder(async (folder) => {
-    const [path, other] = [join(folder, "predictions.slp"), join(folder, "other.slp")];
+    const path = join(folder, "predictions.slp");
+    const other = join(folder, "other.slp");
     await write(other, true);
     const before = await Deno.readFile(other);
     const file = new File(path, "w");

@@ -124,7 +124,8 @@ Deno.test("videos get paths of any length and script, and the rest of the labels
     const paths = { source: join(folder, "labels.slp"), target: join(folder, "relinked.slp") };
     await writeOutsideLabels(paths.source, ["a.mp4", "b.mp4", ["1.png", "2.png"]]);
     const before = await Deno.readFile(paths.source);
-    const [long, images] = [[`/${"été/".repeat(100)}蝇.mp4`], ["/x/1.png", "/y/1.png"]];
+    const long = [`/${"été/".repeat(100)}蝇.mp4`];
+    const images = ["/x/1.png", "/y/1.png"];
     await relinkVideos(paths, new Map([[0, long], [2, images]]));
     deepEqual(await videosSeenByTrainer(paths.target), [long, ["b.mp4"], images]);
     const { labeledFrames } = await loadSlp(paths.target, { openVideos: false });

@@ -41,7 +41,8 @@ Deno.test("a rounded time finds its frame, and a seek lands inside the frame", (
 
 Deno.test("an index cannot claim more frames than its file has bytes", () =>
   withFolder(async (folder) => {
-    const [path, bytes] = [join(folder, "a.mp4"), await readFile(fixture("dropped.mp4"))];
+    const path = join(folder, "a.mp4");
+    const bytes = await readFile(fixture("dropped.mp4"));
     // Gives every frame one byte, and puts them all into one chunk.
     bytes.writeUInt32BE(1, bytes.indexOf("stsz") + 8);
     bytes.writeUInt32BE(2 * bytes.length, bytes.indexOf("stsc") + 16);

@@ -130,7 +130,8 @@ export class SimPeer {
   }
 
   #count(payload: Readonly<Record<string, unknown>>): void {
-    const [number, registration] = [Number(payload["number"]), Number(payload["registration"])];
+    const number = Number(payload["number"]);
+    const registration = Number(payload["registration"]);
     const last = this.#heard;
     if (last?.registration === registration && number !== last.number + 1) {
       this.#violate(`heard word ${number} after ${last.number}`);

@@ -54,7 +54,8 @@ export class SimServer {
     const life = this.#life;
     if (life === undefined) throw new Error(`Expected ${this.name} to run`);
     const socket = ++this.#count;
-    const [up, down] = [this.#world.pipe(), this.#world.pipe()];
+    const up = this.#world.pipe();
+    const down = this.#world.pipe();
     const arrive = (action: () => void) =>
       up(() => this.#run(life, () => life.sockets.has(socket) && action()));
     life.sockets.set(socket, (output) => down(() => hear(output)));
@@ -118,7 +119,8 @@ export class SimServer {
     const world = this.#world;
     const { bus, options: { createNode = (options) => new ClusterNode(options) } } = world;
     const id = `${this.name}.${++this.#count}`;
-    const [up, down] = [world.pipe(() => this.cutUntil), world.pipe(() => this.cutUntil)];
+    const up = world.pipe(() => this.cutUntil);
+    const down = world.pipe(() => this.cutUntil);
     const node = createNode({
       id,
       leaseMs: SIM_LEASE_MS,

@@ -23,11 +23,9 @@ Deno.test("a link closes if its busy relay fails just before it moves to a bette
 });
 
 Deno.test("links: the same seed gives the same digest, another seed another", async () => {
-  const [one, again, other] = [
-    await simulateLink({ seed: 7 }),
-    await simulateLink({ seed: 7 }),
-    await simulateLink({ seed: 8 }),
-  ];
+  const one = await simulateLink({ seed: 7 });
+  const again = await simulateLink({ seed: 7 });
+  const other = await simulateLink({ seed: 8 });
   assert.equal(one.digest, again.digest);
   assert.notEqual(one.digest, other.digest);
 });

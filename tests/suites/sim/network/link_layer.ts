@@ -171,7 +171,8 @@ export class LinkLayer {
   }
 
   #handshake(offerer: LinkEnd, answerer: LinkEnd): void {
-    const [from, to] = [offerer.user, answerer.user];
+    const from = offerer.user;
+    const to = answerer.user;
     const tripMs = this.#network.latencyMs(from.name, to.name) +
       this.#network.latencyMs(to.name, from.name);
     this.#timeline.after(2 * tripMs + this.weather.handshakeMs, () => {

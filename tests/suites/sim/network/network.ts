@@ -71,7 +71,8 @@ export class Network {
         if ((trouble.delayMs?.(from, to) ?? 0) > 0) return Infinity;
       }
     }
-    const [there, back] = [`${one}>${other}`, `${other}>${one}`];
+    const there = `${one}>${other}`;
+    const back = `${other}>${one}`;
     return Math.max(this.#wrongAt.get(there) ?? 0, this.#wrongAt.get(back) ?? 0);
   }
 

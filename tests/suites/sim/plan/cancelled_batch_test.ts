@@ -15,7 +15,8 @@ const SPREAD_S = 5;
 Deno.test("plans: no video starts once a killed submitter's batch is cancelled", () => {
   const stage = new ScriptedStage();
   const { room, referee } = stage;
-  const [worker, laptop] = [stage.add("w1", "worker"), stage.add("ann", "laptop")];
+  const worker = stage.add("w1", "worker");
+  const laptop = stage.add("ann", "laptop");
   const ids = Array.from({ length: VIDEOS }, (_, at) => taskIdIn(INFO.id, at + 1));
   const owner = { client_id: laptop.id, pass: { name: "ann", key: "", made_at: 0 } };
   stage.start(worker);

@@ -22,7 +22,9 @@ function mayFail(facts: typeof HIDDEN_BACKUP): boolean {
     referee.saved(host, task({}, today));
     return host;
   };
-  const [first, backup, laptop] = [add("w1", "worker"), add("w2", "worker"), add("ann", "laptop")];
+  const first = add("w1", "worker");
+  const backup = add("w2", "worker");
+  const laptop = add("ann", "laptop");
   const known = facts.isBackupUnknown ? [first.entry] : [first.entry, backup.entry];
   referee.saved(laptop, task({ holders: held("inputs", ...known) }, today));
   first.state = "lost";

@@ -479,7 +479,9 @@ export class SimKeeper implements Member {
 
   /** Call it before the journal gets the record. One flush covers all tasks of a job. */
   #noteFlush(task: Task): void {
-    const [host, { id }, now] = [this.#host, task.info, this.#room.now];
+    const host = this.#host;
+    const { id } = task.info;
+    const now = this.#room.now;
     const flushed = host.journal.get(id);
     const isDeferred = flushed && isRecoverable(task, host.id, this.scheduler.isAwaited(id));
     for (const [other, { since }] of this.#unflushed) {

@@ -58,7 +58,9 @@ class PoolSimulation {
       this.#step({ type: "tick", room });
       if (cluster.nowS < TROUBLE_S) continue;
       cluster.isTroubled = cluster.isBroken = false;
-      const [queued, jobs, dead] = [cluster.queue.length, cluster.active.length, cluster.dead.size];
+      const queued = cluster.queue.length;
+      const jobs = cluster.active.length;
+      const dead = cluster.dead.size;
       if (queued + jobs + dead === 0) break;
       const left = `No rest: ${queued} trainings, ${jobs} jobs and ${dead} dead workers are left`;
       this.#require(cluster.nowS < TROUBLE_S + QUIET_MAX_S, left);

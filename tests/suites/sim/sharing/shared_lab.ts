@@ -122,7 +122,8 @@ export class SharedLab {
 
   #join(): void {
     const name = `w${this.#joined++}`;
-    const [self, ledger] = [peer(name), emptyLedger()];
+    const self = peer(name);
+    const ledger = emptyLedger();
     const signer = createStandInSigner(self);
     const worker = {
       name,
@@ -193,7 +194,8 @@ export class SharedLab {
       worker.clock.now(),
     );
     if (turn?.type !== "held") return;
-    const [{ job_id }, person] = [turn.job, personOf(turn.job)];
+    const { job_id } = turn.job;
+    const person = personOf(turn.job);
     worker.sharing.noteTurn(job_id, requests);
     worker.entry = { ...worker.entry, status: "busy", current_job: turn.job };
     const is_high = worker.sharing.highTurns.includes(job_id);

@@ -13,7 +13,8 @@ await automergeReady();
 
 Deno.test("the minority of a split room is partitioned, the majority elects, and healing loses nothing", () => {
   using lab = new Lab(5);
-  const [few, many] = [["w0", "w1"], ["w2", "w3", "w4"]];
+  const few = ["w0", "w1"];
+  const many = ["w2", "w3", "w4"];
   lab.world.trouble(between(few, [...many, SERVER]), 30_000);
   lab.until(() => lab.admins(...few, ...many) === "(w0) (w0) w2 w2 w2", 8_000);
   lab.worker("w0").work("busy", null);
@@ -72,7 +73,8 @@ Deno.test("if both halves reach the server, the one with its admin leads", () =>
 Deno.test("a half that has silently lost the server does not assume that its claim was granted", () => {
   using lab = new Lab(10);
   const names = lab.world.machines.map(({ peerId }) => peerId);
-  const [half, rest] = [names.slice(0, 5), names.slice(5)];
+  const half = names.slice(0, 5);
+  const rest = names.slice(5);
   lab.world.trouble(between(rest, [...half, SERVER]), 60_000);
   lab.pass(12_000);
   assert.equal(lab.leaders, "w0*");
@@ -87,7 +89,8 @@ function leadersInCut(serverWith: string, afterMs: number, createNode?: NodeFact
   const join = () => ["w3", "w4"].forEach((name) => lab.start(name));
   if (afterMs < 0) join();
   lab.pass(Math.max(0, -afterMs));
-  const [side, others] = [["w0", "w3", "w4"], ["w1", "w2"]];
+  const side = ["w0", "w3", "w4"];
+  const others = ["w1", "w2"];
   (serverWith === "w0" ? side : others).push(SERVER);
   lab.world.trouble(between(side, others), 60_000);
   if (afterMs >= 0) {

@@ -90,7 +90,7 @@ Deno.test("a worker that was wrongly forgotten rejoins when it is reachable", ()
   using lab = new Lab(3);
   lab.world.trouble(between(["w0"], ["w1", "w2"]), 60_000);
   lab.pass(20_000);
-  const [away]: readonly PeerId[] = [lab.worker("w0").peerId];
+  const away: PeerId = lab.worker("w0").peerId;
   lab.worker("w1").take({ type: "forget_asked", peerIds: away === undefined ? [] : [away] });
   lab.pass(40_000);
   lab.until(() => pending(lab.world) === undefined, 60_000);

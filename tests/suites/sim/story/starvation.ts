@@ -48,7 +48,9 @@ export function starve(options: StarvationOptions): Starvation {
   const { seed, workers, durationMs, pauseMs, everyMs, createNode } = options;
   const random = new SeededRandom(seed);
   const elected = new Set<string>();
-  let [pauses, falseDeaths, watching] = [0, 0, false];
+  let pauses = 0;
+  let falseDeaths = 0;
+  let watching = false;
   const isAlive = (peerId: unknown) => world.lives.some((life) => life.peerId === peerId);
   const world: World = new World({
     seed,

@@ -296,7 +296,8 @@ class Bench {
     );
     const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
     if (code !== wantedCode) return { ...info, outcome: "failed", detail: output };
-    const [wanted, got] = [await this.#summarize("reference"), await this.#summarize("laptop")];
+    const wanted = await this.#summarize("reference");
+    const got = await this.#summarize("laptop");
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
     traits.push(hasAnimals ? "animals found" : "no animals found");
     // Predicting in one run after all gives the right result, but hides what the shards did.

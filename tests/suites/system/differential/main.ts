@@ -10,7 +10,8 @@ const PROJECTS_PER_LAB_MIN = 20;
 
 const io = systemIo();
 const [count = 100, first = 1, step = 1, ...rest] = Deno.args.map(Number);
-const [sleapNn, movementPython] = [io.env("SLEAP_NN"), io.env("MOVEMENT_PYTHON")];
+const sleapNn = io.env("SLEAP_NN");
+const movementPython = io.env("MOVEMENT_PYTHON");
 const isValid = rest.length === 0 &&
   [count, first, step].every((n) => Number.isInteger(n) && n > 0);
 if (!sleapNn || !movementPython || !isValid) {

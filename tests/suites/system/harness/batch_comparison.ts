@@ -53,7 +53,8 @@ export async function compareBatch(
   lab: SleapNnLab,
   { videos, models, folder, loop: kind }: BatchComparison,
 ): Promise<Record<string, number>> {
-  const [loop, job] = [join(folder, "loop"), join(folder, "job")];
+  const loop = join(folder, "loop");
+  const job = join(folder, "job");
   const resultOf = (video: string, where: string) =>
     join(where, `${videos.length > 1 ? `${basename(video, ".mp4")}.` : ""}predictions.slp`);
   const modelArgs = (flag: string) => [...models.flatMap((model) => [flag, model]), "--tracking"];

@@ -15,7 +15,8 @@ const FRAME = new Uint8Array(60_000);
  */
 export async function breakRelayedFlows(url: string, flows: number): Promise<void> {
   const room = await createRoom(url);
-  const [ada, bob] = [new PeerKey("ada"), new PeerKey("bob")];
+  const ada = new PeerKey("ada");
+  const bob = new PeerKey("bob");
   const { socket: asker } = await enter(url, ada, room);
   const { socket: target } = await enter(url, bob, room);
   const open = ({ ticket }: { ticket: string }) =>
@@ -23,7 +24,8 @@ export async function breakRelayedFlows(url: string, flows: number): Promise<voi
   for (let flow = 0; flow < flows; flow++) {
     asker.say({ type: "relay_link", link_id: `ada.bob.${flow}`, target_peer_id: bob.peerId });
     const tickets = [await asker.next("link_relayed"), await target.next("link_relayed")] as const;
-    const [sender, reader] = [open(tickets[0]), open(tickets[1])];
+    const sender = open(tickets[0]);
+    const reader = open(tickets[1]);
     await Promise.all([once(sender, "message"), once(reader, "message")]);
     let frames = 0;
     reader.on("message", () => frames++ === flow && reader.terminate());

@@ -67,7 +67,8 @@ function sendFile(channel: DataChannel, path: string, hint: string): void {
 }
 
 function receive(channel: DataChannel, onText: (text: string, file: string) => void): void {
-  let [file, chunks]: [string, Buffer[]] = ["", []];
+  let file = "";
+  let chunks: Buffer[] = [];
   channel.onMessage((message) => {
     if (typeof message !== "string") {
       const chunk = Buffer.from(new Uint8Array(message));

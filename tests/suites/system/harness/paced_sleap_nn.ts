@@ -59,7 +59,8 @@ export async function layerEnvironment(
   await pythonOutput(base, "-m", "venv", "--without-pip", venv);
   const packagesOf = async (one: string) =>
     (await pythonOutput(one, "-c", "import site; print(site.getsitepackages()[0])")).trim();
-  const [packages, basePackages] = [await packagesOf(python), await packagesOf(base)];
+  const packages = await packagesOf(python);
+  const basePackages = await packagesOf(base);
   await Deno.writeTextFile(join(packages, "base.pth"), basePackages);
   return { python, packages, basePackages };
 }

@@ -15,7 +15,8 @@ export const previewWidth = (epoch: number): number => 100 + epoch;
 
 /** Returns the arguments of a worker that has this trainer. Each training prints `line`. */
 export async function poseTrainer(stage: Stage, line: string): Promise<readonly string[]> {
-  const [program, model] = [join(stage.folder, "sleap-nn"), join(stage.folder, "saved")];
+  const program = join(stage.folder, "sleap-nn");
+  const model = join(stage.folder, "saved");
   const live = join(stage.folder, "live");
   for (const folder of [live, join(model, "viz")]) await Deno.mkdir(folder, { recursive: true });
   const copy = (from: string, to: string) =>

@@ -34,7 +34,9 @@ export async function trackerScene(
   tenths: number,
 ): Promise<TrackerScene> {
   const at = (...parts: string[]) => join(stage.folder, ...parts);
-  const [program, found, log] = [at("sleap-nn"), at("found.slp"), at("predicted.log")];
+  const program = at("sleap-nn");
+  const found = at("found.slp");
+  const log = at("predicted.log");
   const labels = await stage.package(3);
   const points = (await inspectPackage(labels)).nodes.map(() => [9, 9] as const);
   await writePredictions(labels, found, [0, 1, 2].map((frame) => ({ frame, points })));

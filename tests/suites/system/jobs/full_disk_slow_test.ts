@@ -49,7 +49,8 @@ Deno.test(
   needsRoot("jobs: a transfer to a disk that fills up resumes once there is space"),
   () =>
     withFolder(async (folder) => {
-      const [sent, to] = [join(folder, "from", "file.bin"), join(folder, "to")];
+      const sent = join(folder, "from", "file.bin");
+      const to = join(folder, "to");
       await Deno.mkdir(join(folder, "from"));
       await appendNoise(sent, FILE_BYTES);
       await using _disk = await mountDisk(to, DISK);

@@ -19,7 +19,8 @@ if (ranges.length === 0 || ranges.includes(null) || !Number.isInteger(parallel) 
   Deno.exit(2);
 }
 const seeds = ranges.flatMap((range) => {
-  const [first, last] = [Number(range?.[1]), Number(range?.[2] ?? range?.[1])];
+  const first = Number(range?.[1]);
+  const last = Number(range?.[2] ?? range?.[1]);
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 });
 

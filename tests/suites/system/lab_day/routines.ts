@@ -83,7 +83,8 @@ function addRestoringFault(draft: Draft, random: Random): Draft {
 function stageFault(job: PlannedJob, { workers }: Draft, random: Random): Block {
   const name = workers[0] ?? "";
   const restart = (action: Action<"worker">) => [worker(name, action), worker(name, "boot")];
-  const [stop, kill] = [[on(job, "stop")], [on(job, "kill stage")]];
+  const stop = [on(job, "stop")];
+  const kill = [on(job, "kill stage")];
   const faults = [stop, stop, kill, kill, restart("crash"), restart("power off"), []];
   return [on(job, "await stage"), ...choose(faults, random)];
 }

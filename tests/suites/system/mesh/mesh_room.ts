@@ -217,7 +217,8 @@ function refusalOf(
   }
   if (first?.ok !== true) return undefined;
   if (list.term !== first.list.term) return `is in term ${list.term}, not ${first.list.term}`;
-  const [own, others] = [entriesIn(list), entriesIn(first.list)];
+  const own = entriesIn(list);
+  const others = entriesIn(first.list);
   return own === others ? undefined : `has the entries ${own}, not ${others}`;
 }
 

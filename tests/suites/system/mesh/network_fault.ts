@@ -85,7 +85,8 @@ export async function split(
   await room.form(net.workers, HANG_MS);
   const whole = { admin: room.worker(0), living: room.workers };
   await room.agreed(whole, HANG_MS);
-  const [one, other] = [workersOf(room, sides[0]), workersOf(room, sides[1])];
+  const one = workersOf(room, sides[0]);
+  const other = workersOf(room, sides[1]);
   const cutOff = [one, other].filter((_, side) => side !== leads);
   const leading = leads === undefined ? [] : [one, other][leads] ?? [];
   // A client watches the room through a worker on a side that will lose its admin.

@@ -14,7 +14,8 @@ import { Witness } from "./witness.ts";
 export type Measured = Readonly<Record<string, number>>;
 
 /** How long the admin is paused: close to the failure detector's timeout, and far beyond it. */
-const [PAUSE_MS, FREEZE_MS] = [4_000, 60_000];
+const PAUSE_MS = 4_000;
+const FREEZE_MS = 60_000;
 const FAILOVER_MS = { SIGKILL: 5_000, SIGSTOP: 10_000 };
 
 /** Forms a full mesh of `count` workers and waits until they converge. */
@@ -116,7 +117,8 @@ export async function freeze(room: MeshRoom): Promise<Measured> {
   const meanwhile = await termOf(room);
   await sleep(stoppedAt + FREEZE_MS - performance.now());
   // `calm` excludes the resumed worker, which may consider others dead until it reconnects.
-  const [back, calm] = [room.mark(), room.mark(others)];
+  const back = room.mark();
+  const calm = room.mark(others);
   admin.program.signal("SIGCONT");
   const leadsAgainMs = await followed(room, back, admin);
   await room.agreed({ admin, living: room.workers }, HANG_MS);
@@ -139,7 +141,8 @@ export async function freeze(room: MeshRoom): Promise<Measured> {
  */
 export async function server(room: MeshRoom): Promise<Measured> {
   const [admin, , others] = ranksOf(room);
-  const [last, staying] = [others.at(-1), room.workers.slice(0, -1)];
+  const last = others.at(-1);
+  const staying = room.workers.slice(0, -1);
   assert.ok(last !== undefined);
   await using witness = await Witness.begin(room);
   const mark = room.mark(staying);

@@ -125,9 +125,12 @@ Deno.test({
       );
       const ready = await program.line(({ event }) => event === "ready", "ready", HANG_MS);
       const worker = peerIdSchema.parse(ready["peer_id"]);
-      const [ann, ben] = [await inviteTo(stage, "ann"), await inviteTo(stage, "ben")];
+      const ann = await inviteTo(stage, "ann");
+      const ben = await inviteTo(stage, "ben");
       await using laptop = new Computer(ben, worker);
-      const [first, second, third] = [newJobId(), newJobId(), newJobId()];
+      const first = newJobId();
+      const second = newJobId();
+      const third = newJobId();
       const take = (job: JobId) =>
         eventually("a GPU", async () =>
           await laptop.reserve(job) === "granted" || undefined, HANG_MS);

@@ -13,7 +13,8 @@ import { lacks } from "../../../requirements.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { layerEnvironment } from "../harness/paced_sleap_nn.ts";
 
-const [SLEAP_NN, PYTHON] = [Deno.env.get("SLEAP_NN") ?? "", Deno.env.get("SLEAP_PYTHON") ?? ""];
+const SLEAP_NN = Deno.env.get("SLEAP_NN") ?? "";
+const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const options = { ignore: lacks("sleap-nn", "sleap-io") };
 
 // More threads are slower on shared cores.

@@ -8,7 +8,9 @@ import { LONG_HANG_MS } from "../harness/condition.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { endsWith } from "../harness/stage.ts";
 
-const [DIFFERS, CRASHES, HANGS] = [/results differ/, /planted/, /did not finish within/];
+const DIFFERS = /results differ/;
+const CRASHES = /planted/;
+const HANGS = /did not finish within/;
 const CRASH = "raise RuntimeError('planted')";
 
 /** The module and the function before which a fault runs. */

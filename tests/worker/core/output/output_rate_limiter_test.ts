@@ -64,7 +64,8 @@ Deno.test("output rate limiter: a flood of two weeks fills 32 MiB and little mor
     characters += told.reduce((sum, { length }) => sum + length + 128, 0);
   }
   // The limiter does not count its own omission notices, which add up to a fifth.
-  const [total, lowest] = [32 * 1024 * 1024, days * 24 * 3_600 * 16];
+  const total = 32 * 1024 * 1024;
+  const lowest = days * 24 * 3_600 * 16;
   ok(characters > total && characters < 1.2 * (total + lowest), `${characters}`);
   ok(longest < 60_000, `silent for ${longest} ms`);
 });

@@ -32,7 +32,8 @@ export function earlierUses<Frame extends KnownFrame>(
   { learnt, validated, isValidationClean }: FrameHistory,
 ): Map<Frame, FrameUse> {
   const isPresent = matcherOf(frames);
-  const [wasLearnt, wasValidated] = [matcherOf(learnt), matcherOf(validated)];
+  const wasLearnt = matcherOf(learnt);
+  const wasValidated = matcherOf(validated);
   const changed = (earlier: readonly KnownFrame[]) => earlier.filter((one) => !isPresent(one));
   const suspects = new Set(changed(learnt).flatMap(({ frame, poses }) => [frame, poses ?? frame]));
   const corrected = new Set(changed(validated).map(({ frame }) => frame));

@@ -140,7 +140,8 @@ function poseDifference(one: ReviewCandidate, other: ReviewCandidate): number {
 function distanceToNearest(animal: ReviewPose, others: readonly ReviewPose[]): number {
   let nearest = Infinity;
   for (const other of others) {
-    let [sum, shared] = [0, 0];
+    let sum = 0;
+    let shared = 0;
     animal.points.forEach((point, part) => {
       const twin = other.points[part];
       if (!point || !twin) return;

@@ -65,8 +65,10 @@ export class TransferLab implements AsyncDisposable {
   ): Promise<string> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const link = linkIdSchema.parse(`link${this.#links++}`);
-      const [sender, receiver] = [this.of("sender"), this.of("receiver")];
-      const [ours, theirs] = [carry(sender, receiver, link), carry(receiver, sender, link)];
+      const sender = this.of("sender");
+      const receiver = this.of("receiver");
+      const ours = carry(sender, receiver, link);
+      const theirs = carry(receiver, sender, link);
       // Start the answerer first, so that it is ready for the offer.
       await receiver.say(JSON.stringify({ ...what, link }));
       await sender.say(JSON.stringify({ ...what, link }));
@@ -80,8 +82,10 @@ export class TransferLab implements AsyncDisposable {
 
   /** Copies the sender's first file over plain TCP. Returns the duration in milliseconds. */
   async copy(limitMs: number): Promise<number> {
-    const [sender, receiver] = [this.of("sender"), this.of("receiver")];
-    const [from, to] = [sender.lines.length, receiver.lines.length];
+    const sender = this.of("sender");
+    const receiver = this.of("receiver");
+    const from = sender.lines.length;
+    const to = receiver.lines.length;
     await receiver.say(JSON.stringify({ word: "copy" }));
     const isPort = ({ event }: Line) => event === "listening";
     const { port } = await receiver.line(isPort, "its port", HANG_MS, to);

@@ -64,7 +64,8 @@ export function hostileText(examples: readonly TextExample[], random: Random): s
     said = JSON.stringify(message);
   }
   const at = below(said.length + 1, random);
-  const [before, after] = [said.slice(0, at), said.slice(at)];
+  const before = said.slice(0, at);
+  const after = said.slice(at);
   switch (below(16, random)) {
     case 0:
       return before;
