@@ -88,7 +88,7 @@ export class Keeper {
     this.#isStopped = true;
     for (const running of this.#running.values()) running.abort(new Error("The keeper stopped"));
     await Promise.all(this.#work);
-    this.#write();
+    this.#writeJournal();
   }
 
   #readClaims(workers: readonly SeenWorker[]): void {
@@ -133,7 +133,7 @@ export class Keeper {
       input.inputs.every((one) => one.type === "record_update" && one.from !== undefined);
   }
 
-  #write(): void {
+  #writeJournal(): void {
     try {
       // An idle keeper takes no further step that could make up for a deferred flush.
       if (this.#isStopped || this.scheduler.isIdle) this.#parts.store.flush();
@@ -157,7 +157,7 @@ export class Keeper {
         : isRecoverable(task, role.self, isAwaited);
       store.save(task, { defersFlush });
     }
-    if (!isOnlyNews) this.#write();
+    if (!isOnlyNews) this.#writeJournal();
     const told = Map.groupBy(effects.filter((one) => one.type === "tell"), ({ worker }) => worker);
     for (const [worker, all] of told) tell(worker, all.map(({ task }) => task));
     if (saved.length > 0) this.#parts.saved(saved);
@@ -179,11 +179,14 @@ export class Keeper {
           const release = () =>
             role.name === "worker" ? store.release(effect.id, effect) : store.discard(effect.id);
           this.#releasing = this.#releasing.then(release, release);
-          this.#track(effect.id, this.#releasing);
+          this.#trackBackgroundWork(effect.id, this.#releasing);
           break;
         }
         case "begin":
-          this.#track(effect.operation.task, this.#run(effect.id, effect.operation));
+          this.#trackBackgroundWork(
+            effect.operation.task,
+            this.#runOperation(effect.id, effect.operation),
+          );
           break;
         case "abort":
           this.#running.get(effect.id)?.abort(new Error("The operation is no longer needed"));
@@ -194,7 +197,7 @@ export class Keeper {
     }
   }
 
-  async #run(id: number, operation: TaskOperation): Promise<void> {
+  async #runOperation(id: number, operation: TaskOperation): Promise<void> {
     const { task } = operation;
     const running = new AbortController();
     const { signal } = running;
@@ -227,7 +230,7 @@ export class Keeper {
     this.push({ type: "finished", id, outcome });
   }
 
-  #track(id: JobId, work: Promise<void>): void {
+  #trackBackgroundWork(id: JobId, work: Promise<void>): void {
     const tracked = work
       .catch((error: unknown) => this.#warn(id, `Cannot clean up: ${errorMessage(error)}`))
       .finally(() => this.#work.delete(tracked));

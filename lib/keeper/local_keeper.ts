@@ -126,7 +126,7 @@ export class LocalKeeper implements AsyncDisposable {
       inputs: new InputCheck(MountTable.none),
       log: options.log,
       workers: () => this.list.workers,
-      queue: ({ runId, needs, signal }) => this.#queue(runId, needs, signal),
+      queue: ({ runId, needs, signal }) => this.#joinQueue(runId, needs, signal),
       watch: (id, event) => this.#watchers.get(id)?.(event),
       tell: (worker, tasks) => this.#links.tell(worker, tasks),
       query: (worker, query, ids) =>
@@ -195,7 +195,7 @@ export class LocalKeeper implements AsyncDisposable {
    * @throws {Failure} If the room cannot be seen.
    */
   async look(): Promise<WorkerList> {
-    await (this.#looking ??= this.#look().finally(() => this.#looking = undefined));
+    await (this.#looking ??= this.#refreshWorkers().finally(() => this.#looking = undefined));
     if (this.#outage !== undefined) throw this.#outage;
     return this.list;
   }
@@ -221,7 +221,7 @@ export class LocalKeeper implements AsyncDisposable {
     const { workers } = await this.look();
     for (const id of ids) {
       this.#jobs.set(id, this.#jobs.get(id) ?? new Set());
-      this.#read(id);
+      this.#readJournal(id);
     }
     const keepers = workers.filter(({ alive, metadata }) =>
       alive && propertyOf(metadata, "has_tasks") === true
@@ -293,7 +293,7 @@ export class LocalKeeper implements AsyncDisposable {
     const lock = await this.store.lock(jobId);
     this.#driven.set(jobId, lock ?? this.#driven.get(jobId));
     if (lock === undefined) return;
-    this.#read(jobId);
+    this.#readJournal(jobId);
     const tasks = this.tasksOf(jobId);
     // A command has the lock for as long as it submits, so an unfinished submission was killed.
     const last = tasks.findLast(({ info }) => this.store.header(info.id)?.signature !== undefined);
@@ -319,14 +319,14 @@ export class LocalKeeper implements AsyncDisposable {
     const header = headerOf(copy.info.spec, this.#options.room.roomId, systemClock.wallMs());
     const task = { info: header.info, record: mergeRecords(EMPTY_RECORD, change) };
     this.store.describe(header);
-    this.#take(task, { hasInputs: true, isNew: true });
+    this.#addTask(task, { hasInputs: true, isNew: true });
     this.store.flush();
   }
 
   /** Takes a task that another computer or release has submitted. It is never written to the disk. */
   borrow(header: TaskHeader, record: TaskRecord): void {
     this.store.borrow(header);
-    this.#take({ info: header.info, record }, { hasInputs: false });
+    this.#addTask({ info: header.info, record }, { hasInputs: false });
   }
 
   /** Adds facts or a request to a task's record. */
@@ -446,7 +446,7 @@ export class LocalKeeper implements AsyncDisposable {
       const isDue = this.#waiters.size > 0 || !this.scheduler.presence.isWatching ||
         msBetween(this.#lookedAt, systemClock.now()) >= CALM_LOOK_MS;
       if (isDue && this.#jobs.size > 0) {
-        this.#looking ??= this.#look().finally(() => this.#looking = undefined);
+        this.#looking ??= this.#refreshWorkers().finally(() => this.#looking = undefined);
       }
       this.#keeper.push({ type: "tick" });
     }
@@ -454,18 +454,18 @@ export class LocalKeeper implements AsyncDisposable {
 
   #readJournals(): void {
     for (const id of [...this.#settled.values().take(SETTLED_READS_MAX)]) {
-      this.#read(id);
+      this.#readJournal(id);
       if (this.#settled.delete(id)) this.#settled.add(id);
     }
     for (const [id, taskIds] of this.#jobs) {
       if (this.#settled.has(id)) continue;
-      this.#read(id);
+      this.#readJournal(id);
       const tasks = [...taskIds].flatMap((task) => this.scheduler.get(task) ?? []);
       if (isSettledJob(tasks)) this.#settled.add(id);
     }
   }
 
-  async #look(): Promise<void> {
+  async #refreshWorkers(): Promise<void> {
     try {
       const linked = await this.#links.list();
       // A worker that is cut off misjudges the others, but the server does not know the queue.
@@ -512,7 +512,7 @@ export class LocalKeeper implements AsyncDisposable {
   #receiveUpdates(from: PeerId, all: readonly TaskUpdate[]): void {
     // A job that was skipped may have an ending that the worker has yet to hear of.
     const unloaded = new Set(all.map(({ id }) => parentJobId(id))).difference(this.#jobs);
-    if (this.#takesAll) unloaded.forEach((id) => this.#read(id));
+    if (this.#takesAll) unloaded.forEach((id) => this.#readJournal(id));
     const { known = [], unknown = [] } = Object.groupBy(
       all,
       ({ id }) => this.scheduler.get(id) === undefined ? "unknown" : "known",
@@ -521,23 +521,23 @@ export class LocalKeeper implements AsyncDisposable {
       { id, record },
     ) => ({ type: "record_update", id, record, from } as const));
     this.#keeper.push({ type: "batch", inputs });
-    for (const update of unknown) this.#meet(update);
+    for (const update of unknown) this.#addReportedTask(update);
   }
 
-  #meet({ id, record, info, run_suffixes = "" }: TaskUpdate): void {
+  #addReportedTask({ id, record, info, run_suffixes = "" }: TaskUpdate): void {
     const isWanted = this.#takesAll || isPublicationId(id) || this.#jobs.has(parentJobId(id));
     if (info?.id !== id || !isWanted) return;
     // Another process may have just submitted it.
-    this.#read(parentJobId(id));
+    this.#readJournal(parentJobId(id));
     this.borrow({ info, run_suffixes, room_id: this.#options.room.roomId }, record);
   }
 
   /** Takes in what other processes have written. */
-  #read(jobId: JobId): void {
-    for (const task of this.store.read(jobId)) this.#take(task, { hasInputs: false });
+  #readJournal(jobId: JobId): void {
+    for (const task of this.store.read(jobId)) this.#addTask(task, { hasInputs: false });
   }
 
-  #take(task: Task, holding: { hasInputs: boolean; isNew?: boolean }): void {
+  #addTask(task: Task, holding: { hasInputs: boolean; isNew?: boolean }): void {
     const { id } = task.info;
     const isKnown = this.scheduler.get(id) !== undefined;
     // A job from another room is found only if a worker has brought it along.
@@ -552,7 +552,7 @@ export class LocalKeeper implements AsyncDisposable {
     if (!isKnown) this.#listeners.forEach((hear) => hear(task));
   }
 
-  async #queue(jobId: JobId, needs: () => Needs, signal: AbortSignal): Promise<QueuedRun> {
+  async #joinQueue(jobId: JobId, needs: () => Needs, signal: AbortSignal): Promise<QueuedRun> {
     const place = await QueuePlace.open(this.#linked.backend, {
       ...this.#options,
       signal,

@@ -170,7 +170,7 @@ export class RunningOperation {
     } catch (error) {
       if (this.#signal.aborted || error instanceof ChangedInput) throw error;
       const reason = errorMessage(error).slice(0, REASON_MAX);
-      if (error instanceof LastingRefusal) this.#record({ failure: reason });
+      if (error instanceof LastingRefusal) this.#updateRecord({ failure: reason });
       else this.#reportFault(reason);
       throw error;
     }
@@ -180,11 +180,11 @@ export class RunningOperation {
     const { scheduler, store, sessions, role, log, workers, push } = this.#parts;
     const signal = this.#signal;
     const failure = role.name === "worker" ? role.dependencyRefusal(this.#task.info) : undefined;
-    if (failure !== undefined) return this.#record({ failure });
+    if (failure !== undefined) return this.#updateRecord({ failure });
     store.write();
     const copy = await this.#usableCopy();
-    await this.#salvage(copy);
-    const { files, origins, writer } = await this.#inputs(copy);
+    await this.#salvageCheckpoint(copy);
+    const { files, origins, writer } = await this.#gatherInputs(copy);
     const runId = runIdOf(copy.mandate, number);
     const resumed = copy.resumption;
     const { run: order, ...rest } = copy.info.spec;
@@ -239,7 +239,7 @@ export class RunningOperation {
         refusal: (worker) => role.name === "worker" ? outdatedWorker(worker) : undefined,
       });
     } catch (error) {
-      if (!signal.aborted) await this.#verifyAfter(error, copy);
+      if (!signal.aborted) await this.#diagnoseUpload(error, copy);
       throw error;
     }
   }
@@ -258,7 +258,7 @@ export class RunningOperation {
   }
 
   /** Gets the last checkpoint from a worker that has lost its run and still answers. */
-  async #salvage(copy: JobCopy): Promise<void> {
+  async #salvageCheckpoint(copy: JobCopy): Promise<void> {
     const { info, record } = this.#task;
     const run = newestRun(record);
     const isReachable = run !== undefined && this.#parts.scheduler.presence.isAlive(run.worker);
@@ -284,7 +284,7 @@ export class RunningOperation {
    * Returns the task's own files together with the results that it depends on, and the version of the
    * trainer that wrote those.
    */
-  async #inputs(
+  async #gatherInputs(
     copy: JobCopy,
   ): Promise<
     { files: SentInputs; origins: Sha256[]; writer: string | undefined }
@@ -297,8 +297,8 @@ export class RunningOperation {
     let writer: string | undefined;
     for (const { task, folders } of copy.mandate.after ?? []) {
       const found = isPublicationId(task)
-        ? await this.#model(task, "size")
-        : await this.#result(task);
+        ? await this.#findModelFiles(task, "size")
+        : await this.#findResultFiles(task);
       origins.push(resultsDigest(found.manifest));
       writer ??= found.writer;
       for (const { from, to, files: wanted } of folders) {
@@ -331,8 +331,8 @@ export class RunningOperation {
     };
   }
 
-  async #result(id: JobId): Promise<DependencyFiles> {
-    const origin = this.#origin(id);
+  async #findResultFiles(id: JobId): Promise<DependencyFiles> {
+    const origin = this.#locateResult(id);
     const found = await origin?.results.find(origin.runId, origin.info);
     if (found?.verdict.type !== "job_done") {
       throw this.#loseInputs(`It needs the results of ${id}, which were deleted`);
@@ -342,7 +342,7 @@ export class RunningOperation {
   }
 
   /** Returns where this keeper has stored the result of a dependency. A laptop has none. */
-  #origin(id: JobId): { results: RunResults; runId: JobId; info: TaskInfo } | undefined {
+  #locateResult(id: JobId): { results: RunResults; runId: JobId; info: TaskInfo } | undefined {
     const { scheduler, store, role } = this.#parts;
     const task = scheduler.get(id);
     if (role.name === "laptop" || task === undefined) return undefined;
@@ -351,7 +351,7 @@ export class RunningOperation {
   }
 
   /** Reports a damaged copy as lost, so that the model's other keeper replaces it. */
-  async #model(id: JobId, by: "size" | "content"): Promise<DependencyFiles> {
+  async #findModelFiles(id: JobId, by: "size" | "content"): Promise<DependencyFiles> {
     const { scheduler, store, inputs, push } = this.#parts;
     try {
       const copy = await store.copy(id);
@@ -369,11 +369,11 @@ export class RunningOperation {
   #reportFault(text: string): void {
     const reason = text.slice(0, REASON_MAX);
     if (reason === startFault(this.#task)) return;
-    this.#record({ trouble: { at_ms: systemClock.wallMs(), reason } });
+    this.#updateRecord({ trouble: { at_ms: systemClock.wallMs(), reason } });
   }
 
   /** Throws the true cause of a failed upload, if that lies with this keeper's files. */
-  async #verifyAfter(error: unknown, copy: JobCopy): Promise<void> {
+  async #diagnoseUpload(error: unknown, copy: JobCopy): Promise<void> {
     const isUnrelated = [RefusedByWorkers, LastingRefusal, UnsavedRecord]
       .some((kind) => error instanceof kind) ||
       (error instanceof Failure && error.kind !== "job_refused");
@@ -383,7 +383,7 @@ export class RunningOperation {
       ? []
       : this.#task.info.after.filter(isPublicationId);
     for (const id of models) {
-      if (this.#parts.scheduler.get(id)?.hasInputs) await this.#model(id, "content");
+      if (this.#parts.scheduler.get(id)?.hasInputs) await this.#findModelFiles(id, "content");
     }
     await this.#dropDamagedCheckpoints(copy);
     for (const id of this.#task.info.after.filter((id) => !isPublicationId(id))) {
@@ -406,7 +406,7 @@ export class RunningOperation {
 
   /** Damage to a dependency's result is that task's loss, so that it alone is copied or run again. */
   async #verifyResult(id: JobId): Promise<void> {
-    const origin = this.#origin(id);
+    const origin = this.#locateResult(id);
     const [path] = await origin?.results.setAsideDamaged(origin.runId, origin.info, this.#signal) ??
       [];
     if (path === undefined) return;
@@ -483,7 +483,7 @@ export class RunningOperation {
     if (hasFiles(end) && (end.state === "failed" || run.worker !== self)) {
       await syncTree(found.folder.output);
     }
-    this.#ended(run, end, hasFiles(end) ? [self] : []);
+    this.#recordEnd(run, end, hasFiles(end) ? [self] : []);
     return true;
   }
 
@@ -510,7 +510,7 @@ export class RunningOperation {
       await link.fetchResults({ job_id: runId, ...this.#proof }, verdict, target);
       return true;
     });
-    if (isStored) this.#record(runChange(run, { copies: [role.self] }));
+    if (isStored) this.#updateRecord(runChange(run, { copies: [role.self] }));
   }
 
   /** Waits for a run's verdict and records it. */
@@ -523,7 +523,7 @@ export class RunningOperation {
     const request = { type: "job_follow", job_id: this.#runId(run), after_sequence: 0 } as const;
     const answer = await link.follow({ ...request, ...this.#proof }, onEvent);
     if (answer.type !== "job_refused") {
-      this.#ended(run, runEndOf(answer, systemClock.wallMs()));
+      this.#recordEnd(run, runEndOf(answer, systemClock.wallMs()));
       return answer;
     }
     if (answer.code === "unknown_job" || (answer.code === "over" && run.end === undefined)) {
@@ -532,10 +532,13 @@ export class RunningOperation {
     throw new Error(answer.reason);
   }
 
-  #ended(run: Run, end: RunOutcome, copies: PeerId[] = []): void {
+  #recordEnd(run: Run, end: RunOutcome, copies: PeerId[] = []): void {
     const newest = newestRun(this.#task.record);
     const isCancelled = end.state === "cancelled" && newest && runKey(newest) === runKey(run);
-    this.#record({ ...runChange(run, { end, copies }), ...(isCancelled && { request: "cancel" }) });
+    this.#updateRecord({
+      ...runChange(run, { end, copies }),
+      ...(isCancelled && { request: "cancel" }),
+    });
   }
 
   async #mirror(run: Run): Promise<void> {
@@ -560,8 +563,9 @@ export class RunningOperation {
           ? { type: "job_stop", ...job }
           : { type: "job_cancel", ...job, ...(how === "replace" && { is_replaced: true }) },
       );
-      if (answer.type !== "job_refused") this.#ended(run, runEndOf(answer, systemClock.wallMs()));
-      else if (answer.code === "unsuitable") throw new Error(answer.reason);
+      if (answer.type !== "job_refused") {
+        this.#recordEnd(run, runEndOf(answer, systemClock.wallMs()));
+      } else if (answer.code === "unsuitable") throw new Error(answer.reason);
       else await this.#readEnd(link, run, run.worker);
     });
   }
@@ -598,7 +602,7 @@ export class RunningOperation {
     } catch (error) {
       if (!hasInputs || this.#signal.aborted) throw error;
       if (error instanceof TaskRefused) await this.#reportRefusal(copy, error);
-      else await this.#verifyAfter(error, copy);
+      else await this.#diagnoseUpload(error, copy);
       // The next attempt offers only the record, which the worker has not refused.
       if (taskState(this.#task) !== "failed") throw error;
     }
@@ -618,7 +622,7 @@ export class RunningOperation {
       await requireWillingWorker(eligibility, workers());
     } catch (error) {
       if (error instanceof LastingRefusal) {
-        return this.#record({ failure: error.message.slice(0, REASON_MAX) });
+        return this.#updateRecord({ failure: error.message.slice(0, REASON_MAX) });
       }
       if (!(error instanceof RefusedByWorkers)) throw error;
       reason = error.message;
@@ -673,7 +677,7 @@ export class RunningOperation {
     return this.#parts.store.runId(this.#taskId, run);
   }
 
-  #record(record: Partial<TaskRecord>): void {
+  #updateRecord(record: Partial<TaskRecord>): void {
     this.#parts.push({ type: "record_update", id: this.#taskId, record });
   }
 }

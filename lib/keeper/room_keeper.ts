@@ -168,7 +168,7 @@ export class RoomKeeper implements KeptTasks {
       watch: () => {},
       tell: (worker, tasks) => this.exchange.tell(worker, tasks),
       query: (worker, query, ids) => this.exchange.query(worker, query, ids),
-      saved: (tasks) => this.#saved(tasks),
+      saved: (tasks) => this.#onTasksSaved(tasks),
     });
     this.storedInputs = new StoredInputs({
       self,
@@ -199,7 +199,7 @@ export class RoomKeeper implements KeptTasks {
       for (const task of keeper.#store.read(jobId)) await keeper.#load(task);
     }
     for (const { name } of await keeper.#store.folders()) {
-      if (isJobId(name) && keeper.#task(name) === undefined) await keeper.#import(name);
+      if (isJobId(name) && keeper.#task(name) === undefined) await keeper.#importOldBackup(name);
     }
     return keeper;
   }
@@ -256,7 +256,7 @@ export class RoomKeeper implements KeptTasks {
   stepped(): void {
     if (this.#keeper.scheduler.isIdle || this.#seen === this.#mesh?.entries) return;
     this.#seen = this.#mesh?.entries;
-    queueMicrotask(() => this.#look());
+    queueMicrotask(() => this.#refreshWorkers());
   }
 
   /**
@@ -267,7 +267,7 @@ export class RoomKeeper implements KeptTasks {
   async answer(link: PeerLink, request: TaskRequest): Promise<void> {
     const { job_id: id } = request;
     if (request.type === "task_offer") {
-      const accepting = this.#arrivals.released([id]).then(() => this.#accept(link, request));
+      const accepting = this.#arrivals.released([id]).then(() => this.#acceptOffer(link, request));
       this.#arrivals.hold([id], accepting);
       return await accepting.catch(async (error: unknown) => {
         if (shortageOf(error) === "quota") await this.#options.relieveQuota?.(0);
@@ -276,7 +276,7 @@ export class RoomKeeper implements KeptTasks {
     }
     const task = this.#task(id);
     if (task?.info.model && request.type === "copy_wish" && request.wish === "cancel") {
-      return this.#withdraw(link, task);
+      return this.#withdrawModel(link, task);
     }
     if (!task || link.hello === undefined || this.exchange.access(link.hello, task) !== "full") {
       throw new Failure("job_refused", "The worker does not keep this job for this client");
@@ -328,9 +328,9 @@ export class RoomKeeper implements KeptTasks {
     const { number, mandate: { job_id: id } } = spec.run;
     const task = this.#task(id);
     const run = task && lostRun(task.record, { number, worker: this.#options.self });
-    if (run === undefined || !this.#fits(spec)) return;
+    if (run === undefined || !this.#mayStoreTask(spec)) return;
     const record = runChange(run, { end: runEndOf(success, systemClock.wallMs()) });
-    this.#look();
+    this.#refreshWorkers();
     this.#keeper.push({ type: "record_update", id, record });
   }
 
@@ -342,14 +342,14 @@ export class RoomKeeper implements KeptTasks {
   /** Starts to hand its tasks over to the workers that stay, or ends that. */
   leave(departure: Departure | undefined): void {
     this.#successors = departure && new SuccessorWait(systemClock.now());
-    this.#look();
+    this.#refreshWorkers();
     this.#keeper.push({ type: "leaving", departure });
   }
 
   /** Returns the tasks that it is still handing over, or that no worker that stays has. */
   async handovers(): Promise<TaskScheduler["handovers"]> {
     await this.#adoptions.released();
-    this.#look();
+    this.#refreshWorkers();
     const members = this.#mesh?.view.liveness ?? [];
     return this.#successors?.handovers(this.#keeper.scheduler, members, systemClock.now()) ?? [];
   }
@@ -410,7 +410,7 @@ export class RoomKeeper implements KeptTasks {
       if (damaged.length === 0) return;
       const text = `The result ${damaged[0]} is damaged, so this worker's copy counts as lost`;
       this.#options.log.write("warning", text, { event: "result_damaged", job_id: runId });
-      this.#look();
+      this.#refreshWorkers();
       this.#keeper.push({ type: "check_copies", ids: [id] });
     });
   }
@@ -450,10 +450,10 @@ export class RoomKeeper implements KeptTasks {
     if (isPublicationId(id)) return;
     const adopting = this.#arrivals.released([id]).then(async () => {
       const header = headerOf(spec, room.roomId, at_ms);
-      if (!this.#fits(spec) || this.exchange.dependencyRefusal(header.info)) return;
+      if (!this.#mayStoreTask(spec) || this.exchange.dependencyRefusal(header.info)) return;
       const stored = await store(this.#task(id));
       const record = mergeRecords(EMPTY_RECORD, runChange({ number, worker: self, at_ms }));
-      if (stored !== undefined) this.#hold(header, record, stored.hasInputs);
+      if (stored !== undefined) this.#storeTask(header, record, stored.hasInputs);
     });
     for (const locks of [this.#arrivals, this.#adoptions]) locks.hold([id], adopting);
     this.#background.begin("Cannot keep the job of a run", id, () => adopting);
@@ -485,12 +485,16 @@ export class RoomKeeper implements KeptTasks {
   }
 
   /** A backup from an earlier release names its run. Any other folder is an unfinished upload. */
-  async #import(id: JobId): Promise<void> {
+  async #importOldBackup(id: JobId): Promise<void> {
     const copy = await this.#readCopy(id);
     const record = copy && backupRecord(copy.info);
     if (copy === undefined || record === undefined) return;
     const { is_cancelled, saved_at_ms: at_ms = 0 } = copy.info;
-    this.#hold(headerOf(copy.info.spec, this.#options.room.roomId, at_ms), record, !is_cancelled);
+    this.#storeTask(
+      headerOf(copy.info.spec, this.#options.room.roomId, at_ms),
+      record,
+      !is_cancelled,
+    );
   }
 
   async #readCopy(id: JobId): Promise<JobCopy | undefined> {
@@ -502,7 +506,7 @@ export class RoomKeeper implements KeptTasks {
     }
   }
 
-  async #accept(
+  async #acceptOffer(
     link: PeerLink,
     offer: Extract<TaskRequest, { type: "task_offer" }>,
   ): Promise<void> {
@@ -512,13 +516,13 @@ export class RoomKeeper implements KeptTasks {
     const spec = run && { ...rest, run: { ...run, number: 1 } };
     const isPublication = isPublicationId(id);
     const isPassedOn = isPublication && this.#isFromHolder(link, offer.record);
-    if (!spec || !isMandated(id, { spec, inputs }, this.#members(isPassedOn))) {
+    if (!spec || !isMandated(id, { spec, inputs }, this.#memberCheck(isPassedOn))) {
       return refuse("The job is not signed by a member of the room");
     }
     if (isPublication && !isValidPublication(spec, inputs)) {
       return refuse("The model does not match its ID");
     }
-    if (!this.#fits(spec)) {
+    if (!this.#mayStoreTask(spec)) {
       return refuse("The job ID is in use, or the worker keeps too many tasks");
     }
     const header = headerOf(spec, this.#options.room.roomId, systemClock.wallMs());
@@ -544,7 +548,7 @@ export class RoomKeeper implements KeptTasks {
       return refuse(lateRefusal);
     }
     const record = isPublication && !isPassedOn ? EMPTY_RECORD : offer.record;
-    this.#hold(header, record, isNeeded && has_inputs);
+    this.#storeTask(header, record, isNeeded && has_inputs);
     this.#store.flush();
     const fields = { event: "job_kept", job_id: id };
     this.#options.log.write(header.info.count > 1 ? "debug" : "info", "Keeping a job", fields);
@@ -563,14 +567,14 @@ export class RoomKeeper implements KeptTasks {
   }
 
   /** A published model outlasts its owner's membership, so workers keep copying it. */
-  #members(includesRemoved: boolean): MemberCheck {
+  #memberCheck(includesRemoved: boolean): MemberCheck {
     const membership = this.#mesh?.membership;
     if (membership !== undefined && !includesRemoved) return membership;
     return { admits: (_machine, ...signed) => membership?.isSignedByInvite(...signed) ?? false };
   }
 
   /** @throws {Failure} Unless the client owns the model or the room. */
-  #withdraw(link: PeerLink, task: Task): void {
+  #withdrawModel(link: PeerLink, task: Task): void {
     const { id, run_name, owner } = task.info;
     if (link.hello === undefined || this.exchange.access(link.hello, task) === "none") {
       const allowed = `Only ${personOf(owner)} or the room's owner can withdraw ${run_name}`;
@@ -582,7 +586,7 @@ export class RoomKeeper implements KeptTasks {
   }
 
   /** Nobody may replace a task, or add one to somebody else's job. */
-  #fits({ run: { mandate } }: MandatedSpec): boolean {
+  #mayStoreTask({ run: { mandate } }: MandatedSpec): boolean {
     const known = this.#store.header(mandate.job_id);
     if (known !== undefined) return known.signature === mandate.signature;
     const [sibling] = this.#jobs.get(parentJobId(mandate.job_id))?.all ?? [];
@@ -591,11 +595,11 @@ export class RoomKeeper implements KeptTasks {
       this.#store.size < KEPT_TASKS_MAX;
   }
 
-  #hold(header: TaskHeader, record: TaskRecord, hasInputs: boolean): void {
+  #storeTask(header: TaskHeader, record: TaskRecord, hasInputs: boolean): void {
     this.#store.describe(header);
     const task = { info: this.#task(header.info.id)?.info ?? header.info, record };
     // The scheduler has not seen the room while it was idle.
-    this.#look();
+    this.#refreshWorkers();
     this.#keeper.push({ type: "task", task, hasInputs, isReceived: true });
   }
 
@@ -608,7 +612,7 @@ export class RoomKeeper implements KeptTasks {
     if (inputs.length > 0) this.#keeper.push({ type: "batch", inputs });
   }
 
-  #saved(tasks: readonly Task[]): void {
+  #onTasksSaved(tasks: readonly Task[]): void {
     const hadTasks = this.hasTasks;
     this.exchange.publish(tasks);
     for (const task of tasks) {
@@ -673,12 +677,12 @@ export class RoomKeeper implements KeptTasks {
     const { signal } = this.#stopped;
     for (; !signal.aborted; await pause(SECOND_MS, signal)) {
       if (!this.#keeper.scheduler.needsTick(systemClock.now())) continue;
-      this.#look();
+      this.#refreshWorkers();
       this.#keeper.push({ type: "tick" });
     }
   }
 
-  #look(): void {
+  #refreshWorkers(): void {
     if (this.#mesh === undefined) return;
     const { partitioned, hasServer } = this.#mesh.view;
     this.#workers = seenWorkers(this.#mesh);

@@ -137,9 +137,9 @@ export class AdminDuties {
       case "claim":
         heartbeats.dueNow(now);
         sync.nameAdmin(decision.term);
-        return this.#report(self, decision, now);
+        return this.#reportElection(self, decision, now);
       case "follow":
-        this.#report(decision.peerId, decision, now);
+        this.#reportElection(decision.peerId, decision, now);
         if (links.to(decision.peerId) !== undefined) {
           outbox.log("info", "already_linked", "Already connected to new admin");
         }
@@ -201,7 +201,7 @@ export class AdminDuties {
     outbox.add({ type: "tell_server", message });
   }
 
-  #report(admin: PeerId, { term, tookMs }: { term: number; tookMs: number }, now: Instant) {
+  #reportElection(admin: PeerId, { term, tookMs }: { term: number; tookMs: number }, now: Instant) {
     this.#silentMs = this.#silence.end(term, now);
     this.#parts.outbox.log("info", "admin_elected", `Admin elected: ${admin}`, {
       admin_peer_id: admin,

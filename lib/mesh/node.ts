@@ -40,7 +40,7 @@ export class MeshNode {
   step(input: Input, now: Instant): Effect[] {
     if (this.#superseded) return this.#refuse(input);
     this.#detectPause(input, now);
-    this.#record(input, now);
+    this.#applyInput(input, now);
     if (!this.#stopped) this.#reconcile(now);
     if (input.type === "stopping") this.#stop();
     return this.#parts.outbox.take();
@@ -94,7 +94,7 @@ export class MeshNode {
     if (lateMs >= 0 || isUsed) this.#wakeAt = FAR_FUTURE;
   }
 
-  #record(input: Input, now: Instant): void {
+  #applyInput(input: Input, now: Instant): void {
     const { links, own, queue, roster, server, subscribers } = this.#parts;
     switch (input.type) {
       case "started":

@@ -165,7 +165,7 @@ export class Socket {
 
   /** Charges a control frame to the rate limits, like any other frame. Never throws. */
   chargeControlFrame(bytes: number): void {
-    if (this.#stage !== "over") this.#charge({ frames: 1, bytes });
+    if (this.#stage !== "over") this.#chargeRateLimits({ frames: 1, bytes });
   }
 
   /** Handles one frame. Never throws. */
@@ -188,7 +188,7 @@ export class Socket {
       this.end(CLOSE_CODE.tooBig, `The frame is larger than ${SIGNAL_FRAME_BYTES_MAX} bytes`);
       return;
     }
-    if (!this.#charge({ frames: 1, bytes })) return;
+    if (!this.#chargeRateLimits({ frames: 1, bytes })) return;
     if (this.#stage === "challenged" && this.#host.legacy?.receive(this, data)) return;
     const frame = readFrame(data);
     const type = frame.ok ? frame.message.type : "invalid";
@@ -214,14 +214,14 @@ export class Socket {
       const sent = this.#host.requested(this.id, frame.message);
       // Charge the sender for amplification, such as a long answer or a broadcast to the room.
       const more = { frames: Math.max(0, sent.frames - 1), bytes: Math.max(0, sent.bytes - bytes) };
-      this.#charge(more);
+      this.#chargeRateLimits(more);
     }
   }
 
   /**
    * Charges traffic to the rate limits. If it exceeds them, closes the socket and returns false.
    */
-  #charge({ frames, bytes }: Traffic): boolean {
+  #chargeRateLimits({ frames, bytes }: Traffic): boolean {
     const { clock, limits } = this.#host;
     const now = clock.now();
     this.heardAt = now;

@@ -58,24 +58,29 @@ export class StudyObserver implements AsyncDisposable {
     },
     sha256: (path) => this.#cached(path, "sha256", async () => (await digestFile(path)).sha256),
     fingerprint: (path) => this.#cached(path, "fingerprint", () => fingerprintFile(path)),
-    signature: (path) => this.#ofPoses(path, "signature", (labels) => labels.poseSignature(path)),
-    outline: (path) => this.#ofPoses(path, "outline", (labels) => labels.outline(path)),
+    signature: (path) =>
+      this.#readPoseFact(path, "signature", (labels) => labels.poseSignature(path)),
+    outline: (path) => this.#readPoseFact(path, "outline", (labels) => labels.outline(path)),
     videoFiles: (path) =>
-      this.#ofPoses(path, "videos", async (labels) => {
+      this.#readPoseFact(path, "videos", async (labels) => {
         const [listed = []] = await labels.listVideos([path]);
         return listed.map(({ files: [first = ""] }) => first);
       }),
     hasLabels: async (path) => {
-      const count = await this.#ofPoses(path, "count", (labels) => labels.countPredictions(path));
+      const count = await this.#readPoseFact(
+        path,
+        "count",
+        (labels) => labels.countPredictions(path),
+      );
       return count.state === "present" ? present(count.value.hasLabels === true) : count;
     },
-    provenance: (path) => this.#record(path, nextProvenanceSchema()),
-    folderRecord: (path) => this.#record(path, folderRecordSchema),
-    oldCopies: (path) => this.#record(path, oldCopyRecordSchema),
-    correction: (path) => this.#record(path, correctionSchema),
-    tablesRecord: (path) => this.#record(path, tablesRecordSchema),
+    provenance: (path) => this.#readRecord(path, nextProvenanceSchema()),
+    folderRecord: (path) => this.#readRecord(path, folderRecordSchema),
+    oldCopies: (path) => this.#readRecord(path, oldCopyRecordSchema),
+    correction: (path) => this.#readRecord(path, correctionSchema),
+    tablesRecord: (path) => this.#readRecord(path, tablesRecordSchema),
     failedVideos: async (path) => {
-      const table = await this.#text(path);
+      const table = await this.#readText(path);
       return table.state === "present" ? await failedVideosIn(table.value) : table;
     },
     // If this computer's own folder fails, so does the command.
@@ -154,7 +159,7 @@ export class StudyObserver implements AsyncDisposable {
     );
   }
 
-  #ofPoses<Name extends keyof KnownPrediction>(
+  #readPoseFact<Name extends keyof KnownPrediction>(
     path: string,
     name: Name,
     read: (labels: Labels) => Promise<CachedFact<Name>>,
@@ -166,7 +171,7 @@ export class StudyObserver implements AsyncDisposable {
     });
   }
 
-  async #text(path: string): Observation<string> {
+  async #readText(path: string): Observation<string> {
     const text = await this.#readFile(
       path,
       ({ size }) => size > RECORD_BYTES_MAX ? undefined : decodeText(Deno.readFileSync(path)),
@@ -175,8 +180,8 @@ export class StudyObserver implements AsyncDisposable {
     return text.value === undefined ? DAMAGED : present(text.value);
   }
 
-  async #record<Value>(path: string, schema: z.ZodType<Value>): Observation<Value> {
-    const text = await this.#text(path);
+  async #readRecord<Value>(path: string, schema: z.ZodType<Value>): Observation<Value> {
+    const text = await this.#readText(path);
     if (text.state !== "present") return text;
     const decoded = decodeJson(text.value, schema);
     return decoded.ok ? present(decoded.value) : DAMAGED;

@@ -146,11 +146,11 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
     const { presence, isAwaited } = this.context;
     const isReleased = (this.isClosed || this.state === "failed") && !this.#isUnreportedFailure();
     if (!presence.isWatching) return { operations: [], isReleased, peers: [], wakeAt: FAR_FUTURE };
-    const peers = isOpenOnLaptop(this.task, isAwaited) ? this.#peers() : [];
+    const peers = isOpenOnLaptop(this.task, isAwaited) ? this.#workersToQuery() : [];
     const mayAct = this.hasHeardFrom(peers, this.task.info.grace_ms) && this.isActive;
     const change = mayAct ? this.conclusion() ?? this.#missedDeadline() : undefined;
     const operations = [...this.endUnwantedRuns(), ...this.#askAboutRun()];
-    if (mayAct && change === undefined) operations.push(...this.#place());
+    if (mayAct && change === undefined) operations.push(...this.#offerToKeepers());
     return { operations, change, isReleased, peers, wakeAt: this.wakeAt };
   }
 
@@ -165,7 +165,7 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
   }
 
   /** Each link costs time, so it asks all workers only if no holder is online. */
-  #peers(): PeerId[] {
+  #workersToQuery(): PeerId[] {
     const { presence } = this.context;
     const holders = this.holders.filter((worker) => presence.keepsTasks(worker));
     if (holders.length > 0) return holders;
@@ -207,7 +207,7 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
    * Hands a task that needs a run to a worker, or else starts it. Only a worker with the inputs can
    * relieve the laptop of that. One that has a result may have an outdated one.
    */
-  #place(): TaskOperation[] {
+  #offerToKeepers(): TaskOperation[] {
     const { dependencies, isKeptByOldWorker, room } = this.context;
     const { info, record } = this.task;
     if (isKeptByOldWorker) return [];

@@ -115,7 +115,7 @@ export class TaskScheduler {
     if (msBetween(this.#step.now, now) > STEP_GAP_MS_MAX) this.#resetPresence();
     this.#step.now = now;
     this.#step.wallMs = wallMs;
-    this.#take(input, now);
+    this.#applyInput(input, now);
     for (const entry of this.#tasks.dirty) {
       this.#tasks.dirty.delete(entry);
       this.#reconcile(entry);
@@ -126,7 +126,7 @@ export class TaskScheduler {
     this.#tasks.changed.clear();
     return [
       ...changed.map(([entry]) => ({ type: "save", task: entry.snapshot } as const)),
-      ...changed.flatMap(([entry, informed]) => this.#tell(entry, informed)),
+      ...changed.flatMap(([entry, informed]) => this.#notifyHolders(entry, informed)),
       ...this.#step.effects.splice(0),
       ...begun,
     ];
@@ -213,7 +213,7 @@ export class TaskScheduler {
     };
   }
 
-  #take(input: SchedulerInput, now: Instant): void {
+  #applyInput(input: SchedulerInput, now: Instant): void {
     const tasks = this.#tasks;
     switch (input.type) {
       case "room": {
@@ -222,9 +222,9 @@ export class TaskScheduler {
         return affected === "all" ? this.#touchAll() : tasks.touch(affected);
       }
       case "task":
-        return this.#add(input);
+        return this.#addTask(input);
       case "record_update":
-        return this.#forEach([input.id], (entry) => this.#learn(entry, input));
+        return this.#forEachKnownTask([input.id], (entry) => this.#mergeRecord(entry, input));
       case "relinked":
         this.presence.unsync(input.worker);
         return this.#touchAll();
@@ -233,35 +233,35 @@ export class TaskScheduler {
         this.presence.heard(input.worker, now);
         return this.#touchAll();
       case "check_copies":
-        return this.#forEach(input.ids, (entry) => {
+        return this.#forEachKnownTask(input.ids, (entry) => {
           entry.checked = undefined;
           this.#policy.checkCopies?.(entry);
         });
       case "synced": {
         if (!this.presence.answered(input.worker, input.query, !input.isLeaving)) return;
         const denied = this.presence.denied(input.worker, input.unknown);
-        this.#forEach(denied, (entry) => this.#policy.taskDenied(entry, input.worker));
+        this.#forEachKnownTask(denied, (entry) => this.#policy.taskDenied(entry, input.worker));
         return this.#touchAll();
       }
       case "run_unknown":
-        return this.#forEach(
+        return this.#forEachKnownTask(
           [input.id],
           (one) => this.#policy.runDenied(one, input.run, input.worker),
         );
       case "leaving":
-        return this.#leave(input.departure);
+        return this.#setDeparture(input.departure);
       case "starting":
         return this.#commit(input);
       case "finished":
-        return this.#finish(input, now);
+        return this.#finishOperation(input, now);
       case "inputs_lost":
-        return this.#forEach([input.id], (entry) => {
+        return this.#forEachKnownTask([input.id], (entry) => {
           const inputs = afterLoss(entry.inputs, input.reason, now);
           if (inputs !== entry.inputs) tasks.dirty.add(entry);
           entry.inputs = inputs;
         });
       case "inputs_evicted":
-        return this.#forEach([input.id], (entry) => {
+        return this.#forEachKnownTask([input.id], (entry) => {
           entry.inputs = afterEviction(entry.inputs);
           tasks.dirty.add(entry);
           if (entry.info.can_resend) tasks.merge(entry, { was_evicted: true });
@@ -271,14 +271,14 @@ export class TaskScheduler {
         this.#keptByOldWorkers = input.ids;
         return;
       case "forget":
-        return this.#forEach([input.id], (entry) => {
+        return this.#forEachKnownTask([input.id], (entry) => {
           this.#step.effects.push(...this.#operations.set(input.id, []));
           this.#refusals.forget(entry);
           this.#handover.forget(entry);
           tasks.delete(entry);
         });
       case "batch":
-        return input.inputs.forEach((one) => this.#take(one, now));
+        return input.inputs.forEach((one) => this.#applyInput(one, now));
       case "tick":
         return this.#tick(now);
       default:
@@ -337,7 +337,7 @@ export class TaskScheduler {
     });
   }
 
-  #add(input: SchedulerInputOf<"task">): void {
+  #addTask(input: SchedulerInputOf<"task">): void {
     const { task, hasInputs, isNew = false, isReceived } = input;
     const known = this.#tasks.entries.get(task.info.id);
     const entry = known ?? new TaskEntry(task, isNew, this.#step.now);
@@ -355,7 +355,7 @@ export class TaskScheduler {
   }
 
   /** Merges a record. Its sender gets a reply only if it knows less, so that an exchange comes to rest. */
-  #learn(entry: TaskEntry, { id, record, from }: SchedulerInputOf<"record_update">): void {
+  #mergeRecord(entry: TaskEntry, { id, record, from }: SchedulerInputOf<"record_update">): void {
     const earlier = entry.record.holders;
     this.#tasks.merge(entry, record);
     if (from === undefined) return;
@@ -392,7 +392,7 @@ export class TaskScheduler {
     this.#tasks.merge(entry, { runs: [run] });
   }
 
-  #finish({ id, outcome }: SchedulerInputOf<"finished">, now: Instant): void {
+  #finishOperation({ id, outcome }: SchedulerInputOf<"finished">, now: Instant): void {
     const finished = this.#operations.finish(id, now, { isPostponed: outcome === "postponed" });
     const entry = finished && this.#tasks.entries.get(finished.operation.task);
     if (finished === undefined || entry === undefined) return;
@@ -427,7 +427,7 @@ export class TaskScheduler {
     this.#tasks.changed.set(entry, new Set(record.holders.map(({ worker }) => worker)));
   }
 
-  #leave(departure: Departure | undefined): void {
+  #setDeparture(departure: Departure | undefined): void {
     const { entries, open } = this.#tasks;
     this.#handover.setDeparture(departure, open);
     this.presence.forgetIntents();
@@ -459,7 +459,7 @@ export class TaskScheduler {
     this.#touchAll();
   }
 
-  #tell(entry: TaskEntry, informed: ReadonlySet<PeerId>): SchedulerEffect[] {
+  #notifyHolders(entry: TaskEntry, informed: ReadonlySet<PeerId>): SchedulerEffect[] {
     return entry.record.holders
       .filter(({ worker }) => !isOwnId(this.#role, worker) && !informed.has(worker))
       .map(({ worker }) => ({ type: "tell", worker, task: entry.snapshot }));
@@ -470,7 +470,7 @@ export class TaskScheduler {
   }
 
   /** An input may name a task that has just expired, which is skipped. */
-  #forEach(ids: readonly JobId[], act: (entry: TaskEntry) => void): void {
+  #forEachKnownTask(ids: readonly JobId[], act: (entry: TaskEntry) => void): void {
     for (const entry of ids.flatMap((id) => this.#tasks.entries.get(id) ?? [])) act(entry);
   }
 }

@@ -270,7 +270,9 @@ export abstract class TaskDecider<Context extends DecisionContext> {
           (!isEnding && this.#declinesCopy(worker)) || !isSuitable(worker),
       });
     const lackedBy = (worker: PeerId) =>
-      needed.filter((dependency) => dependency === undefined || !this.#holds(worker, dependency));
+      needed.filter((dependency) =>
+        dependency === undefined || !this.#willHaveDependency(worker, dependency)
+      );
     const to = choose((worker) => lackedBy(worker).length === 0);
     if (to !== undefined) return [{ type: "replicate", task: info.id, to }];
     // A dependency that still looks for a keeper chooses its own, but a handover cannot wait for that.
@@ -354,7 +356,7 @@ export abstract class TaskDecider<Context extends DecisionContext> {
   }
 
   /** Returns whether a worker has a dependency or will fetch it, so that a dependent task may go there. */
-  #holds(worker: PeerId, dependency: KeptTask): boolean {
+  #willHaveDependency(worker: PeerId, dependency: KeptTask): boolean {
     const { presence } = this.context;
     const { info, record: { holders }, knownBy } = dependency;
     if (info.model !== undefined) {

@@ -173,7 +173,7 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
   override decide(): TaskDecision {
     const { presence, isAwaited, mustPassOnEnding } = this.context;
     const isReleased = this.#isReleased();
-    const handover = this.#handover();
+    const handover = this.#planHandover();
     if (!presence.isWatching) {
       const state = this.isActive ? handover?.state([]) : undefined;
       return { operations: [], isReleased, peers: [], wakeAt: FAR_FUTURE, handover: state };
@@ -184,10 +184,10 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
     const change = mayAct ? this.conclusion() : undefined;
     const operations = [...this.endUnwantedRuns(), ...this.#collect(), ...this.#mirror()];
     // A handover does not wait to be informed. The next keeper asks everybody before it starts a run.
-    if (handover !== undefined) operations.push(...this.#handOver(handover));
+    if (handover !== undefined) operations.push(...this.#offerToSuccessors(handover));
     if (mayAct && change === undefined) {
       if (handover === undefined) operations.push(...this.#replicate());
-      if (this.#leads()) operations.push(this.start);
+      if (this.#isLeader()) operations.push(this.start);
     }
     const state = handover && this.#handoverState(handover, operations);
     return { operations, change, isReleased, peers, handover: state, wakeAt: this.wakeAt };
@@ -272,7 +272,7 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
    * task may run twice. That wastes a GPU but loses nothing, whereas a room of two that waited for a
    * majority would never run it at all.
    */
-  #leads(): boolean {
+  #isLeader(): boolean {
     const { self, dependencies, isKeptByOldWorker } = this.context;
     if (!this.task.hasInputs || isKeptByOldWorker || !this.needsRun) return false;
     const leader = this.task.record.holders.find(({ worker, has }) =>
@@ -282,7 +282,7 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
     return leader?.worker === self && originRuns(dependencies, self) !== undefined;
   }
 
-  #handover(): Handover | undefined {
+  #planHandover(): Handover | undefined {
     const { self, presence, departure, isKeptByOldWorker, mustPassOnEnding } = this.context;
     if (departure === undefined || isKeptByOldWorker) return undefined;
     if (!this.isActive && !mustPassOnEnding) return undefined;
@@ -296,7 +296,7 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
   }
 
   /** A leaving worker offers what it holds, whether or not the task could run. */
-  #handOver(handover: Handover): TaskOperation[] {
+  #offerToSuccessors(handover: Handover): TaskOperation[] {
     const { hasInputs, record } = this.task;
     const isWanted = this.isActive ? handover.isWanted : handover.witnesses.length === 0;
     if (!isWanted || record.holders.length >= HOLDERS_MAX) return [];

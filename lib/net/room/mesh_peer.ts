@@ -166,7 +166,7 @@ export class MeshPeer {
       hub: this.#hub,
       runner: this.#runner,
       handlers: options.handlers,
-      learn: (removals) => this.#learn(removals),
+      learn: (removals) => this.#applyRemovals(removals),
     });
     this.#signaling = new SignalClient({
       server: room.server,
@@ -188,7 +188,7 @@ export class MeshPeer {
           if (message.type === "peer_joined") this.#memberSync.joined(message.peer.peer_id);
           // A server that names a time to retry is not down, so a first start keeps waiting for it.
           if (message.type === "server_draining" && !memory.wasAdmitted) this.#failedAttempts = 0;
-          if (message.type === "members_removed") return this.#learn(message.removals);
+          if (message.type === "members_removed") return this.#applyRemovals(message.removals);
           if (message.type === "link_relayed") {
             return this.#hub.relayed(message.link_id, message.ticket);
           }
@@ -206,7 +206,7 @@ export class MeshPeer {
             this.#memberSync.request();
             memory.addWorkers([{ peer_id: peerId, metadata: node.presence }]);
             this.#hub.announcedIceServers = iceServersOf(room.server, message.link_help);
-            this.#learn(message.removals ?? []);
+            this.#applyRemovals(message.removals ?? []);
           }
           this.#runner.push({ type: "server_said", message });
           if (message.type === "registered_auth") {
@@ -353,7 +353,7 @@ export class MeshPeer {
   /**
    * Verifies removals from any source, closes the revoked peers' links, and forwards new removals.
    */
-  #learn(received: readonly Removal[]): void {
+  #applyRemovals(received: readonly Removal[]): void {
     const removals = this.#membership.learn(received);
     if (removals.length === 0) return;
     const peerIds = propagateRemovals(this.#hub.all, this.#membership, removals);
