@@ -245,7 +245,10 @@ function publicFigures(
   return {
     errorMedianPx: figures.error_median_px,
     errorP95Px: figures.error_p95_px,
-    ...{ map, precision, recall, counted },
+    map,
+    precision,
+    recall,
+    counted,
     weakestParts: figures.weakest_parts
       .map(({ name, error_median_px }) => ({ name, errorMedianPx: error_median_px })),
     unmatchedParts: figures.unmatched_parts,

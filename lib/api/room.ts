@@ -174,7 +174,10 @@ export class Room implements PublicRoom {
     const watch = ({ event }: ObservedEvent) => event.type === "note" && tell(event.note);
     return requireTables(
       await exportStudy(options, {
-        ...{ jobsFolder: this.options.jobsFolder, store: this.#connection.store, signal, tell },
+        jobsFolder: this.options.jobsFolder,
+        store: this.#connection.store,
+        signal,
+        tell,
         ignoredFlags: () => Promise.resolve(ignoreFlags),
         run: (job) => this.runTableJob(job, { watch, signal }),
       }),

@@ -53,9 +53,13 @@ export const DEVICE_OPTIONS = { cpu: 0, first_gpu: 0, last_gpu: 0, gpu: 1 };
 const GRAMMAR = {
   options: {
     ...Object.fromEntries(RENAMED.map(([flag, , kind]) => [keyOf(flag), kind === "flag" ? 0 : 1])),
-    ...{ "tracking.tracker": 1, "tracking.max_tracking": 1 },
-    ...{ "tracking.similarity": 1, "tracking.robust": 1 },
-    ...{ output: 1, verbosity: 1, ...DEVICE_OPTIONS },
+    "tracking.tracker": 1,
+    "tracking.max_tracking": 1,
+    "tracking.similarity": 1,
+    "tracking.robust": 1,
+    output: 1,
+    verbosity: 1,
+    ...DEVICE_OPTIONS,
   },
   aliases: { "-m": "model", "-o": "output", "-n": "max_instances" },
 };

@@ -18,8 +18,16 @@ import type { TrainerCall } from "./trainer_call.ts";
 
 const GRAMMAR = {
   options: {
-    ...{ video_paths: 1, val_labels: 1, test_labels: 1, base_checkpoint: 1 },
-    ...{ save_viz: 0, keep_viz: 0, zmq: 0, run_name: 1, prefix: 1, suffix: 1 },
+    video_paths: 1,
+    val_labels: 1,
+    test_labels: 1,
+    base_checkpoint: 1,
+    save_viz: 0,
+    keep_viz: 0,
+    zmq: 0,
+    run_name: 1,
+    prefix: 1,
+    suffix: 1,
     ...DEVICE_OPTIONS,
   },
   aliases: { "--val": "val_labels", "--test": "test_labels" },
@@ -48,8 +56,12 @@ export async function sleapTrainCall(args: readonly string[], gpus?: number): Pr
   const runName = runNameOf(line, profile.trainer.run_name);
   const hasViz = line.options.has("save_viz");
   const configText = profile.edited({
-    ...{ labels: file, validation: validation ?? null, test: text("test_labels"), weights },
-    ...{ savesViz: hasViz || undefined, keepsViz: line.options.has("keep_viz") || undefined },
+    labels: file,
+    validation: validation ?? null,
+    test: text("test_labels"),
+    weights,
+    savesViz: hasViz || undefined,
+    keepsViz: line.options.has("keep_viz") || undefined,
   });
   const valLabels = validation === undefined ? [] : [validation];
   const movedVideos = await foundVideos([file, ...valLabels], text("video_paths"));

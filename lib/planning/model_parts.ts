@@ -170,8 +170,16 @@ function predictionPart(training: Training, models: readonly Training[]): JobPar
     to: `${TRAINED_FOLDER}/${index + 1}/`,
   }));
   const spec = checkedSpec({
-    ...{ kind: "track", runner, package: training.package, run_name, batch_size, ...options },
-    ...{ videos, video_sources, maps, restore_source_videos },
+    kind: "track",
+    runner,
+    package: training.package,
+    run_name,
+    batch_size,
+    ...options,
+    videos,
+    video_sources,
+    maps,
+    restore_source_videos,
     trainer_version: training.trainer_version,
     next_predictions: training.next_predictions,
     models: [...folders.map(({ to }) => to.slice(0, -1)), ...given],

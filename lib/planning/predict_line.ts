@@ -26,11 +26,19 @@ const SWITCHES = [
 
 const GRAMMAR = {
   options: {
-    ...{ data_path: 1, model_paths: 1, output_path: 1, output_format: 1 },
-    ...{ batch_size: 1, stream_to_file: 1, write_interval: 1 },
+    data_path: 1,
+    model_paths: 1,
+    output_path: 1,
+    output_format: 1,
+    batch_size: 1,
+    stream_to_file: 1,
+    write_interval: 1,
     ...Object.fromEntries(SWITCHES.map((name) => [`no-${name}`, 0])),
     // These describe the caller's hardware. The worker chooses its own.
-    ...{ device: 1, queue_maxsize: 1, cpu_workers: 1, paf_workers: 1 },
+    device: 1,
+    queue_maxsize: 1,
+    cpu_workers: 1,
+    paf_workers: 1,
     ...Object.fromEntries(
       PREDICTION_OPTIONS.flatMap((one) =>
         sleapNnNames(one).map((name) => [name, one.kind === "flag" || one.choiceFlags ? 0 : 1])

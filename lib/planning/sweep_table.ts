@@ -91,8 +91,18 @@ async function measure(
   const f1 = countsAnimals && precision && recall ? 2 / (1 / precision + 1 / recall) : 0;
   return {
     row: {
-      ...{ rank: null, ...run, type, map, precision, recall, error_median_px, error_p95_px },
-      ...{ validation_frames, validation_file, validation_overlap, val_loss },
+      rank: null,
+      ...run,
+      type,
+      map,
+      precision,
+      recall,
+      error_median_px,
+      error_p95_px,
+      validation_frames,
+      validation_file,
+      validation_overlap,
+      val_loss,
       folder: results?.folder ?? null,
       test_map: test?.map ?? null,
       test_error_median_px: test?.error_median_px ?? null,

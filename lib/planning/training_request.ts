@@ -178,7 +178,10 @@ export async function prepareTraining(
     const trainingFiles = labels.training.map(({ local }) => local);
     const data = hasConfigurations
       ? await buildDataSet(labels, {
-        ...{ configs, predicts, learnsPredictions, cleanup },
+        configs,
+        predicts,
+        learnsPredictions,
+        cleanup,
         starts: await modelStarts(configs, trainingFiles, sweep.length > 0),
         search: searchIn(bundle, { ...search, maps }),
       })

@@ -165,7 +165,11 @@ async function withUploads(
     const hasMoved = place !== files[0] &&
       relocatedPaths(files, place).every((file, at) => file === places[at]);
     sources.push({
-      ...{ labels: labels.path, index, scope, from, folder },
+      labels: labels.path,
+      index,
+      scope,
+      from,
+      folder,
       files: [...sample(files)],
       place: hasMoved ? place : undefined,
       ...(local === undefined && isNeeded && { shape, dataset }),

@@ -70,7 +70,10 @@ export function pageQualityOf(row: VideoQuality): PageQuality {
     videoIndex,
     severity,
     score: figures?.scoreMean ?? null,
-    ...{ completeFrames, droppedDetections, possibleSwaps, swapFrames },
+    completeFrames,
+    droppedDetections,
+    possibleSwaps,
+    swapFrames,
     figures: figures === undefined ? [] : [
       ["Frames read", `${figures.framesRead} of ${figures.framesExpected}`],
       ["Animals per frame", String(figures.animalsPerFrame)],

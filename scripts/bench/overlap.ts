@@ -36,7 +36,9 @@ export const bench: Bench = {
       const [baselineMs, jobMs] = await Promise.all([old.track(), current.track()]);
       deepEqual(await current.read(), await old.read(), "The two programs' predictions differ");
       yield {
-        ...{ round, videos, frames },
+        round,
+        videos,
+        frames,
         baseline_ms: rounded(baselineMs),
         job_ms: rounded(jobMs),
         speedup: rounded(baselineMs / jobMs),

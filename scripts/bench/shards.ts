@@ -72,7 +72,11 @@ export const bench: Bench = {
         const instances = expected.flatMap((frame) => frame.instances);
         ok(instances.some(({ track }) => !isTracked || track !== null), "No animals to compare");
         yield {
-          ...{ round, pipeline, workers, frames, shards: await lab.shardsIn(fileIn(split)) },
+          round,
+          pipeline,
+          workers,
+          frames,
+          shards: await lab.shardsIn(fileIn(split)),
           equal_instances: instances.length,
           [`${baseline}_ms`]: rounded(oneMs),
           sharded_ms: rounded(shardedMs),

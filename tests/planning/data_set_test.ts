@@ -98,7 +98,10 @@ test("defaults and checks use every file, in any order", async (scene) => {
   await scene.write("new.mp4", "colour");
   const plain = await scene.labels("plain.slp");
   const rich = await scene.labels("rich.slp", {
-    ...{ video: "new.mp4", animals: 2, channels: 3, track: "male" },
+    video: "new.mp4",
+    animals: 2,
+    channels: 3,
+    track: "male",
   });
   for (const [at, files] of [[plain, rich], [rich, plain]].entries()) {
     const { spec } = (await scene.train(files)).job;

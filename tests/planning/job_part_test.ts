@@ -60,8 +60,13 @@ Deno.test("models: each gets its own files, and the prediction needs all", () =>
     ],
   );
   deepEqual(parts[2]?.spec, {
-    ...{ kind: "track", runner: "sleap-nn", package: "a.pkg.slp", run_name: "run", batch_size: 2 },
-    ...{ frame_filter: "suggested", models: ["trained/1", "trained/2", "given"] },
+    kind: "track",
+    runner: "sleap-nn",
+    package: "a.pkg.slp",
+    run_name: "run",
+    batch_size: 2,
+    frame_filter: "suggested",
+    models: ["trained/1", "trained/2", "given"],
   });
   deepEqual(parts[2]?.after?.map(({ part }) => part), [0, 1]);
   equal(modelParts(ONE), undefined);

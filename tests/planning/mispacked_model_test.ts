@@ -19,10 +19,18 @@ async function warningsFor(
 ): Promise<string[]> {
   const file = { path: join(folder, video), bytes: 1, modified: null, fingerprint: "f" };
   const record = {
-    ...{ format: 1, job_id: "job-aaaaaaaaaaaa", worker: { id: "w" }, results: [] },
+    format: 1,
+    job_id: "job-aaaaaaaaaaaa",
+    worker: { id: "w" },
+    results: [],
     request: {
-      ...{ submitted_at: "2026-12-30T10:00:00Z", sleap_rtc_version: "0.4.0", options: {} },
-      ...{ inputs: { files: [] }, models: { files: [] }, worker_videos: [], ...request },
+      submitted_at: "2026-12-30T10:00:00Z",
+      sleap_rtc_version: "0.4.0",
+      options: {},
+      inputs: { files: [] },
+      models: { files: [] },
+      worker_videos: [],
+      ...request,
       videos: { files: [{ ...file, sha256: sha256 ?? null }] },
     },
   };

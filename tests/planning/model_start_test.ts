@@ -146,7 +146,8 @@ test("the trainings before it count too, and its held-out file is no validation 
   const first = await lab.model("first");
   const a = await lab.labels("a.slp", { frames: range(0, 20) });
   const second = {
-    ...{ train: range(10, 18), val: [18, 19] },
+    train: range(10, 18),
+    val: [18, 19],
     data: { train_labels_path: [a], val_labels_path: [a] },
     trainer: { resume_ckpt_path: join(first, "best.ckpt") },
   };

@@ -30,8 +30,12 @@ Deno.test("seen frames: by picture or by pose, in every training that a model co
       await using job = await prepareTracking({
         file: await scene.labels("test.slp", contents),
         models: [join(folder, name)],
-        ...{ runner: "sleap-nn", only: "user", excludeUserLabeled: false },
-        ...{ options: {}, exports: [], maps: [] },
+        runner: "sleap-nn",
+        only: "user",
+        excludeUserLabeled: false,
+        options: {},
+        exports: [],
+        maps: [],
       });
       return Object.values(job.seenFrames ?? {});
     };
@@ -56,7 +60,10 @@ Deno.test("seen frames: an accuracy comes with the warning that it deserves", ()
       await scene.write(
         "provenance.json",
         JSON.stringify({
-          ...{ format: 1, job_id: "j", worker: { id: "w" }, results: [] },
+          format: 1,
+          job_id: "j",
+          worker: { id: "w" },
+          results: [],
           request: { ...request, options: {}, seen_frames },
         }),
       );

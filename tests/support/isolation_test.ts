@@ -69,8 +69,13 @@ Deno.test("isolation: each file of a run starts clean, and leaves the user's fol
       args: ["-c", 'umask 077; exec "$0" test -A --no-check --no-config', Deno.execPath()],
       cwd: folder,
       env: {
-        ...{ HOME: folder, PATH: folder, TMPDIR: folder, TZ: "Asia/Kathmandu" },
-        ...{ SLEAP_RTC_SERVER: "http://127.0.0.1:1", SLEAP_NN: "./sleap-nn", TEST_SIZE: "full" },
+        HOME: folder,
+        PATH: folder,
+        TMPDIR: folder,
+        TZ: "Asia/Kathmandu",
+        SLEAP_RTC_SERVER: "http://127.0.0.1:1",
+        SLEAP_NN: "./sleap-nn",
+        TEST_SIZE: "full",
       },
     }).output();
     ok(success, new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr));

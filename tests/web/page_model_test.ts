@@ -69,14 +69,12 @@ Deno.test("a job's page lists only the options that differ from their defaults",
   const given = { kind: "track", files: ["a.mp4"], after: BATCH, options: { tracking: true } };
   const optionsFor = (reattach?: number) =>
     pageDetailOf(job, {
-      ...{
-        room: ROOM,
-        downloads: new Map(),
-        isRoomOwner: false,
-        mayAct: true,
-        maySave: true,
-        nowMs,
-      },
+      room: ROOM,
+      downloads: new Map(),
+      isRoomOwner: false,
+      mayAct: true,
+      maySave: true,
+      nowMs,
       description: parseDescription({ ...given, reattach }),
     }).options;
   deepEqual(optionsFor(), [["files", "a.mp4"], ["tracking", "true"]]);

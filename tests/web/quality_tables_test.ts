@@ -8,11 +8,24 @@ const NAMES = ["Frames with all animals", "Dropped detections", "Places to check
 
 function rowWith(figures: Partial<QualityFigures>): VideoQuality {
   return {
-    ...{ video: "cage.mp4", taskId: "job-a", predictions: undefined, videoIndex: 0 },
-    ...{ unmeasured: undefined, flags: [], severity: 0 },
+    video: "cage.mp4",
+    taskId: "job-a",
+    predictions: undefined,
+    videoIndex: 0,
+    unmeasured: undefined,
+    flags: [],
+    severity: 0,
     figures: {
-      ...{ framesExpected: 100, framesRead: 100, animalsPerFrame: 2, missingPoints: 0 },
-      ...{ scoreMean: 0.9, scoreP5: 0.8, jumps: 0, tracks: 2, trackBreaks: 0, ...figures },
+      framesExpected: 100,
+      framesRead: 100,
+      animalsPerFrame: 2,
+      missingPoints: 0,
+      scoreMean: 0.9,
+      scoreP5: 0.8,
+      jumps: 0,
+      tracks: 2,
+      trackBreaks: 0,
+      ...figures,
     },
   };
 }

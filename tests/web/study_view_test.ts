@@ -23,7 +23,9 @@ Deno.test("a corrected video offers its corrections, and marks the files that la
         folder: join(folder, "tracked"),
         files: names.map((path) => ({ path })),
       }, {
-        ...{ state: "corrected", file: join(folder, inner, names[0]), versions: [] },
+        state: "corrected",
+        file: join(folder, inner, names[0]),
+        versions: [],
         exports: [
           { file: join(folder, "tracked", names[1]), state: "stale" },
           { file: join(folder, inner, names[1]), state: "current" },
@@ -50,7 +52,9 @@ Deno.test("a ZIP has the right files under the obvious names, and each table onc
       folder: join(folder, "tracked"),
       files: [{ path: slp }, { path: csv }],
     }, {
-      ...{ state: "corrected", file, versions: [] },
+      state: "corrected",
+      file,
+      versions: [],
       exports: [
         { file: results[1] ?? "", state: "stale" },
         ...[csv, h5].map((name) => ({ file: at("proofread", name), state: "current" as const })),
@@ -84,7 +88,9 @@ Deno.test("a worker's files are marked if the corrected study has moved away", a
 
 Deno.test("a study's table is searched by words, and sorted by any column", () => {
   const proofreading: Proofreading = {
-    ...{ state: "corrected", file: "b.slp", versions: [] },
+    state: "corrected",
+    file: "b.slp",
+    versions: [],
     exports: [{ file: "a.csv", state: "stale" }],
   };
   const likely = { ...framesFrom(0, 29), peak: 30 };

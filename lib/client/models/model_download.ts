@@ -52,7 +52,10 @@ export async function downloadModel(
     // The copy keeps the date of its training, so that it does not become `latest` by arriving.
     submitted_at: new Date(model.trained_at_ms).toISOString(),
     sleap_rtc_version: SOFTWARE_VERSION,
-    ...{ inputs: none, models: none, videos: none, worker_videos: [] },
+    inputs: none,
+    models: none,
+    videos: none,
+    worker_videos: [],
     ...(model.labelled_frames !== undefined && { labelled_frames: model.labelled_frames }),
     options: { kind: "model", runner: model.runner, run_name: model.name },
   };

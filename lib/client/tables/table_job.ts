@@ -30,8 +30,12 @@ export async function runTableJob(
   { context, ...observer }: Observer & { readonly context: PlanContext },
 ): Promise<readonly TableOutcome[]> {
   const description = parseDescription({
-    ...{ kind: "track", runName: RUN_NAME, files, output },
-    ...{ exports: formats, options: { max_tracks: animals } },
+    kind: "track",
+    runName: RUN_NAME,
+    files,
+    output,
+    exports: formats,
+    options: { max_tracks: animals },
   });
   if (description.kind !== "track") throw new Error("An export must be a prediction job");
   const plan = planFileExport(description, { files, subfolders }, context);

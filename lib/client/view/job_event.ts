@@ -84,8 +84,14 @@ export type VideoEvent =
   | { readonly type: "failed"; readonly error: unknown; readonly isTracked?: boolean };
 
 const OTHER_TYPES: Record<Exclude<ObservedEvent["event"], SubmissionEvent>["type"], true> = {
-  ...{ videos: true, submitted: true, stored: true, note: true },
-  ...{ predicted: true, again: true, paused: true, failed: true },
+  videos: true,
+  submitted: true,
+  stored: true,
+  note: true,
+  predicted: true,
+  again: true,
+  paused: true,
+  failed: true,
 };
 
 /** Returns whether an event is a step of an upload, a wait, a run or a download. */

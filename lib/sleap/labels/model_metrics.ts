@@ -105,8 +105,13 @@ class ModelReader {
     const { counted: _, weakest_parts: _weakest, unmatched_parts: _unmatched, ...all_sets } =
       onValidation(pooledFigures(distinct, skeleton));
     return sets.map(({ number, saved, validation_file }) => ({
-      ...{ ...model, validation_set: number, ...onValidation(figuresOf(saved, skeleton)) },
-      ...{ validation_file, validation_overlap, ...distinct.length > 1 && { all_sets }, ...test },
+      ...model,
+      validation_set: number,
+      ...onValidation(figuresOf(saved, skeleton)),
+      validation_file,
+      validation_overlap,
+      ...distinct.length > 1 && { all_sets },
+      ...test,
     }));
   }
 

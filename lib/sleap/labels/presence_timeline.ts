@@ -68,7 +68,9 @@ export class PresenceTimeline {
     return [...this.#tracks].sort(([, one], [, other]) => other.frames - one.frames).slice(0, max)
       .sort(([one], [other]) => one - other)
       .map(([id, tally]) => ({
-        ...{ id, frames: tally.frames, first: tally.first },
+        id,
+        frames: tally.frames,
+        first: tally.first,
         ...this.#stretchesOf(tally),
       }));
   }

@@ -28,8 +28,11 @@ export function accuracyStages(
   const record = `${output}/${ACCURACY_NAME}`;
   const scratch = `${record}.unfinished`;
   const args = orderArgs("measure_accuracy", {
-    ...{ source: inputOf(spec.package), predictions: `${output}/${PREDICTIONS_NAME}` },
-    ...{ record, scratch, video_index: spec.video_index ?? null },
+    source: inputOf(spec.package),
+    predictions: `${output}/${PREDICTIONS_NAME}`,
+    record,
+    scratch,
+    video_index: spec.video_index ?? null,
     ranges: spec.frames === undefined
       ? null
       : frameRanges(spec.frames).map(({ from, to }) => [from, to]),

@@ -128,7 +128,13 @@ export function useCamera({ width, height, aspect, animals, build }: Scene): Cam
       target: { track, centre },
     });
   return {
-    ...{ viewport, zoom: view.zoom, box, followedTrack: target?.track, followed, move, follow },
+    viewport,
+    zoom: view.zoom,
+    box,
+    followedTrack: target?.track,
+    followed,
+    move,
+    follow,
     zoomBy: (factor) => move({ from: middle, to: middle, factor }),
     step(right, down) {
       const length = PAN_STEP * Math.min(screen.width, screen.height);

@@ -49,7 +49,9 @@ export function usePlaceTour(
   ]);
   const visited = places.find(({ key }) => key === visitedKey);
   return {
-    ...{ places, order, visitedKey },
+    places,
+    order,
+    visitedKey,
     ...placesAround(places, { frame: position, order, visited }),
     open: visited && isNearPlace(visited, position) ? visited : undefined,
     visit(place) {

@@ -151,7 +151,14 @@ export function usePlayback(
   }, [isPlaying, picture, speed, clip]);
 
   return {
-    ...{ video, canvas, picture, problem, frame, position, isPlaying, seek },
+    video,
+    canvas,
+    picture,
+    problem,
+    frame,
+    position,
+    isPlaying,
+    seek,
     toggle() {
       const end = Math.min(frames, picture?.times.length ?? frames) - 1;
       if (!isPlaying && clip === undefined && position >= end) show(0);

@@ -124,7 +124,12 @@ export function PlayerPanel(
   ];
   const onKeyDown = (event: KeyboardEvent) =>
     handleKey(event, {
-      ...{ playback, camera, isFull, setFull, tour, timeline },
+      playback,
+      camera,
+      isFull,
+      setFull,
+      tour,
+      timeline,
       toggleSkeletons: () => setLook({ ...look, hasSkeletons: !look.hasSkeletons }),
     });
   // After a click with a pointer, the space bar plays instead of repeating that click.

@@ -78,7 +78,11 @@ export function taskRows(tasks: readonly PageTask[], table: readonly PageQuality
     name: row.video,
     state: row.unmeasured === "" ? "done" : "not measured",
     failure: row.unmeasured,
-    ...{ worker: "", time: "", progress: "", isActive: false, isFlagged: false },
+    worker: "",
+    time: "",
+    progress: "",
+    isActive: false,
+    isFlagged: false,
   }));
   // A later job may have tracked or exported a video again.
   const renewed = new Set(others.map(({ name }) => name));

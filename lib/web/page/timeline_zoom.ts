@@ -40,7 +40,9 @@ export function useTimelineZoom(
   const isZoomed = Math.round(span.length) < frames;
   const isDetailed = isZoomed && span.length <= DETAILED_WINDOWS * windowFrames;
   return {
-    ...{ span, isZoomed, move },
+    span,
+    isZoomed,
+    move,
     detailed: isDetailed ? spanRange(span) : undefined,
     zoomBy(steps) {
       const playhead = shareOfSpan(span, position + 0.5);

@@ -15,8 +15,14 @@ import { JOB } from "../view/job_story.ts";
 
 /** Two tracked animals in 100 frames. */
 export const TWO_FLIES = {
-  ...{ animals: 200, frames: 100, perFrame: 2, perFrameMax: 2, untrackedMax: 0, tracks: 2 },
-  ...{ missingParts: [], hasOnlyCentroids: false },
+  animals: 200,
+  frames: 100,
+  perFrame: 2,
+  perFrameMax: 2,
+  untrackedMax: 0,
+  tracks: 2,
+  missingParts: [],
+  hasOnlyCentroids: false,
 };
 const RESULT: FinishedRun = {
   jobId: JOB,

@@ -37,8 +37,14 @@ const DOWNLOAD: PendingDownload = {
 Deno.test("detach: the computer may be switched off only if workers keep every task", () => {
   const lines = (info: Partial<JobHandOver>) =>
     handOverNotes({
-      ...{ tasks: 5, safe: 5, replicated: 0, keepers: [idOf("a")] },
-      ...{ isStarted: false, refusal: undefined, obstacle: undefined, ...info },
+      tasks: 5,
+      safe: 5,
+      replicated: 0,
+      keepers: [idOf("a")],
+      isStarted: false,
+      refusal: undefined,
+      obstacle: undefined,
+      ...info,
     }).map(({ text, kind }) => kind === "detail" ? `(${text})` : text);
   deepEqual(lines({ replicated: 2 }), [
     "Detached. You can switch this computer off.",

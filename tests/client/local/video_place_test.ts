@@ -18,10 +18,17 @@ Deno.test("a video's exports are listed, and no other file that its record names
     }
     const none = { files: [] };
     const record: Provenance = {
-      ...{ format: 1, job_id: "job-a", worker: { id: "gpu" } },
+      format: 1,
+      job_id: "job-a",
+      worker: { id: "gpu" },
       request: {
-        ...{ submitted_at: "", sleap_rtc_version: "", options: {} },
-        ...{ inputs: none, models: none, videos: none, worker_videos: [] },
+        submitted_at: "",
+        sleap_rtc_version: "",
+        options: {},
+        inputs: none,
+        models: none,
+        videos: none,
+        worker_videos: [],
       },
       results: [...own, ...others, "a.predictions.nwb"]
         .map((path) => ({ path, bytes: 1, sha256: "" })),

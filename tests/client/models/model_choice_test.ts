@@ -109,8 +109,11 @@ class Project {
     const header = { job_id: jobIdSchema.parse(job), room_id: ROOM, run_name: "flies" };
     for (const id of taskIds) {
       this.store.addTask({ ...header, version: 1, submitted_at_ms: +date, is_batch: false }, {
-        ...{ id: jobIdSchema.parse(id), name: "flies.slp", package: "flies.slp" },
-        ...{ output_folder: this.folder, layout: [{ from: "", to: "models/" }] },
+        id: jobIdSchema.parse(id),
+        name: "flies.slp",
+        package: "flies.slp",
+        output_folder: this.folder,
+        layout: [{ from: "", to: "models/" }],
         request_facts: requestFacts("flies", date, PAIR),
       });
     }
@@ -120,9 +123,16 @@ class Project {
   /** Records that a task has ended, and that its files are downloaded. */
   finish(id: string, standing: JobRecord["standing"]): void {
     new JobRecords(join(this.folder, ".jobs")).save({
-      ...{ job_id: jobIdSchema.parse(id), room_id: ROOM, worker: WORKER, run_name: "flies" },
-      ...{ output_folder: this.folder, layout: [{ from: "", to: "models/" }], started_at_ms: 0 },
-      ...{ standing, heard: NO_PROGRESS, home: { files: [] } },
+      job_id: jobIdSchema.parse(id),
+      room_id: ROOM,
+      worker: WORKER,
+      run_name: "flies",
+      output_folder: this.folder,
+      layout: [{ from: "", to: "models/" }],
+      started_at_ms: 0,
+      standing,
+      heard: NO_PROGRESS,
+      home: { files: [] },
       version: 1,
     });
   }
@@ -168,8 +178,13 @@ function requestFacts(runName: string, date: Date, types?: string[]) {
   const none = { files: [] };
   const options = { kind: "train", runner: "sleap-nn", run_name: runName, model_types: types };
   return {
-    ...{ submitted_at: date.toISOString(), sleap_rtc_version: "0.1.0", worker_videos: [] },
-    ...{ inputs: none, models: none, videos: none, options },
+    submitted_at: date.toISOString(),
+    sleap_rtc_version: "0.1.0",
+    worker_videos: [],
+    inputs: none,
+    models: none,
+    videos: none,
+    options,
   };
 }
 

@@ -206,8 +206,14 @@ Deno.test({
       const reviewWith = async (name: string, model: Partial<RequestInfo>) => {
         const none = { files: [] };
         const request = {
-          ...{ submitted_at: "", sleap_rtc_version: "", worker_videos: [], options: {} },
-          ...{ inputs: none, models: none, videos: none, ...model },
+          submitted_at: "",
+          sleap_rtc_version: "",
+          worker_videos: [],
+          options: {},
+          inputs: none,
+          models: none,
+          videos: none,
+          ...model,
         };
         const record = { format: 1, job_id: "job-1", request, worker: { id: "" }, results: [] };
         await Deno.writeTextFile(provenancePathOf(even), JSON.stringify(record));

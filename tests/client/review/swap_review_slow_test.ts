@@ -76,7 +76,9 @@ Deno.test("a copy refers to the video of a project that has moved", () =>
   withFolder(async (folder) => {
     const video = write(join(folder, "new/day1/a.mp4"), "video");
     const predictions = savePoses(join(folder, "new/tracked/a.predictions.slp"), {
-      ...{ video: "a", edits: [], path: join(folder, "old/day1/a.mp4") },
+      video: "a",
+      edits: [],
+      path: join(folder, "old/day1/a.mp4"),
     });
     const { copies = [], warnings } = await review(
       join(folder, "new/proofread"),

@@ -289,7 +289,9 @@ export class Laptop {
   ): Promise<ExportReport & { sent: string[] }> {
     const sent: string[] = [];
     const report = await exportStudy({ ...options, study }, {
-      ...{ jobsFolder: this.#home, store: this.store, signal: new AbortController().signal },
+      jobsFolder: this.#home,
+      store: this.store,
+      signal: new AbortController().signal,
       tell() {},
       ignoredFlags: () => Promise.resolve([]),
       run: async ({ files, subfolders, output, formats }) => {

@@ -36,8 +36,11 @@ async function studyIn(folder: string, signaling: SignalingLab) {
   );
   const notes: string[] = [];
   const context = {
-    ...{ maps: [], mounts: MountTable.none, env: () => undefined },
-    ...{ trainingModels: () => fail(), chooseModels: () => fail() },
+    maps: [],
+    mounts: MountTable.none,
+    env: () => undefined,
+    trainingModels: () => fail(),
+    chooseModels: () => fail(),
     tell: (note: string) => void notes.push(note),
   };
   const planOf = async (flags = {}) => {
@@ -72,7 +75,9 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     await Deno.writeTextFile(
       `${path}.provenance.json`,
       JSON.stringify({
-        ...{ format: 1, job_id: "job-abcdefghijkl", worker: { id: "gpu" } },
+        format: 1,
+        job_id: "job-abcdefghijkl",
+        worker: { id: "gpu" },
         request: await describeRequest(request, await describeInputs(request)),
         results: [{ path: basename(path), ...await digestFile(path) }],
       }),

@@ -31,8 +31,13 @@ function room(...workers: string[]): WorkerView[] {
       ...(trait === "old" ? { capabilities: ["tasks"] } : capabilityProperties()),
     };
     return workerViewSchema.parse({
-      ...{ peer_id: `w${index}`, incarnation: 1, current_job: null, metadata: { properties } },
-      ...{ is_admin: false, alive: true, last_heard_ms: 0 },
+      peer_id: `w${index}`,
+      incarnation: 1,
+      current_job: null,
+      metadata: { properties },
+      is_admin: false,
+      alive: true,
+      last_heard_ms: 0,
       status: trait === "busy" ? "busy" : "available",
     });
   });

@@ -79,9 +79,16 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const { job, ...row } = index()[0] ?? {};
     match(job ?? "", /^job-/);
     deepEqual(row, {
-      ...{ video: "day1/cage1", csv: "tables/day1/cage1.csv", problem: "", corrected: "false" },
-      ...{ source_file: FIRST, video_file: "day1/cage1.mp4", model: "model0" },
-      ...{ fps: "", flags: "", warnings: "" },
+      video: "day1/cage1",
+      csv: "tables/day1/cage1.csv",
+      problem: "",
+      corrected: "false",
+      source_file: FIRST,
+      video_file: "day1/cage1.mp4",
+      model: "model0",
+      fps: "",
+      flags: "",
+      warnings: "",
       flag_state: "measured",
       frames_tracked: "1000",
       frames_total: "1000",

@@ -47,9 +47,13 @@ function sceneIn(folder: string) {
     const output_folder = at("study/new");
     const input = { path, ...await digestFile(path), fingerprint: await fingerprintFile(path) };
     const request_facts = {
-      ...{ submitted_at: "", sleap_rtc_version: "1", options: { kind: "track" } },
+      submitted_at: "",
+      sleap_rtc_version: "1",
+      options: { kind: "track" },
       inputs: { files: [{ ...input, modified: null }] },
-      ...{ models: { files: [] }, videos: { files: [] }, worker_videos: [] },
+      models: { files: [] },
+      videos: { files: [] },
+      worker_videos: [],
     };
     const stem = is_batch && { stem: join(output_folder, id) };
     Deno.mkdirSync(output_folder, { recursive: true });
@@ -190,8 +194,14 @@ test("a moved study of single jobs still misses the unfinished one", async (scen
     taskId,
   });
   new JobRecords(at("home")).save({
-    ...{ version: 1, job_id: taskId, room_id: ROOM, worker: run(1).worker, run_name: "run" },
-    ...{ output_folder: dirname(file), started_at_ms: 1, standing: "done" },
+    version: 1,
+    job_id: taskId,
+    room_id: ROOM,
+    worker: run(1).worker,
+    run_name: "run",
+    output_folder: dirname(file),
+    started_at_ms: 1,
+    standing: "done",
     heard: { sequence: 0, epochs: 0, first_loss: null, last_loss: null },
     home: { files: [{ path: "b.predictions.slp", ...await digestFile(file) }] },
   });

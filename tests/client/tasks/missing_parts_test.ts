@@ -12,11 +12,23 @@ const PARTS = ["head", "wing", "tail"];
 
 function rowOf(predictions: string | undefined, missingPoints: number): VideoQuality {
   return {
-    ...{ video: "cage.mp4", taskId: "job-a", predictions, videoIndex: 0 },
-    ...{ unmeasured: undefined, flags: [], severity: 0 },
+    video: "cage.mp4",
+    taskId: "job-a",
+    predictions,
+    videoIndex: 0,
+    unmeasured: undefined,
+    flags: [],
+    severity: 0,
     figures: {
-      ...{ framesExpected: 1, framesRead: 1, animalsPerFrame: 1, missingPoints },
-      ...{ scoreMean: 0.9, scoreP5: 0.8, jumps: 0, tracks: 0, trackBreaks: 0 },
+      framesExpected: 1,
+      framesRead: 1,
+      animalsPerFrame: 1,
+      missingPoints,
+      scoreMean: 0.9,
+      scoreP5: 0.8,
+      jumps: 0,
+      tracks: 0,
+      trackBreaks: 0,
     },
   };
 }

@@ -15,8 +15,16 @@ const FIRST = taskIdIn(ID, 1);
 const SECOND = taskIdIn(ID, 2);
 const THIRD = taskIdIn(ID, 3);
 const DONE: TaskView = {
-  ...{ jobId: ID, state: "succeeded", kind: "track", isOurs: true, owner: "ann", runName: "day" },
-  ...{ worker: undefined, position: undefined, startedAtMs: 0, epochs: undefined },
+  jobId: ID,
+  state: "succeeded",
+  kind: "track",
+  isOurs: true,
+  owner: "ann",
+  runName: "day",
+  worker: undefined,
+  position: undefined,
+  startedAtMs: 0,
+  epochs: undefined,
   queueStatus: undefined,
 };
 

@@ -11,8 +11,12 @@ import { INFO } from "../../keeper/core/tasks.ts";
 function factsOf(folders: readonly string[], rest: Partial<RequestInfo> = {}): RequestInfo {
   const file = { bytes: 1, modified: null, fingerprint: "", sha256: null };
   return {
-    ...{ submitted_at: "", sleap_rtc_version: "", worker_videos: [], options: {} },
-    ...{ inputs: { files: [] }, videos: { files: [] } },
+    submitted_at: "",
+    sleap_rtc_version: "",
+    worker_videos: [],
+    options: {},
+    inputs: { files: [] },
+    videos: { files: [] },
     models: { files: folders.map((folder) => ({ ...file, path: `/p/${folder}/best.ckpt` })) },
     ...rest,
   };
@@ -37,9 +41,15 @@ for (const [what, info, expected] of MODELS) {
 
 Deno.test("another person's training gets its name and epochs from its workers", () => {
   const task = (number: number): TaskView => ({
-    ...{ jobId: taskIdIn(INFO.id, number), isOurs: false, owner: "ann@laptop" },
-    ...{ worker: undefined, position: undefined, runName: undefined, startedAtMs: undefined },
-    ...{ epochs: undefined, queueStatus: undefined },
+    jobId: taskIdIn(INFO.id, number),
+    isOurs: false,
+    owner: "ann@laptop",
+    worker: undefined,
+    position: undefined,
+    runName: undefined,
+    startedAtMs: undefined,
+    epochs: undefined,
+    queueStatus: undefined,
     state: "running",
   });
   const counts = { total: undefined, succeeded: 0, running: 2, queued: 0, failed: 0, cancelled: 0 };
@@ -47,7 +57,11 @@ Deno.test("another person's training gets its name and epochs from its workers",
     const tasks = names.map((_, at) => task(at + 1));
     const job = { ...task(1), tasks, ...names.length > 1 && { counts } };
     const { runName, tasks: known } = withProgress(job, (one) => ({
-      ...{ sequence: 1, model: 1, epochs_max: 9, is_diverged: false, frames: null },
+      sequence: 1,
+      model: 1,
+      epochs_max: 9,
+      is_diverged: false,
+      frames: null,
       run_name: names[tasks.indexOf(one)] ?? "",
       curve: [{ epoch: 3 + tasks.indexOf(one), train: 1, val: 1 }],
     }));

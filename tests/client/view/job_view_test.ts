@@ -240,7 +240,10 @@ const BATCH_NAMES = [
 function videos(inputs: readonly string[], info: Partial<TaskInfo> = {}): Task[] {
   return inputs.map((name, at) =>
     task(HELD, {
-      ...{ id: taskIdIn(INFO.id, at + 1), kind: "track", count: inputs.length, name },
+      id: taskIdIn(INFO.id, at + 1),
+      kind: "track",
+      count: inputs.length,
+      name,
       run_name: name.replace(/.*[/\\]/, ""),
       ...info,
     })
@@ -275,7 +278,9 @@ Deno.test("job view: a single video is named by its path, also in shards, unless
   const shards = videos(["shard 1 of 2", "shard 2 of 2"], { run_name: "top.mp4", part });
   const submission = {
     ...{ version: 1, job_id: INFO.id, room_id: roomIdSchema.parse("abcdefghijkl") } as const,
-    ...{ run_name: "top.mp4", submitted_at_ms: 0, is_batch: false },
+    run_name: "top.mp4",
+    submitted_at_ms: 0,
+    is_batch: false,
     tasks: shards.map(({ info: { id, name } }) => ({ id, name, package: path, output_folder: "" })),
   };
   assert.equal(title(shards, { submissions: [submission] }), "…/ctrl/day1/top.mp4");

@@ -34,8 +34,13 @@ Deno.test("the record of results that were moved away is kept next to the new on
   withFolder(async (folder) => {
     const none = { files: [] };
     const request_facts = requestFactsSchema.parse({
-      ...{ submitted_at: "", sleap_rtc_version: "", worker_videos: [], options: {} },
-      ...{ inputs: none, models: none, videos: none },
+      submitted_at: "",
+      sleap_rtc_version: "",
+      worker_videos: [],
+      options: {},
+      inputs: none,
+      models: none,
+      videos: none,
     });
     const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
     const log = { write: (_level: string, text: string) => equal(text, undefined) };

@@ -25,8 +25,12 @@ function refused(
     await Deno.writeTextFile(join(folder, "training_config.yaml"), config);
     await Deno.writeTextFile(join(folder, "best.ckpt"), "weights");
     await using job = await prepareTracking({
-      ...{ file: fixture("predictions.slp"), runner: "sleap-nn", excludeUserLabeled: false },
-      ...{ models: part_names.length > 0 ? [folder] : [], exports: [], maps: [] },
+      file: fixture("predictions.slp"),
+      runner: "sleap-nn",
+      excludeUserLabeled: false,
+      models: part_names.length > 0 ? [folder] : [],
+      exports: [],
+      maps: [],
       options: { tracking: true, ...options },
     });
     const workers = VERSIONS.map((version, index) => {
@@ -60,8 +64,14 @@ Deno.test("a score is refused only for the versions in which it fails", async ()
 
 Deno.test("an earlier release gets no export without tracking", async () => {
   await using job = await prepareTracking({
-    ...{ file: fixture("predictions.slp"), runner: "sleap-nn", excludeUserLabeled: false },
-    ...{ models: [], exports: ["csv"], maps: [], options: {}, isExportOnly: true },
+    file: fixture("predictions.slp"),
+    runner: "sleap-nn",
+    excludeUserLabeled: false,
+    models: [],
+    exports: ["csv"],
+    maps: [],
+    options: {},
+    isExportOnly: true,
   });
   const workers = [{ capabilities: ["tasks"] }, capabilityProperties()]
     .map((properties, at) => worker(`w${at}`, { metadata: { tags: [], properties } }));

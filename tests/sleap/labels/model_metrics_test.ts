@@ -113,7 +113,8 @@ Deno.test("model metrics: a set in which the model has found nothing counts in t
   for (const name of ["close", "centroid"]) {
     const { rows } = await read({
       ...MODEL,
-      ...{ "m/labels_gt.val.0.slp": "", "m/labels_gt.val.1.slp": "" },
+      "m/labels_gt.val.0.slp": "",
+      "m/labels_gt.val.1.slp": "",
       "m/metrics.val.1.json": saved(`${name}-metrics.json`),
     });
     deepEqual(rows.map(({ validation_set }) => validation_set), [0, 1]);
@@ -143,8 +144,11 @@ Deno.test("model metrics: test figures cover all test files, and add no row", as
 function modelWith(settings: string, ...sets: [frame: number, distance: number | null][][]) {
   const files = sets.map((set, at) => {
     const distance_metrics = {
-      ...{ p50: set[0]?.[1], p95: 9, dists: set.map(([, distance]) => distance) },
-      ...{ frame_idxs: set.map(([frame]) => frame), video_paths: set.map(() => "cage.mp4") },
+      p50: set[0]?.[1],
+      p95: 9,
+      dists: set.map(([, distance]) => distance),
+      frame_idxs: set.map(([frame]) => frame),
+      video_paths: set.map(() => "cage.mp4"),
     };
     return [`metrics.val.${at}.json`, JSON.stringify({ distance_metrics })] as const;
   });

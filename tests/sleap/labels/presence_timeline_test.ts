@@ -23,8 +23,11 @@ Deno.test("a short video's bars are exact, and ignore animals without a track", 
 Deno.test("one missing frame and a track of one frame both show in a long video", () => {
   deepEqual(timelineOf(100_000, (frame) => [frame === 50_050 ? 1 : 0]).longestTracks(9), [
     {
-      ...{ id: 0, frames: 99_999, first: 0 },
-      ...{ whole: [[0, 49_999], [50_100, 99_999]], partial: [[50_000, 50_099]] },
+      id: 0,
+      frames: 99_999,
+      first: 0,
+      whole: [[0, 49_999], [50_100, 99_999]],
+      partial: [[50_000, 50_099]],
     },
     { id: 1, frames: 1, first: 50_050, whole: [[50_050, 50_050]], partial: [] },
   ]);

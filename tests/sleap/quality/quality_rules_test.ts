@@ -97,7 +97,9 @@ const ALONE: readonly Case[] = [
   [
     "a third animal that the tracker has left without a track",
     {
-      ...{ max_tracks: 2, animals_per_frame: 3, animal_counts: [counted(3, 0, 999)] },
+      max_tracks: 2,
+      animals_per_frame: 3,
+      animal_counts: [counted(3, 0, 999)],
       dropped: { detections: 1_000, detected_counts: [counted(3, 0, 999)] },
     },
     "more than 2 animals in 1000 frames, and the tracker dropped 1000 detections (frames 0-999)",

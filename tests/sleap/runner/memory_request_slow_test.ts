@@ -24,8 +24,13 @@ Deno.test("a stage that loads a long recording waits for memory by its size", {
     await pythonOutput(PYTHON, "-c", WRITE_LENGTHS, join(folder, "predictions.slp"));
     await Deno.writeTextFile(join(folder, "names.json"), "[]");
     const job = runnerJobOf({
-      ...{ kind: "track", runner: "sleap-nn", run_name: "run", package: "a.mp4" },
-      ...{ models: ["model"], export: ["nwb"], restore_source_videos: true },
+      kind: "track",
+      runner: "sleap-nn",
+      run_name: "run",
+      package: "a.mp4",
+      models: ["model"],
+      export: ["nwb"],
+      restore_source_videos: true,
     });
     const stages = job.stages(
       { inputOf: (path) => path, output: folder, texts: folder, names: join(folder, "names.json") },

@@ -130,8 +130,13 @@ Deno.test("sleap-nn: spooled tracking saves the file of a direct run", {
       await test.step(`${model} ${JSON.stringify(given)}`, async () => {
         const options = { tracking: true, ...given } as const;
         const spec = {
-          ...{ kind: "track", runner: "sleap-nn", run_name: "run", package: "clip1.mp4" },
-          ...{ models: [model], options, batch_size: BATCH_SIZE },
+          kind: "track",
+          runner: "sleap-nn",
+          run_name: "run",
+          package: "clip1.mp4",
+          models: [model],
+          options,
+          batch_size: BATCH_SIZE,
         };
         await forks.run(
           ...[DIRECT, "predict", "--data_path", at("clip1.mp4"), "--model_paths", at(model)],

@@ -104,8 +104,15 @@ Deno.test("e2e: after Ctrl-C, --resume tracks only the missing videos", () =>
     const { earlier_job_id: earlier, ...summary } = JSON.parse(last ?? "");
     assert.equal(earlier === undefined, second.lines.some(({ event }) => event === "submitted"));
     assert.deepEqual(summary, {
-      ...{ event: "done", ok: true, videos: 5, animals: 15, frames: 15 },
-      ...{ animals_per_frame: 1, animals_per_frame_max: 1, tracks: 0, missing_parts: [] },
+      event: "done",
+      ok: true,
+      videos: 5,
+      animals: 15,
+      frames: 15,
+      animals_per_frame: 1,
+      animals_per_frame_max: 1,
+      tracks: 0,
+      missing_parts: [],
     });
     assert.deepEqual((await scene.predictedOn()).toSorted(), trials(5));
     assert.deepEqual(

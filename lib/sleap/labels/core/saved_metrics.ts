@@ -27,11 +27,19 @@ export const metricsSchema = z.object({
     "oks_voc.recalls": listSchema,
   }).optional(),
   detection_metrics: z.object({
-    ...{ precision: figure, recall: figure, n_tp: figure, n_fp: figure, n_fn: figure },
+    precision: figure,
+    recall: figure,
+    n_tp: figure,
+    n_fp: figure,
+    n_fn: figure,
   }).transform(({ n_tp: tp, n_fp: fp, n_fn: fn, ...rates }) => ({ ...rates, tp, fp, fn }))
     .optional(),
   visibility_metrics: z.object({
-    ...{ precision: figure, recall: figure, tp: figure, fp: figure, fn: figure },
+    precision: figure,
+    recall: figure,
+    tp: figure,
+    fp: figure,
+    fn: figure,
   }).optional(),
 });
 /** The metrics of one labels file. */

@@ -49,8 +49,12 @@ export async function withPictures<Frame extends FramePlace>(
     const used = new Set(frames.map(({ video }) => video));
     return origins.flatMap(({ chain }, index) =>
       chain.map((listed, depth): Link => ({
-        ...{ ...listed, listed, folder, scope: folders.indexOf(folder) },
-        ...{ isNeeded: used.has(index), isSource: depth > 0 },
+        ...listed,
+        listed,
+        folder,
+        scope: folders.indexOf(folder),
+        isNeeded: used.has(index),
+        isSource: depth > 0,
       }))
     );
   }).filter(({ files }) => files.length > 0);

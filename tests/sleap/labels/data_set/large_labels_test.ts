@@ -72,18 +72,20 @@ Deno.test("videos of one name are not compared in pairs", () => {
   ) {
     let reads = 0;
     const frames = Array.from({ length: 200 }, (_, video) => ({
-      ...{ file: video % files, video, frame: 0, poses: undefined, isPredicted: false },
+      file: video % files,
+      video,
+      frame: 0,
+      poses: undefined,
+      isPredicted: false,
       picture: {
         get places() {
           reads++;
           return [`session${video}/cam0.mp4`];
         },
-        ...{
-          name: "cam0.mp4",
-          shape: undefined,
-          isFound,
-          digest: isEmbedded ? `${video}` : undefined,
-        },
+        name: "cam0.mp4",
+        shape: undefined,
+        isFound,
+        digest: isEmbedded ? `${video}` : undefined,
       },
     }));
     equal(chooseLabels(frames).kept.length, 200);

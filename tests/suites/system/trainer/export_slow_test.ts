@@ -54,8 +54,14 @@ Deno.test("sleap-nn: proofread files are exported as they are, and again after a
   equal(jobFolders(lab.path("home", "workers")).length, 3);
 
   await using job = await prepareTracking({
-    ...{ file: at("a.slp"), runner: "sleap-nn", excludeUserLabeled: false, frames: "0-2" },
-    ...{ models: [], exports: [], maps: [], options: { tracking: true } },
+    file: at("a.slp"),
+    runner: "sleap-nn",
+    excludeUserLabeled: false,
+    frames: "0-2",
+    models: [],
+    exports: [],
+    maps: [],
+    options: { tracking: true },
   });
   match(
     (await retrackingWarnings(job, "a.slp")).map(({ text }) => text).join(),
