@@ -15,6 +15,7 @@ import {
 } from "./house.ts";
 import { jobApi } from "./job_api.ts";
 import { layers } from "./layers.ts";
+import { plainStatements } from "./plain_statements.ts";
 import { platformCalls } from "./platform_calls.ts";
 import { purity } from "./purity.ts";
 import { taskFiles } from "./task_files.ts";
@@ -35,6 +36,7 @@ const plugin: Deno.lint.Plugin = {
     "no-console": noConsole,
     "no-doubt": noDoubt,
     "plain-messages": plainMessages,
+    "plain-statements": plainStatements,
     "no-empty-catch": noEmptyCatch,
     "no-cast": noCast,
     "import-map": importMap,

@@ -403,3 +403,17 @@ Deno.test("a violation says what was expected, what was found and what to do", (
     }],
   );
 });
+
+testRule("plain-statements", {
+  kept: [
+    caseOf("lib/os/a.ts", "const [a, b] = pair;"),
+    caseOf("lib/os/a.ts", "const [first] = [...failed, ...cancelled];"),
+    caseOf("lib/os/a.ts", "[a, b] = [b, a];"),
+    caseOf("lib/os/a.ts", "const a = { ...b, ...(c && { c }) };"),
+  ],
+  breaks: [
+    caseOf("lib/os/a.ts", "const [a, b] = [x, y];"),
+    caseOf("tests/a_test.ts", "for (let [a, b] = [0, 1];;) f(a, b);"),
+    caseOf("lib/os/a.ts", "const a = { ...{ b, c }, d };"),
+  ],
+});
