@@ -113,7 +113,7 @@ class TopRoom {
   /** Resolves once a worker is watched, or with the reason why none can be. */
   readonly #watched = Promise.withResolvers<Failure | undefined>();
   readonly #measured = Promise.withResolvers<void>();
-  #trouble: string | undefined;
+  #fault: string | undefined;
   #before: LinkSample | undefined;
   #now: LinkSample | undefined;
   #jobs: Pick<TopView, "progress" | "reported"> = { progress: new Map(), reported: new Map() };
@@ -143,8 +143,8 @@ class TopRoom {
       serverVersion: this.#session.serverVersion,
       list: this.#watch.list({}),
       watched: this.#watch.worker,
-      trouble: this.#trouble,
-      links: this.#trouble === undefined ? links : [],
+      trouble: this.#fault,
+      links: this.#fault === undefined ? links : [],
       ...this.#jobs,
     };
   }
@@ -168,15 +168,15 @@ class TopRoom {
   #onEvent(event: WatchEvent): void {
     switch (event.type) {
       case "watching":
-        this.#trouble = undefined;
+        this.#fault = undefined;
         this.#watched.resolve(undefined);
         break;
       case "waiting":
-        this.#trouble = event.reason;
+        this.#fault = event.reason;
         this.#watched.resolve(new Failure("no_worker", event.reason));
         break;
       case "lost":
-        this.#trouble = event.reason;
+        this.#fault = event.reason;
         break;
       case "changed":
         break;
