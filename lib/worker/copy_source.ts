@@ -10,7 +10,8 @@ import type { FileCache } from "../files/transfer/file_cache.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
 import { GRANTED_BYTES_MIN, grantProof } from "../files/transfer/file_grant.ts";
 import { FileSender } from "../files/transfer/file_sender.ts";
-import type { RoomKeeper, TaskRequest } from "../keeper/room_keeper.ts";
+import type { KeptPublications } from "../keeper/kept_publications.ts";
+import type { TaskRequest } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import { withoutCheckpoints } from "../protocol/job/checkpoint.ts";
@@ -26,17 +27,17 @@ type Served = { readonly entry: FileEntry; readonly local: string };
 export class CopySource {
   readonly #runs: Pick<GuardedRuns, "get">;
   readonly #cache: FileCache;
-  readonly #keeper: Pick<RoomKeeper, "publishedCopy">;
+  readonly #publications: Pick<KeptPublications, "copy">;
   readonly #sending = new Map<PeerLink, { client: PeerId; jobId: JobId; sender: FileSender }>();
 
   constructor(
     runs: Pick<GuardedRuns, "get">,
     cache: FileCache,
-    keeper: Pick<RoomKeeper, "publishedCopy">,
+    publications: Pick<KeptPublications, "copy">,
   ) {
     this.#runs = runs;
     this.#cache = cache;
-    this.#keeper = keeper;
+    this.#publications = publications;
   }
 
   /**
@@ -54,7 +55,7 @@ export class CopySource {
       return void sendToPeer(link, { type: "files_had", job_id, files });
     }
     if (request.type === "copy_fetch" && isPublicationId(job_id)) {
-      const { manifest, pathOf } = (await this.#keeper.publishedCopy(job_id))?.files ?? {};
+      const { manifest, pathOf } = (await this.#publications.copy(job_id))?.files ?? {};
       if (!manifest || !pathOf) throw new Failure("job_refused", "The model is not on this worker");
       return await send(manifest.files.map((entry, index) => ({ entry, local: pathOf(index) })));
     }

@@ -4,12 +4,8 @@ import type { JobId, PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { removeOwnEntries } from "../files/jobs/own_entries.ts";
 import type { Departure } from "../keeper/core/handover.ts";
-import {
-  type KeeperMesh,
-  RoomKeeper,
-  type RoomKeeperOptions,
-  seenWorkers,
-} from "../keeper/room_keeper.ts";
+import { type KeeperMesh, seenWorkers } from "../keeper/keeper_mesh.ts";
+import { RoomKeeper, type RoomKeeperOptions } from "../keeper/room_keeper.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
 import { sendToPeer } from "../net/room/link_sending.ts";
 import type { TaskListener } from "../net/room/mesh_peer_handlers.ts";
@@ -68,7 +64,7 @@ export class FailoverService implements TaskListener {
     this.#tasks = tasks;
     this.#webhook = webhook;
     this.#runs = new GuardedRuns({ ...options, clock: systemClock });
-    this.#source = new CopySource(this.#runs, options.cache, keeper);
+    this.#source = new CopySource(this.#runs, options.cache, keeper.publications);
     this.#requests = new CopyRequests({
       source: this.#source,
       keeper,
@@ -132,7 +128,7 @@ export class FailoverService implements TaskListener {
     // Publish at once: a worker that is being evicted may not reach the next poll.
     this.#options.changed();
     const run = effect.type === "run" ? this.#runs.get(effect.jobId) : undefined;
-    if (run !== undefined) this.keeper.adopt(run.spec, run.folder);
+    if (run !== undefined) this.keeper.admission.adopt(run.spec, run.folder);
     if (effect.type === "note" && effect.event.type === "job_done") {
       this.#holdResult(this.#runs.get(effect.event.job_id));
     }
@@ -146,7 +142,7 @@ export class FailoverService implements TaskListener {
 
   /** The owner of a run has downloaded its files. */
   delivered(runId: JobId): void {
-    this.keeper.delivered(runId);
+    this.keeper.resultUpdates.recordDownload(runId);
     if (this.#runs.delivered(runId)) this.#options.changed();
   }
 
@@ -201,9 +197,9 @@ export class FailoverService implements TaskListener {
 
   #holdResult(run: GuardedRun | undefined): void {
     if (run?.success === undefined) return;
-    this.keeper.correctLoss(run.spec, run.success);
+    this.keeper.resultUpdates.correctLoss(run.spec, run.success);
     // The task of a run that its owner has started here was adopted when the run began.
-    if (run.spec.run.is_kept === true) this.keeper.adoptResult(run);
+    if (run.spec.run.is_kept === true) this.keeper.admission.adoptResult(run);
   }
 
   /** The run ends as lost. As cancelled, it would cancel its task at keepers that know no newer run. */

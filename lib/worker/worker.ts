@@ -257,7 +257,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       failover.observe(effect);
     },
     delivered: (runId) => failover.delivered(runId),
-    undelivered: (runId) => failover.keeper.verifyResults(runId),
+    undelivered: (runId) => failover.keeper.resultUpdates.verify(runId),
     keeper: () => failover.keeper,
     storedInputs: () => failover.keeper.storedInputs,
     queueRefusal: (client, { job_id, spec }, slot) =>

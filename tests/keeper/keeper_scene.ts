@@ -4,8 +4,8 @@ import type { JobId, PeerId } from "../../lib/base/id.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { EMPTY_RECORD, type Task } from "../../lib/keeper/core/task_record.ts";
+import type { KeeperMesh } from "../../lib/keeper/keeper_mesh.ts";
 import {
-  type KeeperMesh,
   RoomKeeper,
   type RoomKeeperOptions,
   type TaskRequest,

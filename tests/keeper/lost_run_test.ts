@@ -37,7 +37,7 @@ Deno.test("a worker corrects the loss of its own run, but not for another member
     await scene.offer(ann, ID, { record: RECORD });
     await createRunFolder(folder);
     const states = [bob, ann].map((owner) => {
-      scene.keeper.correctLoss(specOf(owner, ID), SUCCESS);
+      scene.keeper.resultUpdates.correctLoss(specOf(owner, ID), SUCCESS);
       return [...scene.keeper.tasks].map(taskState);
     });
     deepEqual(states, [["queued"], ["succeeded"]]);
@@ -81,7 +81,7 @@ for (const state of ["failed", "cancelled"] as const) {
       });
       await until("the first ending", () => endings.length > 0);
       await createRunFolder(folder);
-      keeper.correctLoss(specOf(ann, ID), SUCCESS);
+      keeper.resultUpdates.correctLoss(specOf(ann, ID), SUCCESS);
       await until("the success", () => endings.length > 1);
       deepEqual(endings, [state, "succeeded"]);
     }));

@@ -81,7 +81,7 @@ Deno.test("task access: downloading one's own job with a task's ID does not mark
     scene.isCutOff = true;
     const { record } = task({ runs: [run(1, "succeeded")] });
     for (const id of [FIRST, NEXT]) equal(await scene.offer(ANN, id, { record }), undefined);
-    for (const id of [FIRST, NEXT]) scene.keeper.delivered(id);
+    for (const id of [FIRST, NEXT]) scene.keeper.resultUpdates.recordDownload(id);
     await until("Ann's own download", () => fetchedRun(recordOf(scene, NEXT)) !== undefined);
     equal(fetchedRun(recordOf(scene, FIRST)), undefined);
   }));
