@@ -61,8 +61,11 @@ export class Following implements AsyncDisposable {
     this.#saveFlags = (end) => saveDownloadedFlags(id, end, context.store, context.options.log);
     this.delivery = isBatch
       ? new BatchDelivery(id, context, this.#follower, options)
-      : new JoinedDelivery(id, context, this.#follower, {
-        watch: (event) => options.watch({ event }),
+      : new JoinedDelivery({
+        id,
+        context,
+        follower: this.#follower,
+        emit: (event) => options.watch({ event }),
         target,
         settings,
       });
