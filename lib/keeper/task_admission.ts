@@ -3,6 +3,7 @@
 import type { QuotaRelief } from "../base/disk_shortage.ts";
 import type { JobId, PeerId, RoomId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
+import { ABSENT, type Presence, present } from "../base/presence.ts";
 import { expiryMs } from "../files/core/retention.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
@@ -10,7 +11,9 @@ import { sendToPeer } from "../net/room/link_sending.ts";
 import type { BackgroundTasks } from "../os/background_tasks.ts";
 import { systemClock } from "../os/clock.ts";
 import { outlastHiccup } from "../os/disk/hiccup.ts";
+import { unknownAfter } from "../os/disk/probe.ts";
 import { shortageOf } from "../os/disk_space.ts";
+import { InvalidJsonFile } from "../os/json_file.ts";
 import { ResourceLocks } from "../os/resource_locks.ts";
 import { isMandated, type MemberCheck } from "../protocol/job/mandate.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
@@ -142,14 +145,15 @@ export class TaskAdmission {
     keeper.push({ type: "task", task, hasInputs, isReceived: true });
   }
 
-  /** Returns the files that this worker has of a task. Logs a warning if it cannot load them. */
-  async readCopy(id: JobId): Promise<JobCopy | undefined> {
+  /** Returns the files that this worker has of a task. A damaged copy is as good as none. */
+  async readCopy(id: JobId): Promise<Presence<JobCopy>> {
     const { store, background } = this.#parts;
     try {
-      return await outlastHiccup(() => store.copy(id));
+      const copy = await outlastHiccup(() => store.copy(id));
+      return copy === undefined ? ABSENT : present(copy);
     } catch (error) {
       background.warn("Cannot load the files of a task", error, id);
-      return undefined;
+      return error instanceof InvalidJsonFile ? ABSENT : unknownAfter(error);
     }
   }
 
@@ -183,7 +187,11 @@ export class TaskAdmission {
     if (isNeeded) {
       storedInputs.renewLimit();
       const isExempt = storedInputs.isExempt({ info: header.info, record: offer.record });
-      await intake.receive(link, offer, spec, known && await this.readCopy(id), isExempt);
+      const earlier = known === undefined ? ABSENT : await this.readCopy(id);
+      // Replacing the copy would discard its checkpoints.
+      if (earlier.state === "unknown") return refuse(`Cannot read its copy: ${earlier.reason}`);
+      const kept = earlier.state === "present" ? earlier.value : undefined;
+      await intake.receive(link, offer, spec, kept, isExempt);
     }
     // The name may have been taken during the upload.
     const lateRefusal = nameRefusal();

@@ -51,8 +51,11 @@ async function findInputs(task: Task, parts: RecoveryParts): Promise<InputState[
   const holder = task.record.holders.find(({ worker }) => worker === self);
   // Tasks from another room are only served: their mandates mean nothing here.
   if (holder?.has === "nothing" || store.header(id)?.room_id !== roomId) return "absent";
-  const copy = await admission.readCopy(id);
-  if (copy === undefined) return isFinished(taskState(task)) ? "absent" : "lost";
+  const read = await admission.readCopy(id);
+  // The files may be intact. Each start reads them again, and records why it cannot.
+  if (read.state === "unknown") return holder?.has === "record" ? "absent" : "stored";
+  if (read.state === "absent") return isFinished(taskState(task)) ? "absent" : "lost";
+  const copy = read.value;
   if (!await copy.isEvicted()) return copy.info.is_released === true ? "released" : "stored";
   await copy.evictInputs();
   return "evicted";
@@ -61,8 +64,9 @@ async function findInputs(task: Task, parts: RecoveryParts): Promise<InputState[
 /** A backup from an earlier release names its run. Any other folder is an unfinished upload. */
 async function importBackup(id: JobId, { roomId, admission }: RecoveryParts): Promise<void> {
   const copy = await admission.readCopy(id);
-  const record = copy && backupRecord(copy.info);
-  if (copy === undefined || record === undefined) return;
-  const { spec, is_cancelled, saved_at_ms = 0 } = copy.info;
+  if (copy.state !== "present") return;
+  const record = backupRecord(copy.value.info);
+  if (record === undefined) return;
+  const { spec, is_cancelled, saved_at_ms = 0 } = copy.value.info;
   admission.admit(headerOf(spec, roomId, saved_at_ms), record, !is_cancelled);
 }

@@ -4,6 +4,9 @@ import type { z } from "zod";
 import { decodeJson } from "../protocol/decoding/decode.ts";
 import { unlessMissing, unlessMissingSync } from "./folder_content.ts";
 
+/** The file was read, but its text is not what its schema describes. */
+export class InvalidJsonFile extends Error {}
+
 /**
  * Returns the decoded file, or `undefined` if it does not exist.
  *
@@ -35,5 +38,5 @@ export function readJsonFileSync<T>(
 export function decodeJsonFile<T>(text: string, schema: z.ZodType<T>, description: string): T {
   const decoded = decodeJson(text, schema);
   if (decoded.ok) return decoded.value;
-  throw new Error(`Cannot read ${description}: ${decoded.reason}`);
+  throw new InvalidJsonFile(`Cannot read ${description}: ${decoded.reason}`);
 }
