@@ -47,6 +47,7 @@ const findingsSchema = z.object({
   misread: z.record(z.string(), z.array(z.int())),
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
   unreadable: z.string(),
+  failing_disk: z.string(),
   unread: z.array(z.int()),
   predictions: z.array(z.object({ shown: z.array(z.int()), notes: z.string() })),
 });
@@ -58,9 +59,10 @@ Deno.test(
     withFolder(async (folder) => {
       const lines = CASES.map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
-      const { misread, decoded, unread, unreadable, predictions } = findingsSchema.parse(
-        JSON.parse(output),
-      );
+      const { misread, decoded, unread, unreadable, failing_disk, predictions } = findingsSchema
+        .parse(
+          JSON.parse(output),
+        );
       await test.step("every frame is found after jumps in both directions", () => {
         deepEqual(Object.entries(misread).filter(([, frames]) => frames.length > 0), []);
       });
@@ -72,6 +74,9 @@ Deno.test(
       });
       await test.step("an unreadable video fails, although sleap-nn 0.3.3 would find it empty", () => {
         match(unreadable, /Cannot read any frame of unreadable.mp4/);
+      });
+      await test.step("a disk's error is not taken for a video without hidden packets", () => {
+        deepEqual(failing_disk, "EIO");
       });
       for (const [index, [line, shown, notes]] of CASES.entries()) {
         await test.step(line, () => {

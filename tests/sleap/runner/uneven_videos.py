@@ -5,6 +5,7 @@ Each frame shows its own number.
 """
 
 import contextlib
+import errno
 import io
 import itertools
 import json
@@ -22,7 +23,7 @@ import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
 from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
-from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
+from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder, hidden_flags
 from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.stage.arguments import parse_frames, value_of
@@ -122,6 +123,19 @@ def misread_after_jumps(path):
     return [frame for frame in order if number_of(video.read(frame)) != frame]
 
 
+class FailingDisk(io.FileIO):
+    def read(self, _size=-1):
+        raise OSError(errno.EIO, "Input/output error")
+
+
+def flags_on_failing_disk(name):
+    with mock.patch("builtins.open", FailingDisk):
+        try:
+            return f"{sum(hidden_flags(name))} hidden packets"
+        except OSError as error:
+            return errno.errorcode[error.errno]
+
+
 def count_unread(path):
     """Returns how many frames the quality check misses."""
     sio.Labels([sio.LabeledFrame(sio.load_video(path), 0)]).save("found.slp")
@@ -185,6 +199,7 @@ print(
             "misread": misread,
             "decoded": decoded,
             "unreadable": unreadable,
+            "failing_disk": flags_on_failing_disk("cut.mp4"),
             "unread": [
                 count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")
             ],

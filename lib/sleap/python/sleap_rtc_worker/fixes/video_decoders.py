@@ -121,13 +121,16 @@ def shows_every_packet(path: str) -> bool:
 
 
 def hidden_flags(path: str) -> Iterator[bool]:
-    """Yields for each packet whether an edit list hides it, or nothing if that cannot be told."""
+    """Yields for each packet whether an edit list hides it, or nothing if PyAV cannot tell.
+
+    Raises OSError if the disk fails. FFmpeg has the same error for a damaged file, so Python reads it.
+    """
     if find_spec("av") is None or not path.lower().endswith((".mp4", ".mov")):
         return
     import av
 
-    unreadable = contextlib.suppress(av.error.FFmpegError, AttributeError)
-    with unreadable, av.open(path, metadata_errors="ignore") as container:
+    unknown = contextlib.suppress(av.error.FFmpegError, AttributeError)
+    with open(path, "rb") as file, unknown, av.open(file, metadata_errors="ignore") as container:
         yield from (packet.is_discard for packet in container.demux(video=0))
 
 
