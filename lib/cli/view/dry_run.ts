@@ -8,9 +8,6 @@ import type { Io } from "../terminal/io.ts";
 import { missingLines } from "./missing_view.ts";
 import { placeText, waitingJson } from "./queue_text.ts";
 
-/** Matches a response that starts with a singular verb, which needs "each" after several names. */
-const SINGULAR_VERB = /^(is|was|has|lacks|limits) /;
-
 /** `lines` go to standard output and `notes` to standard error. */
 export interface DryRunReport {
   readonly lines: readonly string[];
@@ -47,8 +44,9 @@ export function dryRunReport(
     worker,
     text,
   }));
+  const predicates = new Set(answers.flatMap((one) => one.isPredicate ? one.refusal : []));
   const lines = groupRemarks(responses).map(({ names, text, isOne }) =>
-    cleanText(`${names}: ${!isOne && SINGULAR_VERB.test(text) ? "each " : ""}${text}`)
+    cleanText(`${names}: ${!isOne && predicates.has(text) ? "each " : ""}${text}`)
   );
   const verdict = `${verdictOf({ answers, chosen, queueStatus })}; nothing was uploaded`;
   return { lines: [...lines, verdict], notes: missingLines(missing, io) };

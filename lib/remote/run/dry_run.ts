@@ -28,6 +28,8 @@ export interface DryRunAnswer {
   readonly worker: PeerId;
   /** Why it would not run the job, or `undefined` if it would. */
   readonly refusal: string | undefined;
+  /** Set if the refusal follows from the worker's status, and continues its name: "is busy". */
+  readonly isPredicate?: boolean;
   readonly missing: readonly MissingFile[];
 }
 
@@ -117,5 +119,5 @@ function answerOf(worker: PeerId, answer: EligibilityAnswer): DryRunAnswer {
 }
 
 function refusedUnasked({ peer_id: worker }: WorkerView, refusal: string): DryRunAnswer {
-  return { worker, refusal, missing: [] };
+  return { worker, refusal, isPredicate: true, missing: [] };
 }

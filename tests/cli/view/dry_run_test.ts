@@ -12,7 +12,9 @@ const answer = (name: string, refusal?: string) => ({
   missing: [],
 });
 const queueStatus = { position: 2, waiting: 2, turnAt: undefined, waitReasons: [] };
-const busy = [answer("w1", "is busy"), answer("w2", "is busy")];
+const fromStatus = (refusal: string) =>
+  ["w1", "w2"].map((name) => ({ ...answer(name, refusal), isPredicate: true }));
+const busy = fromStatus("is busy");
 const cases: [string, DryRun, string[], boolean][] = [
   [
     "one that can run this job",
@@ -33,6 +35,21 @@ const cases: [string, DryRun, string[], boolean][] = [
     "all busy, for a job that may not wait",
     { answers: busy, chosen: undefined },
     ["w1 and w2: each is busy", "No worker can run this job now; nothing was uploaded"],
+    false,
+  ],
+  [
+    "two whose status has another verb",
+    { answers: fromStatus("runs an older version"), chosen: undefined },
+    [
+      "w1 and w2: each runs an older version",
+      "No worker can run this job now; nothing was uploaded",
+    ],
+    false,
+  ],
+  [
+    "two that answer in their own words",
+    { answers: [answer("w1", "has no room"), answer("w2", "has no room")], chosen: undefined },
+    ["w1 and w2: has no room", "No worker can run this job now; nothing was uploaded"],
     false,
   ],
   [
