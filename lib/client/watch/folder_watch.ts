@@ -90,6 +90,8 @@ export class FolderWatch {
   readonly #usedFolders = new Set<string>();
   /** For each video, the first task that has failed because the workers lacked the model. */
   readonly #repeated = new Map<string, JobId>();
+  /** The videos whose last batch has reported their failure, until they have been looked up again. */
+  readonly #reportedFailures = new Set<string>();
   /** The last message about each subject. */
   readonly #said = new Map<string, string>();
 
@@ -172,6 +174,7 @@ export class FolderWatch {
       saved: this.#saved,
       stemOf: (file) => this.#stemOf(file),
       isWatched: (file) => this.#plan.files.some((folder) => isWithin(resolve(folder), file)),
+      hasReportedFailure: (file) => this.#reportedFailures.has(file),
       tell: (note) => this.#note(note, note),
     });
     const fresh: BatchVideo[] = [];
@@ -183,6 +186,7 @@ export class FolderWatch {
           `The share of ${dirname(file)}`,
           () => history.needOf(file),
         );
+        this.#reportedFailures.delete(file);
         if (need.type === "follow") {
           // A renamed video may still be in the batch of its old name.
           const stems = [...earlier, ...[...this.#batches.values()].flat()].map(({ place }) =>
@@ -264,20 +268,23 @@ export class FolderWatch {
     this.#batches.set(batch, videos);
   }
 
-  /** @param wanted The predictions to report on. An earlier job also lists what it has rejected. */
-  #report({ task: video, event }: ObservedEvent, wanted: ReadonlyMap<string, unknown>): void {
+  /** @param wanted The videos to report on, by their predictions. An earlier job also lists what it has rejected. */
+  #report({ task: video, event }: ObservedEvent, wanted: ReadonlyMap<string, string>): void {
     const { report } = this.#options;
     if (event.type === "note") return this.#note(video ? event.note : "room", event.note);
     if (event.type === "submitted") {
       this.#said.delete("room");
       return report(event);
     }
-    if (video === undefined || !wanted.has(video.predictions)) return;
+    const file = video && wanted.get(video.predictions);
+    if (video === undefined || file === undefined) return;
     if (event.type === "paused") this.#note("room", `${event.reason}. Waiting for one.`);
     if (event.type === "predicted") report({ type: "predicted", video });
     if (event.type !== "failed") return;
-    if (isRoomFault(event.error)) this.#retryAfter(event.error);
-    else if (this.#isNew(video.name, errorMessage(event.error))) report({ type: "failed", video });
+    if (isRoomFault(event.error)) return this.#retryAfter(event.error);
+    if (!this.#isNew(video.name, errorMessage(event.error))) return;
+    this.#reportedFailures.add(file);
+    report({ type: "failed", video });
   }
 
   /** Returns whether this watch has the lock of the folder for the file's results. */

@@ -56,6 +56,8 @@ export interface HistoryOptions {
   /** Returns the usual prefix of a video's results. */
   stemOf(file: string): string;
   isWatched(file: string): boolean;
+  /** Returns whether the watch has just reported why the video's task has failed. */
+  hasReportedFailure(file: string): boolean;
   /** Receives a note about each unreadable record. */
   tell(note: string): void;
 }
@@ -165,7 +167,8 @@ export class VideoHistory {
     if (state === "failed" && lacksDependency(task.record.failure)) {
       return { type: "submit", place, bytes, modelLoss: { taskId, reason } };
     }
-    const what = state === "failed" ? `has failed (${reason})` : "was cancelled";
+    const cause = this.#options.hasReportedFailure(file) ? "" : ` (${reason})`;
+    const what = state === "failed" ? `has failed${cause}` : "was cancelled";
     // A rerun knows only the usual name of the results.
     const retry = place.stem === this.#options.stemOf(file)
       ? `run \`sleap-rtc rerun ${parentJobId(taskId)} --failed\``

@@ -54,6 +54,7 @@ async function sceneIn(folder: string) {
       saved,
       stemOf: (file) => resultStems([file])[0] ?? file,
       isWatched: (file) => file.startsWith(folder),
+      hasReportedFailure: () => false,
       tell() {},
     });
     return await history.needOf(at(name));

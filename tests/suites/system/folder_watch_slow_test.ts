@@ -61,7 +61,7 @@ Deno.test("a watch outlasts outages of workers, the server and the share, and a 
     await record("a.avi");
     await saved("a.avi");
     match(String((await said(watcher, "failed"))["video"]), /broken\.mp4$/);
-    await notes(watcher, /Skipping .*broken\.mp4/);
+    await notes(watcher, /Skipping .*broken\.mp4, which has failed\. To try again, run /);
 
     await record("a.mp4", "another recording");
     const savedCount = () => watcher.lines.filter(({ event }) => event === "predicted").length;
