@@ -19,9 +19,10 @@ Both versions are used from outside only. The groups of checks, for --only, are:
   stored       So do published models, installed trainers, `quality.csv`, a dashboard's link and
                the history of a watch.
   records      So do the records of proofreading copies, of exports and of a lost copy of results.
+  study        So does an exported study, with its corrections, choices and combined table.
 
 New keys and event types are allowed. A group is skipped if a release lacks a feature that it uses.
-The job groups are in scenarios.py, machine_fault.py, stored_data.py and stored_records.py.
+The job groups are in scenarios.py, machine_fault.py and the files named stored_*.py.
 
 Each release's answers are recorded in tests/fixtures/release_answers, so its program runs only to
 store data for an upgrade or to share a room. After a change to the scripts that ask, the next run
@@ -46,7 +47,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "173351a1"
+LAST_RELEASE = "c23e14d4"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 

@@ -18,6 +18,7 @@ from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
 from stored_data import STAND_INS, InstalledRoom, stored
 from stored_records import QUALITY, STAGES, ProofreadingRoom, records
+from stored_study import exported_study
 from transcript import Entry, Transcript, entry_changes, type_name
 from verdict import FAULTS, fault_text
 
@@ -81,6 +82,13 @@ GROUPS = {
         ("old old old",),
         room_type=ProofreadingRoom,
         sources=(SCRIPTS / "stored_records.py", STAGES, QUALITY),
+    ),
+    "study": Group(
+        exported_study,
+        ("export --combined",),
+        ("old old old",),
+        room_type=ProofreadingRoom,
+        sources=(SCRIPTS / "stored_study.py", STAGES, QUALITY),
     ),
     "typescript": Group(scenarios.typescript_api, ("mod.ts",)),
     "cancelled": Group(scenarios.cancelled, (*SPLIT_JOBS, "rerun")),
