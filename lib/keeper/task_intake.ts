@@ -79,7 +79,10 @@ export class TaskIntake {
     const { store } = this.#parts;
     const info = { spec, inputs, epochs, ...(offer.is_fresh && { is_fresh: true } as const) };
     if (!hasInputs) {
-      return await store.add(new JobCopy(store.folderOf(id), { ...info, is_released: true }));
+      const order = new JobCopy(store.folderOf(id), { ...info, is_released: true });
+      // The task may have ended during an earlier offer's upload, whose files nothing else removes.
+      await removeTree(order.placeOf("inputs").folder);
+      return await store.add(order);
     }
     const held = earlier?.info.checkpoints ?? [];
     const copy = new JobCopy(store.folderOf(id), { ...info, checkpoints: held }, store.quota);

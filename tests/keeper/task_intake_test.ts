@@ -4,6 +4,7 @@
  */
 
 import { deepEqual, rejects } from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { MountTable } from "../../lib/files/mounts/mount_table.ts";
@@ -11,7 +12,7 @@ import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { sha256OfBytes } from "../../lib/files/transfer/file_digest.ts";
 import { FileSender } from "../../lib/files/transfer/file_sender.ts";
 import { EMPTY_RECORD } from "../../lib/keeper/core/task_record.ts";
-import type { JobCopy } from "../../lib/keeper/job_copy.ts";
+import { COPY_INFO_NAME, type JobCopy } from "../../lib/keeper/job_copy.ts";
 import { TaskIntake } from "../../lib/keeper/task_intake.ts";
 import { TaskStore } from "../../lib/keeper/task_store.ts";
 import { ResourceLocks } from "../../lib/os/resource_locks.ts";
@@ -101,4 +102,18 @@ Deno.test("a lost input is uploaded again, not linked from a task that shares th
     }
     deepEqual(await upload(1, await store.copy(idOf(1))), ["model"]);
     deepEqual(await Deno.readFile(modelOf(1)), model);
+  }));
+
+Deno.test("an offer without inputs removes those of an earlier, unfinished upload", () =>
+  withFolder(async (folder) => {
+    const store = new TaskStore(folder, SILENT_LOG);
+    const { job_id } = spec.run.mandate;
+    await write(join(store.folderOf(job_id), "inputs"), { video: noise(100) });
+    const inputs = { files: [] };
+    const task = { job_id, spec, inputs, record: EMPTY_RECORD, checkpoints: [], epochs: 0 };
+    const offer = { type: "task_offer" as const, ...task, has_inputs: false };
+    const { client, worker } = await linkedPeers();
+    await intakeIn(folder, store).receive(worker.link, offer, spec, undefined);
+    client.link.close("The task is held");
+    deepEqual(readdirSync(store.folderOf(job_id)), [COPY_INFO_NAME]);
   }));
