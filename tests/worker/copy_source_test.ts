@@ -23,7 +23,7 @@ async function scene() {
   const run = GuardedRun.begin(ADA, folder, MOVING_SPEC, 0);
   const cache = new FileCache(join(root, "cache"), 1e9);
   const source = new CopySource({ get: () => run }, cache, {
-    publishedCopy: () => Promise.resolve(undefined),
+    copy: () => Promise.resolve(undefined),
   });
   const { client, worker } = await linkedPeers();
   return {
