@@ -69,14 +69,20 @@ def list_images(labels):
     labels.video.backend_metadata.update(filename="/w/1.png", filenames=["/w/1.png", "/w/2.png"])
 
 
+def store_video(path, backend):
+    """Stores the video's entry as it is given, whereas sleap-io would tidy its paths."""
+    with h5py.File(path, "r+") as file:
+        del file["videos_json"]
+        file["videos_json"] = [np.bytes_(json.dumps({"backend": backend}))]
+
+
 def downgrade(path, version):
     """Stores the file as an early SLEAP on Windows did."""
     with h5py.File(path, "r+") as file:
         file["metadata"].attrs["format_id"] = version
         rows = file.pop("instances")[:]
         file["instances"] = rows[[name for name in rows.dtype.names if name != "tracking_score"]]
-        del file["videos_json"]
-        file["videos_json"] = [np.bytes_(json.dumps({"backend": {"filename": "C:/w/a.mp4"}}))]
+    store_video(path, {"filename": "C:/w/a.mp4"})
 
 
 TWO = ["track_0", "track_1"]
@@ -118,6 +124,13 @@ CASES = {
     "no animals": predictions({0: []}),
     "no tracked animals": predictions({0: [-1]}, TWO),
 }
+STORED_VIDEOS = {
+    "a video on Windows": {"filename": "D:\\w\\day 1/a.mp4"},
+    "a video on a share": {"filename": "\\\\server\\w\\a.mp4"},
+    "an untidy video path": {"filename": "./w//./../a.mp4"},
+    "images on Windows": {"filename": "w\\1.png", "filenames": ["w\\1.png", "w\\2.png"]},
+}
+CASES.update({case: predictions({0: [0, 1]}, TWO) for case in STORED_VIDEOS})
 
 for case, labels in CASES.items():
     path = Path(sys.argv[1], case, "cage.predictions.slp")
@@ -125,3 +138,5 @@ for case, labels in CASES.items():
     labels.save(str(path))
     if case.startswith("format"):
         downgrade(path, float(case.split()[1]))
+    if case in STORED_VIDEOS:
+        store_video(path, STORED_VIDEOS[case])

@@ -9,6 +9,7 @@ import { trackNames } from "../training_package/skeleton_list.ts";
 import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
 import { jsonMembers, jsonObject, pythonJson } from "./core/python_text.ts";
 import { decodeSkeletons, type Skeleton } from "./core/stored_skeleton.ts";
+import { sleapIoVideoName } from "./core/video_name.ts";
 import { UnusualPoses } from "./table_result.ts";
 
 /** The first version of the `.slp` format that may store poses differently. */
@@ -76,13 +77,14 @@ function readVideo(file: File, path: string, videoPath: string | undefined): Pos
   const [video, ...others] = videosIn(file, path);
   if (video === undefined) throw new UnusualPoses("it lists no video");
   if (others.length > 0) throw new UnusualPoses("it has several videos");
-  const [stored] = video.files;
+  const names = video.files.map(sleapIoVideoName);
+  const [stored] = names;
   const isEmbedded = stored === undefined;
   // A job relinks an external video, which changes the order of its entry's keys.
   const [entry = ""] = isEmbedded ? videoTexts(file, path) : relinkedEntries(file, path, new Map());
   const backend = jsonMembers(jsonMembers(entry).get("backend") ?? "");
   const singleFile = isEmbedded ? path : videoPath ?? stored;
-  const files = backend.has("filenames") || video.files.length > 1 ? [...video.files] : singleFile;
+  const files = backend.has("filenames") || names.length > 1 ? names : singleFile;
   const shape = decodeJson(backend.get("shape") ?? "", shapeSchema);
   return {
     files,
