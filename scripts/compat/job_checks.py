@@ -19,7 +19,7 @@ from stand_in import FIXTURES, INPUTS, PROGRAMS
 from stored_data import STAND_INS, InstalledRoom, stored
 from stored_records import QUALITY, STAGES, ProofreadingRoom, records
 from stored_study import exported_study
-from transcript import Entry, Transcript, entry_changes, type_name
+from transcript import Entry, Transcript, entry_changes, is_from_trainer, type_name
 from verdict import FAULTS, fault_text
 
 Scenario = Callable[[JobRoom], None]
@@ -155,9 +155,20 @@ def with_masked_inodes(entry: Entry) -> Entry:
     return Entry(entry.code, json.loads(json.dumps(entry.objects), object_hook=mask))
 
 
+def with_trainer_lines(entry: Entry) -> Entry:
+    """The log of a failure also has our own notices, which may change like any message text."""
+
+    def filter_log(each: Json) -> Json:
+        if not isinstance(each.get("log"), list):
+            return each
+        return {**each, "log": [text for text in each["log"] if is_from_trainer({"text": text})]}
+
+    return Entry(entry.code, json.loads(json.dumps(entry.objects), object_hook=filter_log))
+
+
 def step_changes(old: Entry, new: Entry | None) -> list[str]:
     def comparable(entry: Entry) -> Entry:
-        return with_masked_inodes(with_model_streams(entry))
+        return with_trainer_lines(with_masked_inodes(with_model_streams(entry)))
 
     return entry_changes(comparable(old), comparable(new) if new else None)
 
