@@ -1,5 +1,6 @@
 /** Tracks which workers a keeper sees, for how long others are missing, and who has sent their records. */
 
+import { setNewest } from "../../base/bounded_map.ts";
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
 import { addMs, FAR_FUTURE, type Instant, SECOND_MS } from "../../base/time.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
@@ -24,6 +25,11 @@ const ASK_AGAIN_MS = 10 * SECOND_MS;
 export const SYNC_PATIENCE_MS = 30 * SECOND_MS;
 /** How long a leaving worker waits to hear whether another stays. Higher: a hung one delays restarts. */
 const INTENT_PATIENCE_MS = 5 * SECOND_MS;
+/**
+ * The most recent workers whose last contact is remembered. Any other counts as missing since the room
+ * came into view. Higher: more memory on a cluster, where each allocation is a new worker.
+ */
+export const REMEMBERED_WORKERS_MAX = 10_000;
 
 interface Sync {
   readonly firstAskedAt: Instant;
@@ -47,7 +53,8 @@ export class RoomPresence {
   #listed = new Set<string>();
   readonly #lastSeen = new Map<PeerId, Instant>();
   readonly #syncs = new Map<PeerId, Sync>();
-  readonly #everSynced = new Set<PeerId>();
+  /** The workers that have sent their records, over any link. */
+  readonly #everSynced = new Map<PeerId, true>();
   #queries = 0;
 
   /** Whether the room is in view. */
@@ -74,7 +81,7 @@ export class RoomPresence {
   see(workers: readonly SeenWorker[], now: Instant): readonly JobId[] | "all" {
     this.#watchedSince ??= now;
     for (const { peer_id, alive } of this.#workers.values()) {
-      if (alive) this.#lastSeen.set(peer_id, now);
+      if (alive) this.heard(peer_id, now);
     }
     const before = this.#workers;
     this.#workers = new Map(workers.map((worker) => [worker.peer_id, worker]));
@@ -153,7 +160,7 @@ export class RoomPresence {
 
   /** A worker has sent a message, although the view may not show it yet. */
   heard(worker: PeerId, now: Instant): void {
-    this.#lastSeen.set(worker, now);
+    setNewest(this.#lastSeen, worker, now, REMEMBERED_WORKERS_MAX);
   }
 
   /** Messages from a worker may have been lost, so its records must be requested again. */
@@ -206,7 +213,7 @@ export class RoomPresence {
     if (intent && intent.stays === undefined && query >= intent.query) intent.stays = stays;
     else if (sync.isAnswered) return false;
     sync.isAnswered = true;
-    this.#everSynced.add(worker);
+    setNewest(this.#everSynced, worker, true, REMEMBERED_WORKERS_MAX);
     return true;
   }
 
