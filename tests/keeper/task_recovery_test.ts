@@ -1,6 +1,6 @@
 /** Tests what a restarted keeper makes of a stored task whose files it cannot load. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { taskState } from "../../lib/keeper/core/task_record.ts";
 import { COPY_INFO_NAME } from "../../lib/keeper/job_copy.ts";
@@ -10,11 +10,12 @@ import { until, withFolder } from "../support/condition.ts";
 import { KeeperScene } from "./keeper_scene.ts";
 
 const ID = jobIdSchema.parse("job-first0000000");
+const ANN = selfOf("ann", "a", "client");
 
 /** Stores a task, stops its keeper, and returns the file that describes the task's copy. */
 async function storeTask(folder: string): Promise<string> {
   await using scene = await KeeperScene.open(folder);
-  await scene.offer(selfOf("ann", "a", "client"), ID);
+  await scene.offer(ANN, ID);
   return join(folder, "copies", ID, COPY_INFO_NAME);
 }
 
@@ -35,6 +36,23 @@ Deno.test("a task whose copy is unreadable at the start waits, and runs once it 
     await Deno.rename(`${path}.away`, path);
     await until("its place in the queue", () => scene.queued.has(ID));
     deepEqual(scene.keeper.tasksOf(ID).map(taskState), ["queued"]);
+  }));
+
+Deno.test("an offer does not replace a copy that cannot be read, and is taken once it can", () =>
+  withFolder(async (folder) => {
+    const path = await storeTask(folder);
+    await Deno.rename(path, `${path}.away`);
+    {
+      await using scene = await KeeperScene.open(folder);
+      await until("the loss", () => !holdings(scene).includes("inputs"));
+    }
+    await Deno.mkdir(path, { recursive: true });
+    await using scene = await KeeperScene.open(folder);
+    match(await scene.offer(ANN, ID) ?? "", /^Cannot read its copy/);
+    ok((await Deno.stat(path)).isDirectory);
+    await Deno.remove(path);
+    equal(await scene.offer(ANN, ID), undefined);
+    await until("its place in the queue", () => scene.queued.has(ID));
   }));
 
 const LOSSES = {
