@@ -33,6 +33,13 @@ export class MissingInput extends ChangedInput {
   }
 }
 
+/** The task has ended during a copy to another keeper, and its inputs were deleted as usual. */
+export class ReleasedInput extends ChangedInput {
+  constructor() {
+    super("The task has ended meanwhile");
+  }
+}
+
 /** An input cannot be read now, and may be intact. */
 export class UnreachableInput extends Error {}
 

@@ -1,11 +1,13 @@
 /** Runs a scheduler: performs its effects with the disk, links and timers. Workers and clients share it. */
 
 import { isDeepStrictEqual } from "node:util";
+import { setNewest } from "../base/bounded_map.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { JobId, PeerId } from "../base/id.ts";
 import { systemClock } from "../os/clock.ts";
 import { shortageOf } from "../os/disk_space.ts";
 import { claimsAbout, tagOf, uncheckedClaims } from "../protocol/job/run_claim.ts";
+import { TASKS_MAX } from "../protocol/job/task.ts";
 import { isCapable } from "../protocol/worker/capability.ts";
 import { TaskRefused } from "../remote/room/worker_client.ts";
 import { RefusedByWorkers } from "../remote/run/refusal.ts";
@@ -17,7 +19,7 @@ import type { SeenWorker } from "./core/presence.ts";
 import { TaskScheduler } from "./core/scheduler.ts";
 import type { Outcome, SchedulerEffect, SchedulerInput } from "./core/scheduler_step.ts";
 import type { Task } from "./core/task_record.ts";
-import { UnreachableInput } from "./input_check.ts";
+import { ReleasedInput, UnreachableInput } from "./input_check.ts";
 import { type OperationParts, RunningOperation } from "./operations.ts";
 import { UnsavedRecord } from "./task_store.ts";
 
@@ -216,7 +218,7 @@ export class Keeper {
       this.#warnings.delete(task);
     } catch (error) {
       outcome = outcomeOf(error);
-      if (!signal.aborted) {
+      if (!signal.aborted && !(error instanceof ReleasedInput)) {
         const reason = errorMessage(error);
         if (operation.type === "replicate") this.#parts.refused?.(task, reason);
         this.#warn(task, `${FAILURES[operation.type]}: ${reason}`);
@@ -240,7 +242,7 @@ export class Keeper {
   /** A client's commands report what matters to the user, so its log stays quiet. */
   #warn(id: JobId | undefined, message: string): void {
     if (this.#warnings.get(id) === message) return;
-    this.#warnings.set(id, message);
+    setNewest(this.#warnings, id, message, TASKS_MAX);
     const level = this.#parts.role.name === "laptop" && id !== undefined ? "info" : "warning";
     this.#parts.log.write(level, message, id && { job_id: id });
   }

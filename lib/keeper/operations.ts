@@ -65,6 +65,7 @@ import {
   hasDigest,
   type InputCheck,
   MissingInput,
+  ReleasedInput,
   UnreachableInput,
 } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
@@ -443,9 +444,7 @@ export class RunningOperation {
   #loseInputs(reason: string): ChangedInput {
     const id = this.#taskId;
     // A release does not abort a copy to another keeper, which then misses the files.
-    if (this.#parts.scheduler.get(id)?.inputs.name === "released") {
-      return new ChangedInput("The task has ended meanwhile");
-    }
+    if (this.#parts.scheduler.get(id)?.inputs.name === "released") return new ReleasedInput();
     this.#reportFault(reason);
     this.#parts.push({ type: "inputs_lost", id, reason: reason.slice(0, REASON_MAX) });
     return new ChangedInput(reason);

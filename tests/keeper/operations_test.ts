@@ -1,14 +1,17 @@
 /** Tests what a keeper's operation records when the inputs that it reads have vanished. */
 
-import { deepEqual, rejects } from "node:assert/strict";
+import { type AssertPredicate, deepEqual, rejects } from "node:assert/strict";
 import type { SchedulerInput } from "../../lib/keeper/core/scheduler_step.ts";
-import { MissingInput } from "../../lib/keeper/input_check.ts";
+import { MissingInput, ReleasedInput } from "../../lib/keeper/input_check.ts";
 import { type OperationParts, RunningOperation } from "../../lib/keeper/operations.ts";
 import { idOf } from "../pool/core/members.ts";
 import { INFO, task } from "./core/tasks.ts";
 
 /** Copies a task whose inputs turn out to be missing, and by then have that state. */
-async function inputsAfterCopy(state: "stored" | "released", error: RegExp): Promise<string[]> {
+async function inputsAfterCopy(
+  state: "stored" | "released",
+  error: AssertPredicate,
+): Promise<string[]> {
   const kept = { ...task(), hasInputs: true, inputs: { name: "stored" } };
   const pushed: SchedulerInput[] = [];
   const parts = {
@@ -33,5 +36,5 @@ Deno.test("an input that vanishes during a copy is recorded as lost", async () =
 });
 
 Deno.test("inputs that are released during a copy, because their task has ended, are no loss", async () => {
-  deepEqual(await inputsAfterCopy("released", /has ended/), []);
+  deepEqual(await inputsAfterCopy("released", ReleasedInput), []);
 });
