@@ -7,7 +7,7 @@ import json
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import scenarios
 from job_room import JobRoom, Versions
@@ -19,7 +19,7 @@ from stand_in import FIXTURES, INPUTS, PROGRAMS
 from stored_data import STAND_INS, InstalledRoom, stored
 from stored_records import QUALITY, STAGES, ProofreadingRoom, records
 from stored_study import exported_study
-from transcript import Entry, Transcript, entry_changes, is_from_trainer, type_name
+from transcript import Entry, Transcript, entry_changes, type_name
 from verdict import FAULTS, fault_text
 
 Scenario = Callable[[JobRoom], None]
@@ -32,6 +32,7 @@ SCENARIO_SOURCES = (
 )
 # A room is idle about half of the time, so this many fill two cores.
 ROOMS_AT_ONCE = 4
+PATCH_NOTICE = "[patch_skipped] "
 
 
 class Group(NamedTuple):
@@ -155,20 +156,20 @@ def with_masked_inodes(entry: Entry) -> Entry:
     return Entry(entry.code, json.loads(json.dumps(entry.objects), object_hook=mask))
 
 
-def with_trainer_lines(entry: Entry) -> Entry:
-    """The log of a failure also has our own notices, which may change like any message text."""
-
-    def filter_log(each: Json) -> Json:
-        if not isinstance(each.get("log"), list):
-            return each
-        return {**each, "log": [text for text in each["log"] if is_from_trainer({"text": text})]}
-
-    return Entry(entry.code, json.loads(json.dumps(entry.objects), object_hook=filter_log))
+def without_patch_notices(value: Any) -> Any:
+    """The stand-in lacks most of sleap-nn, so its log says which of our patches were skipped."""
+    if isinstance(value, dict):
+        return {key: without_patch_notices(part) for key, part in value.items()}
+    if not isinstance(value, list):
+        return value
+    kept = [each for each in value if not (isinstance(each, str) and each.startswith(PATCH_NOTICE))]
+    return list(map(without_patch_notices, kept))
 
 
 def step_changes(old: Entry, new: Entry | None) -> list[str]:
     def comparable(entry: Entry) -> Entry:
-        return with_trainer_lines(with_masked_inodes(with_model_streams(entry)))
+        masked = with_masked_inodes(with_model_streams(entry))
+        return Entry(masked.code, without_patch_notices(masked.objects))
 
     return entry_changes(comparable(old), comparable(new) if new else None)
 
