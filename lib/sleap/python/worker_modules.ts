@@ -112,6 +112,7 @@ import REQUIRED_GPUS from "./sleap_rtc_worker/stage/required_gpus.py" with { typ
 import SHARD_RECORD from "./sleap_rtc_worker/stage/shard_record.py" with { type: "text" };
 import STAGE_ORDER from "./sleap_rtc_worker/stage/stage_order.py" with { type: "text" };
 import STAGE_OUTCOME from "./sleap_rtc_worker/stage/stage_outcome.py" with { type: "text" };
+import SURVEY_FILE from "./sleap_rtc_worker/stage/survey_file.py" with { type: "text" };
 import UPSTREAM_INIT from "./sleap_rtc_worker/upstream/__init__.py" with { type: "text" };
 import AVAILABILITY from "./sleap_rtc_worker/upstream/availability.py" with { type: "text" };
 import INVENTORY from "./sleap_rtc_worker/upstream/inventory.py" with { type: "text" };
@@ -222,6 +223,7 @@ export const WORKER_FILES = {
   "stage/shard_record.py": SHARD_RECORD,
   "stage/stage_order.py": STAGE_ORDER,
   "stage/stage_outcome.py": STAGE_OUTCOME,
+  "stage/survey_file.py": SURVEY_FILE,
   "upstream/__init__.py": UPSTREAM_INIT,
   "upstream/availability.py": AVAILABILITY,
   "upstream/inventory.py": INVENTORY,

@@ -68,7 +68,7 @@ export function isAccuracyFile(path: string): boolean {
 
 /** What `tracker_input.py` leaves in the output for the measurements. It is not one of the results. */
 export const TRACKER_INPUT_NAME = ".tracker-input";
-/** The same for `picture_survey.py`. */
+/** The same for `survey_file.py`. */
 export const SURVEY_NAME = ".picture-survey";
 /** The codes of the warnings, which the worker takes out of the output and reports. */
 export const OUTCOMES_NAME = ".stage-outcomes";

@@ -17,7 +17,8 @@ from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
 from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import start_survey
-from sleap_rtc_worker.quality.picture_survey import SURVEY_NAME, save_surveys
+from sleap_rtc_worker.quality.picture_survey import save_surveys
+from sleap_rtc_worker.stage.survey_file import SURVEY_NAME
 
 FRAMES, WIDTH, HEIGHT = 600, 640, 360
 SKELETON = sio.Skeleton(["head", "tail"])

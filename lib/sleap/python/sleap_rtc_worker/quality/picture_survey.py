@@ -6,7 +6,6 @@ clearly not frozen either (_ordinary_).
 """
 
 import bisect
-import contextlib
 import json
 import os
 from collections.abc import Sequence
@@ -15,6 +14,7 @@ from typing import Any, Literal, NamedTuple, TypedDict
 import numpy as np
 
 from ..poses.arrays import Integers, Mask, Picture
+from ..stage.survey_file import SURVEY_NAME, drop_survey
 from .picture_sample import (
     FLAT_LEVELS,
     FROZEN_CHANGE,
@@ -26,8 +26,6 @@ from .picture_sample import (
     take_sample,
 )
 
-# Beside the predictions. `result_files.ts` has the same name.
-SURVEY_NAME = ".picture-survey"
 # The side of the sparse copy of each frame. Higher: the prediction is slower.
 GLANCE_PX = 256
 # Covers at least as much of the picture as a pixel of a sample's thumbnail.
@@ -115,15 +113,14 @@ class Surveyor:
 
 
 def save_surveys(surveys: list[SurveyRecord], video: str, predictions: str) -> None:
-    path = os.path.join(os.path.dirname(predictions), SURVEY_NAME)
+    folder = os.path.dirname(predictions)
     try:
-        with open(path, "w", encoding="utf-8") as file:
+        with open(os.path.join(folder, SURVEY_NAME), "w", encoding="utf-8") as file:
             json.dump({os.path.realpath(video): surveys}, file)
     except OSError as error:
         # A full disk must not cost the predictions.
-        print(f"The quality check has to decode the video again: {error}", flush=True)
-        with contextlib.suppress(FileNotFoundError):
-            os.remove(path)
+        if not drop_survey(error, folder):
+            print(f"Cannot save the survey of the pictures: {error}", flush=True)
 
 
 def load_surveys(video: str, predictions: str, frames: Integers) -> Survey:

@@ -4,12 +4,15 @@
 2. A file is copied only if it has changed. A file in transit that equals the output's gets a date in
    the past, which is derived from the output's file. A write to either file ends that match, even on
    a file system with coarse dates.
+3. The survey of the pictures is no result. If a copy fails, it is removed, and the copy is repeated.
 
 Like `warm_client.py`, this module avoids slow imports.
 """
 
 import errno
 import os
+
+from ..stage.survey_file import drop_survey
 
 BLOCK_BYTES = 2**20
 # The copy in progress. `result_files.ts` has the same name.
@@ -84,26 +87,44 @@ def discard_changes(transit: str, output: str) -> None:
             remove(in_transit)
 
 
-def show_results(transit: str, output: str) -> None:
-    """Makes the folder in transit equal the output."""
+def copy_in(transit: str, output: str) -> None:
     os.makedirs(transit, exist_ok=True)
     discard_changes(transit, output)
     for result in list(os.scandir(output)):
         in_transit = f"{transit}/{result.name}"
         if result.is_dir(follow_symlinks=False):
-            show_results(in_transit, result.path)
+            copy_in(in_transit, result.path)
         elif not os.path.lexists(in_transit):
             copy_whole(result, transit)
             mark_current(in_transit, result.path)
 
 
-def collect_results(transit: str, output: str, may_replace: bool) -> None:
-    """Copies the new files to the output, and with `may_replace` the changed ones too."""
+def copy_out(transit: str, output: str, may_replace: bool) -> None:
     for entry in list(os.scandir(transit)):
         result = f"{output}/{entry.name}"
         if entry.is_dir(follow_symlinks=False):
             os.makedirs(result, exist_ok=True)
-            collect_results(entry.path, result, may_replace)
+            copy_out(entry.path, result, may_replace)
         elif not (is_current(entry.path, result) if may_replace else os.path.lexists(result)):
             copy_whole(entry, output)
             mark_current(entry.path, result)
+
+
+def show_results(transit: str, output: str) -> None:
+    """Makes the folder in transit equal the output."""
+    try:
+        copy_in(transit, output)
+    except OSError as error:
+        if not drop_survey(error, transit, output):
+            raise
+        copy_in(transit, output)
+
+
+def collect_results(transit: str, output: str, may_replace: bool) -> None:
+    """Copies the new files to the output, and with `may_replace` the changed ones too."""
+    try:
+        copy_out(transit, output, may_replace)
+    except OSError as error:
+        if not drop_survey(error, transit, output):
+            raise
+        copy_out(transit, output, may_replace)
