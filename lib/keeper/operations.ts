@@ -204,12 +204,6 @@ export class RunningOperation {
         ...(role.name === "worker" && { is_kept: true } as const),
       },
     };
-    if (number > 1) {
-      log.write("info", resumptionText(number, resumed), {
-        event: "job_restarting",
-        job_id: runId,
-      });
-    }
     const request: RunRequest = {
       runId,
       spec,
@@ -227,6 +221,12 @@ export class RunningOperation {
         if (!scheduler.isCommitted(this.#id)) throw new Error("The run is no longer needed");
         store.flush();
         copy.saw(resumed.epochs);
+        if (number > 1) {
+          log.write("info", resumptionText(number, resumed), {
+            event: "job_restarting",
+            job_id: runId,
+          });
+        }
       },
     };
     const report = (reason: string) => this.#reportFault(reason);

@@ -16,7 +16,13 @@ import { ResultFolder } from "../../remote/run/result_folder.ts";
 import type { WorkerClient } from "../../remote/room/worker_client.ts";
 import { mirrorCheckpoints } from "../../keeper/checkpoint_mirror.ts";
 import type { RunSource } from "../../keeper/core/run_sources.ts";
-import { newestRun, runKey, startFault, type Task } from "../../keeper/core/task_record.ts";
+import {
+  newestRun,
+  runKey,
+  startFault,
+  type Task,
+  taskState,
+} from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import type { RunRequest } from "../../keeper/run_start.ts";
 import { resultsDigest } from "../../keeper/task_order.ts";
@@ -372,9 +378,10 @@ export function queueEventOf(task: Task, keeper: LocalKeeper): SubmissionEvent |
   if (number > task.info.runs_max) return undefined;
   const jobId = keeper.store.runId(id, { number });
   const request = waitingJob(keeper.list, jobId);
-  if (request === undefined && (startFault(task) === undefined || number > 1)) return undefined;
+  const fault = taskState(task) === "queued" ? startFault(task) : undefined;
+  if (request === undefined && fault === undefined) return undefined;
   const status = queueStatusOf(keeper.list, jobId, request?.needs ?? task.info.needs);
-  const trouble = keeper.outage?.message ?? (request ? undefined : startFault(task));
+  const trouble = keeper.outage?.message ?? (request ? undefined : fault);
   return { type: "waiting", jobId, queueStatus: { ...status, ...(trouble && { trouble }) } };
 }
 
