@@ -24,6 +24,9 @@ install_basics() {
   deno=$(npx -y deno@2.9.6 eval 'console.log(Deno.execPath())')
   mkdir "$work/bin"
   ln -s "$deno" "$work/bin/deno"
+  # Many tests start Python, and a shim of pyenv takes several times as long as Python itself.
+  printf '#!/bin/sh\nexec /usr/bin/python3 "$@"\n' >"$work/bin/python3"
+  chmod +x "$work/bin/python3"
   # This uv is used even if the machine has another.
   [ -x "$tools/uv/bin/pip" ] || python3 -m venv "$tools/uv"
   "$tools/uv/bin/pip" install --quiet --disable-pip-version-check uv==0.13.15
