@@ -22,9 +22,16 @@ const LOCK_ARGUMENTS: Readonly<Record<Locks, string>> = {
   "node-local": "local",
   "missing": String(constants.errno.ENOSYS),
 };
-/** Runs in the node's namespaces. Its arguments are the host name and the command that mounts. */
+/**
+ * Runs in the node's namespaces. Its arguments are the host name and the command that mounts.
+ *
+ * Linux lets a sandbox mount its own /proc only while another is fully visible. The boot ID covers a
+ * file of the first, so the node gets a second.
+ */
 const BOOT = `
   hostname "$0"
+  mkdir proc
+  mount -t proc proc proc
   mount --bind boot_id /proc/sys/kernel/random/boot_id
   [ ! -e /etc/machine-id ] || mount --bind machine_id /etc/machine-id
   mkdir -p -m 700 /tmp/sleap-rtc-locks-0

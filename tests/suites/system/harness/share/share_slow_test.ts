@@ -44,3 +44,13 @@ Deno.test(
       equal(run(read).stdout, "text");
     }),
 );
+
+Deno.test(
+  needsRoot("imitated share: a node can make a sandbox", "cc", "fuse", "bwrap", "user namespaces"),
+  () =>
+    withFolder(async (folder) => {
+      await using share = await Share.open(folder, "shared");
+      const sandbox = ["bwrap", "--unshare-all", "--ro-bind", "/", "/", "--proc", "/proc"];
+      equal(run([...await share.boot("one"), ...sandbox, "hostname"]).output.join(""), "one\n");
+    }),
+);
