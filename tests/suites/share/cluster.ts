@@ -5,7 +5,6 @@
 
 import { deepEqual, fail } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import { type Line, Program } from "../../../lib/demo/lab/program.ts";
 import { needsRoot } from "../../requirements.ts";
 import { HANG_MS } from "../system/harness/condition.ts";
@@ -45,8 +44,12 @@ export function clusterTest(
 ): void {
   Deno.test(needsRoot(`${form}, ${locks} locks: ${name}`, "cc", "fuse"), async () => {
     const bin = programOf(form);
+    // A sandbox shows no folder that contains a home, and the trainer needs to see the stage's.
+    const folder = await Deno.makeTempDir({ prefix: "sleap-rtc-share-" });
+    await using cleanup = new AsyncDisposableStack();
+    cleanup.defer(() => Deno.remove(folder, { recursive: true }));
     await using stage = await Stage.open({ bin });
-    const share = stage.cleanup.use(await Share.open(join(stage.folder, "share"), locks));
+    const share = stage.cleanup.use(await Share.open(folder, locks));
     await using cluster = new Cluster({ stage, share, bin, trainer: await slowTrainer(stage) });
     await body(cluster);
   });
@@ -103,6 +106,7 @@ export class Cluster implements AsyncDisposable {
     const started = await eventOf(train, "started");
     await eventOf(train, "epoch");
     return async () => {
+      deepEqual(train.lines.filter(({ event }) => event === "trained"), [], "It ended too early");
       await release();
       await endsWith(train, 0);
       deepEqual(train.lines.filter(({ event }) => event === "started"), [started]);
