@@ -204,6 +204,13 @@ export class RunningOperation {
         ...(role.name === "worker" && { is_kept: true } as const),
       },
     };
+    const announce = () => {
+      const fields = { event: "job_restarting", job_id: runId };
+      if (number > 1) log.write("info", resumptionText(number, resumed), fields);
+    };
+    // A refused start is tried every few seconds, so it is announced again only when it succeeds.
+    const isRetry = startFault(this.#task) !== undefined;
+    if (!isRetry) announce();
     const request: RunRequest = {
       runId,
       spec,
@@ -221,12 +228,7 @@ export class RunningOperation {
         if (!scheduler.isCommitted(this.#id)) throw new Error("The run is no longer needed");
         store.flush();
         copy.saw(resumed.epochs);
-        if (number > 1) {
-          log.write("info", resumptionText(number, resumed), {
-            event: "job_restarting",
-            job_id: runId,
-          });
-        }
+        if (isRetry) announce();
       },
     };
     const report = (reason: string) => this.#reportFault(reason);
