@@ -9,6 +9,7 @@ import { isVisibleSync } from "../os/disk/existence.ts";
 import type { JobRequest } from "../remote/run/job_request.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { ThreadedDigest } from "../files/transfer/threaded_digest.ts";
+import { LIVENESS_TIMING } from "../net/core/liveness_timing.ts";
 import { isMisnamed, MISNAMED_ADVICE } from "../os/misnamed_file.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { startFolder } from "../os/start_folder.ts";
@@ -26,12 +27,6 @@ import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import type { Study } from "./study.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
 import type { ChosenModels, ModelNames, TrainingModels } from "./training_models.ts";
-
-/**
- * Default of `--failover-after`. Higher: a dead machine costs more time. Lower: restarting a worker
- * moves its jobs.
- */
-const FAILOVER_AFTER_S = 30;
 
 /** What the settings and the environment add to a job's description. */
 export interface PlanContext {
@@ -399,7 +394,7 @@ export function failoverMsOf(
 ): number | undefined {
   if (failoverAfter === undefined) {
     const stays = noFailover || worker !== undefined || kindTraits(kind).isCustom;
-    return stays ? undefined : FAILOVER_AFTER_S * SECOND_MS;
+    return stays ? undefined : LIVENESS_TIMING.failoverMs;
   }
   if (!noFailover) return failoverAfter * SECOND_MS;
   throw new UsageError("--failover-after and --no-failover cannot be combined. Leave one out.");

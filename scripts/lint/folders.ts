@@ -101,9 +101,10 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   },
   "lib/net": {
     notification: [],
-    room: ["paths", "link"],
-    paths: ["link"],
-    link: [],
+    room: ["paths", "link", "core"],
+    paths: ["link", "core"],
+    link: ["core"],
+    core: [],
   },
   "lib/sleap": {
     quality: ["labels", "runner"],

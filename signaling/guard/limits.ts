@@ -15,8 +15,8 @@ export interface SignalingLimits extends AuthThrottleLimits, OverloadLimits, Rel
    */
   readonly registerMs: number;
   /**
-   * Higher: dead peers are noticed later. Lower: more idle traffic. A ping and a pong every 20 s
-   * make 360 frames an hour, of the 400 that an idle worker may cost.
+   * Higher: dead peers are noticed later. Lower: more idle traffic. A worker pings the server
+   * sooner than this, and is then not pinged itself.
    */
   readonly pingIntervalMs: number;
   /** Time without a frame before a socket is closed. Lower: overloaded peers are dropped. */

@@ -43,6 +43,8 @@ export function handlePeerRequest(message: PeerRequest, seat: Seat, now: Instant
 
   switch (message.type) {
     case "ping":
+      // Each side has now heard the other, so the server's own ping can wait.
+      member.pingedAt = now;
       return [
         ...message.check_admin ? room.checkAdmin(member, now) : [],
         ...reply({ type: "pong" }),

@@ -8,6 +8,7 @@ const PURE_FOLDERS = [
   "files/core",
   "keeper/core",
   "mesh",
+  "net/core",
   "protocol",
   "signaling/rooms",
   "text",

@@ -2,7 +2,6 @@
 
 import { join, resolve } from "node:path";
 import type { JobId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
 import { requestFault } from "../../remote/run/eligibility_check.ts";
 import {
   type AddressedRequest,
@@ -20,6 +19,7 @@ import { keepersOf, taskState } from "../../keeper/core/task_record.ts";
 import { linkOrCopy } from "../../keeper/file_linking.ts";
 import { JobCopy } from "../../keeper/job_copy.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
+import { LIVENESS_TIMING } from "../../net/core/liveness_timing.ts";
 import { systemClock } from "../../os/clock.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
@@ -30,11 +30,6 @@ import type { JobContext } from "../connection/job_context.ts";
 import { modelName } from "../view/job_names.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 
-/**
- * The default grace period before an unreachable worker counts as lost, for a task without
- * failover.
- */
-const GRACE_MS = 30 * SECOND_MS;
 /**
  * Maximum length of the provenance note. The order and its list of inputs must fit into one
  * message.
@@ -79,7 +74,7 @@ export async function signTask(
       client_id: peerId,
       public_key: identity.publicKey,
       ...(pass && { pass }),
-      grace_ms: failoverMs ?? GRACE_MS,
+      grace_ms: failoverMs ?? LIVENESS_TIMING.failoverMs,
       ...(after && { after: [...after] }),
     },
     { spec, inputs },

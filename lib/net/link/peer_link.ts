@@ -80,6 +80,7 @@ export class PeerLink {
   #dataBuffer: Uint8Array | undefined;
   #hello: Hello | undefined;
   #paced: PacedQueue | undefined;
+  #receivedBytes = 0;
   #isInvited = false;
   #isClosed = false;
 
@@ -127,6 +128,11 @@ export class PeerLink {
   /** Bytes queued but not yet sent. */
   get bufferedBytes(): number {
     return this.#paths.bufferedBytes + (this.#paced?.heldLength ?? 0);
+  }
+
+  /** Bytes received so far, on any path. */
+  get receivedBytes(): number {
+    return this.#receivedBytes;
   }
 
   /** The payload of one data frame. Sending multiples of it avoids partly filled frames. */
@@ -220,6 +226,7 @@ export class PeerLink {
 
   #receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
+    this.#receivedBytes += bytes.length;
     const frame = this.#reader.read(bytes);
     switch (frame?.kind) {
       case undefined:

@@ -39,7 +39,7 @@ import type { RoomMembership } from "./room_membership.ts";
 import { RoomMemory } from "./room_memory.ts";
 import { ServerStatus } from "./server_status.ts";
 import { SignalClient } from "./signal_client.ts";
-import { redialWorkers } from "./worker_redial.ts";
+import { WorkerRedial } from "./worker_redial.ts";
 
 /** Attempts to reach the server at startup, before the worker gives up or starts without it. */
 const FIRST_ATTEMPTS_MAX = 3;
@@ -77,8 +77,7 @@ export class MeshPeer {
   readonly #membership: RoomMembership;
   readonly #memory: RoomMemory;
   readonly #memberSync: MemberSync;
-  /** The redialing of remembered workers while the server is unreachable. */
-  #calls: { readonly ended: AbortController; readonly over: Promise<void> } | undefined;
+  readonly #redial: WorkerRedial;
   readonly #reader = new LinkReader(
     systemClock,
     () => this.#runner.push({ type: "unknown_said" }),
@@ -146,6 +145,7 @@ export class MeshPeer {
         },
       },
     });
+    this.#redial = new WorkerRedial(peerId, this.#hub, memory);
     this.#runner = new MeshRunner(node, {
       clock: systemClock,
       log,
@@ -197,7 +197,7 @@ export class MeshPeer {
             if (roleOf(message.pass) === "user") {
               return this.#refused("ROOM_REFUSED", USER_CANNOT_WORK);
             }
-            this.#calls?.ended.abort();
+            this.#redial.registered();
             if (this.#isWaitingForRoom) {
               log.write("info", "The room was restored", { event: "room_restored" });
             }
@@ -267,11 +267,13 @@ export class MeshPeer {
 
   /** Publishes the state of this worker's slots. */
   tell(slots: readonly SlotWork[]): void {
+    this.#signaling.setBusy(slots.some(hasJob));
     this.#runner.push({ type: "status_changed", slots });
   }
 
   /** Publishes this worker's metadata, and the state of its slots in the same change. */
   describe(metadata: Metadata, gpus?: readonly Properties[], slots?: readonly SlotWork[]): void {
+    if (slots !== undefined) this.#signaling.setBusy(slots.some(hasJob));
     this.#runner.push({
       type: "metadata_changed",
       metadata: withPort(metadata, this.#options.port),
@@ -321,8 +323,7 @@ export class MeshPeer {
     this.#runner.stop();
     await this.#hub.close("The worker is stopping");
     await this.#signaling.stop();
-    this.#calls?.ended.abort();
-    await this.#calls?.over;
+    await this.#redial.stop();
     await this.#memberSync.stop();
   }
 
@@ -366,7 +367,7 @@ export class MeshPeer {
    * attempts are limited.
    */
   #serverLost(reason: string, next: string, isMissing: boolean): void {
-    const { log, room, handlers, peerId } = this.#options;
+    const { log, room, handlers } = this.#options;
     if (isMissing) this.#memberSync.request(true);
     if (!isMissing) {
       const info = { event: "server_lost", next };
@@ -378,13 +379,7 @@ export class MeshPeer {
     this.#isWaitingForRoom = isMissing;
     this.#runner.push({ type: "server_lost" });
     const memory = this.#memory;
-    if (this.#isMeshed && (this.#calls?.ended.signal.aborted ?? true)) {
-      const ended = new AbortController();
-      this.#calls = {
-        ended,
-        over: redialWorkers(peerId, { hub: this.#hub, memory }, ended.signal),
-      };
-    }
+    if (this.#isMeshed) this.#redial.serverLost();
     if (this.#hasStarted || ++this.#failedAttempts < FIRST_ATTEMPTS_MAX) return;
     if (roleOf(this.#membership.pass) === "user") {
       return handlers.failed(new Failure("room_refused", USER_CANNOT_WORK));
@@ -412,6 +407,10 @@ export class MeshPeer {
     this.#options.log.write("error", `The server denied access: ${message}`, info);
     this.#options.handlers.failed(registrationFailure(code, message));
   }
+}
+
+function hasJob({ current_job }: SlotWork): boolean {
+  return current_job !== null;
 }
 
 function withPort(metadata: Metadata, port: DirectPort | undefined): Metadata {

@@ -1,47 +1,36 @@
 /**
- * A peer's WebSocket to the signaling server. It registers, answers keepalives and reconnects with
- * backoff.
+ * A peer's WebSocket to the signaling server. It registers and answers pings, and a `Reconnection`
+ * decides when it is probed, given up and opened again.
  *
  * The socket stays open even if the mesh is complete and the peer is not the admin. It delivers
  * newcomers, signaling and the server's tie-break when there is no link, lets clients reach any
- * worker, and saves a reconnection during elections. It costs one ping every 20 s.
+ * worker, and saves a reconnection during elections.
  */
 
-import { fullJitterMs } from "../../base/backoff.ts";
 import type { Log } from "../../base/log.ts";
-import { addMs, SECOND_MS } from "../../base/time.ts";
+import { SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
-import { MOVE_CODE, MOVE_MS } from "../../protocol/signal/move.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import {
   type FromServer,
   fromServerSchema,
   type ToServer,
 } from "../../protocol/signal/signal_message.ts";
+import { Reconnection, type ReconnectionInput } from "../core/reconnection.ts";
+import { addressFingerprint } from "../link/webrtc/host_address.ts";
 import { openServerSocket, type ServerSocket } from "../paths/server_socket.ts";
 import {
   type ConnectionProblem,
   explainConnectionError,
   NEW_ADDRESS_ADVICE,
 } from "../paths/connection_error.ts";
+import { Alarm } from "./alarm.ts";
 import { isFinal, type Registrant, SignedRegistration } from "./registration.ts";
-import { SilenceTimer } from "./silence_timer.ts";
 
-/** The registration timeout. Higher: a dead server is noticed later. */
-const REGISTER_MS = 8 * SECOND_MS;
-/** The timeout for a ping that checks a suspect connection. */
-const PROBE_MS = 3 * SECOND_MS;
 /** The timeout for the WebSocket closing handshake. */
 const CLOSE_MS = SECOND_MS;
-/**
- * The reconnection backoff. It has jitter because a whole lab reconnects at once after a server
- * restart.
- */
-const RECONNECT = { baseMs: 1_000, capMs: 10 * SECOND_MS, floorMs: 500 } as const;
-/** The cap on the retry delay that a stopping or overloaded server requests. */
-const RETRY_AFTER_MS_MAX = 60 * SECOND_MS;
 /** The largest frame that the server may send: a full room's peers with maximum metadata. */
 const FRAME_BYTES_MAX = 2 * 1024 * 1024;
 /** Maximum bytes buffered before the socket is abandoned. */
@@ -55,9 +44,6 @@ const NEXT_STEP =
 const REGISTRY_IGNORED =
   "ENABLE_ROOM_REGISTRY=false has no effect with this server's version. Upgrade the server, or set " +
   "the variable there.";
-
-/** The backoff of a move. A load balancer may still route to the stopping server. */
-const MOVE_RETRY = { baseMs: 50, capMs: 1_000, floorMs: 10 } as const;
 
 /** A registration and the handlers of its events. */
 export interface SignalClientOptions extends Registrant {
@@ -85,23 +71,16 @@ export interface SignalHandlers {
 export class SignalClient {
   readonly #options: SignalClientOptions;
   readonly #registration: SignedRegistration;
+  readonly #reconnection: Reconnection;
+  readonly #alarm = new Alarm(() => this.#reconnection.wakeAt, () => this.#wake());
   #socket: ServerSocket | undefined;
   #registered = false;
-  /** Set while moving between servers. The owner is notified only if the move fails. */
-  #move: ServerMove | undefined;
+  /** Frames for the next server, during a move. The owner is notified only if the move fails. */
+  #held: string[] = [];
+  #heldBytes = 0;
   /** Whether a registration has ever succeeded. */
   #wasRegistered = false;
-  #attempts = 0;
-  /** The delay that a stopping or overloaded server requested before we reconnect. */
-  #retryAfterMs = 0;
   #frames = 0;
-  #silenceMs: number = REGISTER_MS;
-  /** Abandons a silent socket, since a half-open TCP connection reports no error. */
-  readonly #silence = new SilenceTimer((silenceMs) => {
-    const reason = `the server did not respond for ${silenceMs} ms`;
-    if (this.#socket !== undefined) this.#lose(this.#socket, reason);
-  });
-  #reconnectTimer: ReturnType<typeof setTimeout> | undefined;
   #stopped = false;
   readonly #leaving = new AbortController();
   #ended: Promise<void> | undefined;
@@ -112,7 +91,8 @@ export class SignalClient {
   constructor(options: SignalClientOptions) {
     this.#options = options;
     this.#registration = new SignedRegistration(options);
-    this.#open();
+    this.#reconnection = new Reconnection(options.role, systemRandom);
+    this.#wake();
   }
 
   /** The number of frames sent and received. */
@@ -128,16 +108,20 @@ export class SignalClient {
   /** Sends a message if registered. Returns whether it could. */
   send(message: ToServer): boolean {
     const socket = this.#socket;
-    const move = this.#move;
+    const { isMoving } = this.#reconnection;
     if (!this.#registered || socket === undefined) return false;
-    if (move === undefined && socket.readyState !== socket.OPEN) return false;
-    if ((move?.heldBytes ?? socket.bufferedAmount) > BUFFERED_BYTES_MAX) {
+    if (!isMoving && socket.readyState !== socket.OPEN) return false;
+    if ((isMoving ? this.#heldBytes : socket.bufferedAmount) > BUFFERED_BYTES_MAX) {
       this.#lose(socket, "The server is receiving data too slowly");
       return false;
     }
     this.#frames++;
-    if (move === undefined) socket.send(JSON.stringify(message));
-    else move.hold(JSON.stringify(message));
+    const frame = JSON.stringify(message);
+    if (isMoving) {
+      this.#held.push(frame);
+      this.#heldBytes += frame.length;
+    } else socket.send(frame);
+    if (message.type === "ping") this.#step({ type: "pinged" });
     return true;
   }
 
@@ -146,8 +130,12 @@ export class SignalClient {
    * answer.
    */
   doubt(): void {
-    if (this.#move !== undefined) return;
-    if (this.send({ type: "ping" })) this.#silence.restart(PROBE_MS);
+    this.#step({ type: "doubt" });
+  }
+
+  /** Says whether this worker has a job, and so must find a dead connection sooner. */
+  setBusy(isBusy: boolean): void {
+    this.#step({ type: "busy", isBusy });
   }
 
   /** Disconnects permanently. Resolves when the socket is closed. */
@@ -158,7 +146,7 @@ export class SignalClient {
   #end(): Promise<void> {
     this.#stopped = true;
     this.#leaving.abort();
-    this.#stopTimers();
+    this.#alarm.stop();
     const socket = this.#socket;
     if (socket === undefined || socket.readyState === socket.CLOSED) return Promise.resolve();
     return new Promise((resolve) => {
@@ -171,13 +159,29 @@ export class SignalClient {
     });
   }
 
+  #wake(): void {
+    this.#step({ type: "woke", addresses: addressFingerprint() });
+  }
+
+  #step(input: ReconnectionInput): void {
+    if (this.#stopped) return;
+    const effects = this.#reconnection.step(input, systemClock.now());
+    this.#alarm.set();
+    for (const effect of effects) {
+      if (effect.type === "open") this.#open();
+      else if (effect.type !== "abandon") this.send({ type: "ping" });
+      else if (this.#socket !== undefined) {
+        this.#lose(this.#socket, `the server did not respond for ${effect.silenceMs} ms`);
+      }
+    }
+  }
+
   #open(): void {
     const { authority, server, roomId } = this.#options;
     const at = { server, authority, roomId, path: "/ws" } as const;
     const socket = openServerSocket({ ...at, frameBytesMax: FRAME_BYTES_MAX });
     this.#socket = socket;
     this.#busyReason = undefined;
-    this.#silence.restart(REGISTER_MS);
     socket.onmessage = (event) => {
       if (this.#socket === socket && !this.#stopped) this.#receive(socket, event.data);
     };
@@ -190,8 +194,8 @@ export class SignalClient {
     };
     socket.onclose = (event) => {
       const isOurs = this.#socket === socket && !this.#stopped;
-      const retryMs = isOurs ? this.#move?.retryMs(event.code) : undefined;
-      if (retryMs !== undefined) return this.#openIn(retryMs);
+      if (isOurs) this.#step({ type: "move_closed", code: event.code });
+      if (isOurs && this.#reconnection.isMoving) return;
       if (this.#busyReason !== undefined) return end({ reason: this.#busyReason, next: "" });
       const reason = event.reason || failure?.message ||
         `the socket closed with code ${event.code}`;
@@ -209,6 +213,7 @@ export class SignalClient {
 
   #receive(socket: ServerSocket, data: unknown): void {
     this.#frames++;
+    this.#step({ type: "heard" });
     const decoded = decodeJson(typeof data === "string" ? data : "", fromServerSchema);
     if (!decoded.ok) {
       this.#options.log.write("warning", `The server sent an invalid message: ${decoded.reason}`);
@@ -217,26 +222,22 @@ export class SignalClient {
     const message = decoded.value;
     switch (message.type) {
       case "challenge": {
-        const registration = this.#registration.answer(message.nonce, this.#move !== undefined);
+        const registration = this.#registration.answer(message.nonce, this.#reconnection.isMoving);
         return socket.send(JSON.stringify(registration));
       }
       case "move":
         this.send({ type: "moving" });
-        this.#move ??= new ServerMove();
-        return this.#silence.restart(REGISTER_MS);
+        return this.#step({ type: "move" });
       case "resumed":
-        for (const frame of this.#move?.held ?? []) socket.send(frame);
-        this.#move = undefined;
-        return this.#silence.restart(this.#silenceMs);
+        for (const frame of this.#takeHeld()) socket.send(frame);
+        return this.#step({ type: "resumed" });
       case "registered_auth":
-        if (this.#move !== undefined) {
+        if (this.#reconnection.isMoving) {
           return this.#lose(socket, "the next server is not part of a cluster");
         }
         this.#registered = true;
         this.#wasRegistered = true;
-        this.#attempts = 0;
-        this.#retryAfterMs = 0;
-        this.#silenceMs = message.ping_interval_ms * 3;
+        this.#step({ type: "registered", pingIntervalMs: message.ping_interval_ms });
         if (this.#options.registry === false && message.registry !== false) {
           this.#options.log.write("warning", REGISTRY_IGNORED);
         }
@@ -245,7 +246,7 @@ export class SignalClient {
         this.send({ type: "pong" });
         break;
       case "server_draining":
-        this.#retryAfterMs = Math.min(message.retry_after_ms, RETRY_AFTER_MS_MAX);
+        this.#step({ type: "draining", retryAfterMs: message.retry_after_ms });
         break;
       case "error":
         if (this.#isSignInRefused(message.code)) return this.#retryAnonymously(socket);
@@ -258,7 +259,6 @@ export class SignalClient {
       default:
         break;
     }
-    this.#silence.restart(this.#registered && !this.#move ? this.#silenceMs : REGISTER_MS);
     this.#options.handlers.received(message);
   }
 
@@ -267,7 +267,7 @@ export class SignalClient {
    * it.
    */
   #isSignInRefused(code: RefusalCode): boolean {
-    const isRegistering = !this.#registered || this.#move !== undefined;
+    const isRegistering = !this.#registered || this.#reconnection.isMoving;
     return code === "IDENTITY_REFUSED" && isRegistering && this.#registration.isSignedIn;
   }
 
@@ -277,14 +277,13 @@ export class SignalClient {
     this.#options.log.write("warning", text);
     this.#registration.withdrawSignIn();
     this.#socket = undefined;
-    this.#stopTimers();
     socket.terminate();
     this.#open();
   }
 
   #refuse(socket: ServerSocket, refusal: Extract<FromServer, { type: "error" }>): void {
     this.#stopped = true;
-    this.#stopTimers();
+    this.#alarm.stop();
     socket.close(1000);
     this.#options.handlers.refused(refusal.code, refusal.message);
   }
@@ -293,52 +292,15 @@ export class SignalClient {
     if (this.#socket !== socket) return;
     this.#socket = undefined;
     this.#registered = false;
-    this.#move = undefined;
-    this.#stopTimers();
+    this.#takeHeld();
+    this.#step({ type: "lost" });
     // Skip the closing handshake: the server may be unresponsive.
     socket.terminate();
-    if (this.#stopped) return;
-    this.#options.handlers.lost(reason, next, isMissing);
-    const waitMs = this.#retryAfterMs + fullJitterMs(this.#attempts++, RECONNECT, systemRandom);
-    this.#retryAfterMs = 0;
-    this.#openIn(waitMs);
+    if (!this.#stopped) this.#options.handlers.lost(reason, next, isMissing);
   }
 
-  #openIn(waitMs: number): void {
-    this.#stopTimers();
-    this.#reconnectTimer = setTimeout(() => this.#open(), waitMs);
-  }
-
-  #stopTimers(): void {
-    this.#silence.stop();
-    clearTimeout(this.#reconnectTimer);
-  }
-}
-
-/** A move to another server of a cluster, and the frames that are buffered meanwhile. */
-class ServerMove {
-  /** Frames for the next server. */
-  readonly held: string[] = [];
-  readonly #endsAt = addMs(systemClock.now(), MOVE_MS);
-  #heldBytes = 0;
-  #closes = 0;
-
-  get heldBytes(): number {
-    return this.#heldBytes;
-  }
-
-  hold(frame: string): void {
-    this.held.push(frame);
-    this.#heldBytes += frame.length;
-  }
-
-  /**
-   * Returns the delay before reconnecting after a socket closed with `code`, or `undefined` if the
-   * move has failed.
-   */
-  retryMs(code: number): number | undefined {
-    if (this.#closes++ === 0) return code === MOVE_CODE.seatKept ? 0 : undefined;
-    if (code === MOVE_CODE.seatLost || systemClock.now() >= this.#endsAt) return undefined;
-    return fullJitterMs(this.#closes - 2, MOVE_RETRY, systemRandom);
+  #takeHeld(): string[] {
+    this.#heldBytes = 0;
+    return this.#held.splice(0);
   }
 }

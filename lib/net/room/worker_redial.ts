@@ -1,32 +1,72 @@
-/** Reconnects a worker to the others at their last known ports while the server is unreachable. */
+/** Performs the calls of a `Redial`, which reconnect a worker to the others without the server. */
 
-import { fullJitterMs } from "../../base/backoff.ts";
 import type { PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
-import { pause } from "../../os/pause.ts";
+import { systemClock } from "../../os/clock.ts";
 import { systemRandom } from "../../os/random_ids.ts";
+import { Redial, type RedialInput } from "../core/redial.ts";
+import { Alarm } from "./alarm.ts";
+import type { RememberedWorker } from "./known_room.ts";
 import type { LinkHub } from "./link_hub.ts";
 import type { RoomMemory } from "./room_memory.ts";
 
-/** Between rounds. Both ends call, because only one may know the other's port, so the jitter separates them. */
-const ROUNDS = { baseMs: SECOND_MS, capMs: 10 * SECOND_MS, floorMs: 100 } as const;
-/** Between two calls of a round, which keeps the number of handshakes low. */
-const STAGGER_MS = 100;
+export class WorkerRedial {
+  readonly #self: PeerId;
+  readonly #hub: Pick<LinkHub, "call" | "isLinked">;
+  readonly #memory: Pick<RoomMemory, "workers">;
+  readonly #redial = new Redial(systemRandom);
+  readonly #alarm = new Alarm(() => this.#redial.wakeAt, () => this.#wake());
+  /** The pending calls, and how to abort each. */
+  readonly #calls = new Map<Promise<void>, AbortController>();
+  #isStopped = false;
 
-/** Calls every remembered worker that has no link, until `ended` is aborted. */
-export async function redialWorkers(
-  self: PeerId,
-  { hub, memory }: { readonly hub: LinkHub; readonly memory: RoomMemory },
-  ended: AbortSignal,
-): Promise<void> {
-  for (let round = 0; !ended.aborted; round++) {
-    await pause(fullJitterMs(round, ROUNDS, systemRandom), ended);
-    const calls: Promise<void>[] = [];
-    for (const worker of memory.workers) {
-      if (ended.aborted || worker.peer_id === self || hub.isLinked(worker.peer_id)) continue;
-      calls.push(hub.call(worker.peer_id, worker, ended));
-      await pause(STAGGER_MS, ended);
-    }
-    await Promise.all(calls);
+  constructor(
+    self: PeerId,
+    hub: Pick<LinkHub, "call" | "isLinked">,
+    memory: Pick<RoomMemory, "workers">,
+  ) {
+    this.#self = self;
+    this.#hub = hub;
+    this.#memory = memory;
+  }
+
+  /** Starts to call every remembered worker that has no link. */
+  serverLost(): void {
+    this.#step({ type: "server_lost" });
+  }
+
+  /** Ends the calls, because the server introduces the workers again. */
+  registered(): void {
+    this.#step({ type: "registered" });
+    for (const call of this.#calls.values()) call.abort();
+  }
+
+  /** Ends the calls for good. */
+  async stop(): Promise<void> {
+    this.registered();
+    this.#isStopped = true;
+    this.#alarm.stop();
+    await Promise.all(this.#calls.keys());
+  }
+
+  #wake(): void {
+    const unlinked = this.#memory.workers.map(({ peer_id }) => peer_id)
+      .filter((worker) => worker !== this.#self && !this.#hub.isLinked(worker));
+    this.#step({ type: "woke", unlinked });
+  }
+
+  #step(input: RedialInput): void {
+    if (this.#isStopped) return;
+    const called = this.#redial.step(input, systemClock.now());
+    for (const port of this.#memory.workers) if (called.includes(port.peer_id)) this.#call(port);
+    this.#alarm.set();
+  }
+
+  #call(port: RememberedWorker): void {
+    const ended = new AbortController();
+    const call = this.#hub.call(port.peer_id, port, ended.signal).finally(() => {
+      this.#calls.delete(call);
+      this.#step({ type: "call_ended", worker: port.peer_id });
+    });
+    this.#calls.set(call, ended);
   }
 }

@@ -4,6 +4,7 @@ import { Failure } from "../../base/failure.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { msBetween } from "../../base/time.ts";
+import { LIVENESS_TIMING } from "../../net/core/liveness_timing.ts";
 import type { IceServer, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import { PeerLink } from "../../net/link/peer_link.ts";
 import { StallHistory } from "../../net/link/stall_history.ts";
@@ -20,11 +21,9 @@ import { type FromWorker, readFromWorker } from "../../protocol/link/link_messag
 import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
-import { Keepalive } from "./keepalive.ts";
+import { LinkWatch } from "./link_watch.ts";
 import type { Session } from "./session.ts";
 
-/** Timeouts of successive attempts, each with a new link (docs/design/connections.md#dialling). */
-const DIAL_MS = [2_000, 3_000, 6_000] as const;
 /** Timeout for each step of connecting to a known port, before falling back to WebRTC. */
 const REDIAL_MS = 1_000;
 
@@ -44,7 +43,7 @@ export interface WorkerLinkOptions {
   readonly iceServers: readonly IceServer[];
   readonly log: Log;
   readonly signal: AbortSignal;
-  /** Overrides {@linkcode DIAL_MS}. */
+  /** Overrides `dialMs` of {@linkcode LIVENESS_TIMING}. */
   readonly dialMs?: readonly number[];
   /** Whether the server may relay the link. Defaults to true. */
   readonly isRelayed?: boolean;
@@ -74,7 +73,7 @@ export class WorkerLink {
   readonly link: PeerLink;
   readonly #dialBack: DialBack;
   readonly #relaySwitch: RelaySwitch;
-  readonly #keepalive: Keepalive;
+  readonly #watch: LinkWatch;
   readonly #session: Session;
   readonly #handlers: WorkerLinkHandlers;
 
@@ -104,7 +103,7 @@ export class WorkerLink {
     });
     this.#session = session;
     this.#handlers = handlers;
-    this.#keepalive = new Keepalive(link, session, (is) => this.#handlers.stalled?.(is));
+    this.#watch = new LinkWatch(link, session, (is) => this.#handlers.stalled?.(is));
   }
 
   /**
@@ -159,7 +158,7 @@ export class WorkerLink {
     options: WorkerLinkOptions,
   ): Promise<WorkerLink> {
     const reasons: string[] = [];
-    const { dialMs = DIAL_MS } = options;
+    const { dialMs = LIVENESS_TIMING.dialMs } = options;
     for (const [attempt, limitMs] of dialMs.entries()) {
       // Trust this only on the first attempt: a cloned machine has the same mark.
       const isNear = attempt === 0 && session.isNear(worker);
@@ -273,7 +272,7 @@ export class WorkerLink {
           if (open !== undefined) open.#receive(text);
         },
         data: (index, offset, bytes) => {
-          if (open !== undefined) open.#keepalive.heard();
+          if (open !== undefined) open.#watch.heard();
           handlers.data(index, offset, bytes);
         },
         moved: () => handlers.moved?.(),
@@ -304,7 +303,7 @@ export class WorkerLink {
 
   #receive(text: string): void {
     const handlers = this.#handlers;
-    this.#keepalive.heard();
+    this.#watch.heard();
     const decoded = readFromWorker(text);
     if (decoded.is === "unknown") return;
     if (decoded.is === "nonsense") {
@@ -331,6 +330,6 @@ export class WorkerLink {
   #end(): void {
     this.#dialBack[Symbol.dispose]();
     this.#relaySwitch[Symbol.dispose]();
-    this.#keepalive[Symbol.dispose]();
+    this.#watch[Symbol.dispose]();
   }
 }

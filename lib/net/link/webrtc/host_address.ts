@@ -37,6 +37,11 @@ export function hostAddresses(interfaces = networkInterfaces()): readonly string
   return addresses.length > 0 ? [...new Set(addresses)] : [LOOPBACK_ADDRESS];
 }
 
+/** Returns a text that changes whenever the addresses of this machine do. */
+export function addressFingerprint(): string {
+  return hostAddresses(recentInterfaces()).join();
+}
+
 /** Whether `addresses` are those of a machine without a network. */
 export function isOffline(addresses: readonly string[]): boolean {
   return addresses.length === 1 && addresses[0] === LOOPBACK_ADDRESS;
