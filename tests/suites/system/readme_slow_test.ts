@@ -10,13 +10,13 @@ const HOUR_MS = 3_600_000;
 /** Where `signal` listens without {@linkcode PRIVATE_ADDRESS}. */
 const DEFAULT_SERVER = "http://127.0.0.1:8080";
 
-Deno.test("e2e: the README's five commands run a room and clean a user pool", async () => {
+Deno.test("e2e: the README's commands run a room, and train a model in it", async () => {
   const commands = sectionCommands("README.md", "Run a room");
   assert.deepEqual(
     commands.map(([, name]) => name),
-    ["signal", "create-room", "worker", "extend-room", "cleanup-cognito"],
+    ["signal", "create-room", "worker", "extend-room", "demo", "train"],
   );
-  const [signal = [], createRoom = [], worker = [], extendRoom = [], cleanup = []] = commands;
+  const [signal = [], createRoom = [], worker = [], extendRoom = [], ...job] = commands;
   await using terminals = new Terminals();
 
   const server = terminals.start([...signal, ...PRIVATE_ADDRESS]);
@@ -35,6 +35,14 @@ Deno.test("e2e: the README's five commands run a room and clean a user pool", as
   const expiry = new RegExp(`^Room ${roomId} expires (\\S+)$`, "m").exec(extended)?.[1] ?? "";
   assert.equal(Math.round((Date.parse(expiry) - Date.now()) / (24 * HOUR_MS)), 30, extended);
 
+  let output = "";
+  for (const words of job) output = await terminals.run(words);
+  assert.match(output, /^Done: job-\S+ on .+, results in \S+$/m);
+});
+
+Deno.test("e2e: the README's command for AWS cleans a user pool", async () => {
+  const [cleanup = []] = sectionCommands("README.md", "On AWS");
+  await using terminals = new Terminals();
   const old = { username: `anonymous-${"a".repeat(16)}`, ageMs: 25 * HOUR_MS };
   const recent = { username: `anonymous-${"b".repeat(16)}`, ageMs: 23 * HOUR_MS };
   const cognito = startFakeCognito({ pages: [[old, recent]] });
