@@ -10,7 +10,7 @@ import {
   type SignableRequest,
 } from "../../lib/protocol/member/room_key.ts";
 import { isSignedBy } from "../../lib/protocol/name/identity.ts";
-import { isRevoked } from "../../lib/protocol/member/removal.ts";
+import { isBarred } from "../../lib/protocol/member/place.ts";
 import { isSameSecret } from "../identity/credential.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import {
@@ -187,9 +187,9 @@ function refuseInvite(bearer: string | undefined): void {
 
 /** Whether an invite is valid. Without a machine's key, the caller counts as a new machine. */
 function isMember({ members }: StoredRoom, memberKey: string, machineKey = ""): boolean {
-  const { passes, removals } = readMembers(members);
-  const known = passes.find(({ pass }) => pass.key === memberKey);
-  return known !== undefined && !isRevoked(machineKey, known.pass, removals);
+  const list = readMembers(members);
+  const known = list.passes.find(({ pass }) => pass.key === memberKey);
+  return known !== undefined && !isBarred(machineKey, known.pass, list);
 }
 
 /** Whether the key that a request names has signed it recently. */

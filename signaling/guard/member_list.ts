@@ -9,7 +9,13 @@ import {
 } from "../../lib/protocol/member/member_list.ts";
 import { roleOf, termsOf, USER_CANNOT_WORK } from "../../lib/protocol/member/invite_role.ts";
 import { MACHINES_MAX, type Pass } from "../../lib/protocol/member/pass.ts";
-import { isRevoked, type Removal, REMOVALS_MAX } from "../../lib/protocol/member/removal.ts";
+import { isBarred } from "../../lib/protocol/member/place.ts";
+import {
+  isClosed,
+  type Removal,
+  REMOVALS_MAX,
+  unsealedSince,
+} from "../../lib/protocol/member/removal.ts";
 
 /** A machine that asks to join. */
 export interface Newcomer {
@@ -58,9 +64,7 @@ export function checkInvite(
 ): Entry | undefined {
   const known = list.passes.find(({ pass }) => pass.key === memberKey);
   if (known === undefined && memberKey !== roomKey) return undefined;
-  if (isRevoked(machineKey, known?.pass, list.removals)) {
-    return refused("was revoked");
-  }
+  if (isBarred(machineKey, known?.pass, list)) return refused("was revoked");
   if (known === undefined) return { ok: true, list };
   const { pass, machines } = known;
   if (role === "worker" && roleOf(pass) === "user") return { ok: false, reason: USER_CANNOT_WORK };
@@ -70,6 +74,7 @@ export function checkInvite(
   if (sponsorKey !== undefined && role === "client" && isLimited) {
     return checkInvite(list, roomKey, { memberKey, machineKey: sponsorKey, role, atSeconds });
   }
+  if (unsealedSince(pass, list.removals) !== undefined) return refused("was revoked", pass);
   if (hasExpired(pass, atSeconds)) return refused("has expired", pass);
   if (machines.length >= (pass.uses ?? MACHINES_MAX)) {
     return refused(`has reached its limit of computers (${machines.length})`, pass);
@@ -95,8 +100,7 @@ function refused(problem: string, closed?: Pass): Entry {
 export function withPass(list: MemberList, pass: Pass, atSeconds: number): MemberList | undefined {
   // A repeated or replayed request must not reset the machines that have used the invite.
   if (list.passes.some((each) => each.pass.signature === pass.signature)) return list;
-  const isOver = (other: Pass) =>
-    isRevoked(other.key, other, list.removals) || hasExpired(other, atSeconds);
+  const isOver = (other: Pass) => isClosed(other, list.removals) || hasExpired(other, atSeconds);
   const others = list.passes.filter((each) => each.pass.key !== pass.key);
   const kept = others.length < PASSES_MAX
     ? others

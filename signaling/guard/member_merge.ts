@@ -7,7 +7,7 @@ import {
   signedMembers,
 } from "../../lib/protocol/member/member_list.ts";
 import type { Pass } from "../../lib/protocol/member/pass.ts";
-import { isRevoked } from "../../lib/protocol/member/removal.ts";
+import { isBarred } from "../../lib/protocol/member/place.ts";
 import type { PublicKey } from "../../lib/protocol/name/identity.ts";
 import type { StoredRoom } from "../store/store.ts";
 
@@ -35,7 +35,7 @@ export function classifySender(
   const passes = shown === undefined ? [] : [{ pass: shown, machines: [] }];
   const own = [...list.passes, ...signedPart({ passes, removals: [] }, room, list).passes]
     .find(({ pass }) => pass.key === memberKey);
-  if (own === undefined || isRevoked(machineKey, own.pass, list.removals)) return undefined;
+  if (own === undefined || isBarred(machineKey, own.pass, list)) return undefined;
   return own.machines.some(({ key }) => key === machineKey) ? "admitted" : "invited";
 }
 

@@ -15,7 +15,7 @@ import { isLoopbackUrl, lanAddresses } from "../../net/room/lan_address.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
 import type { InviteRole } from "../../protocol/member/invite_role.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
-import { isRevoked } from "../../protocol/member/removal.ts";
+import { isClosed } from "../../protocol/member/removal.ts";
 import { roomKeyOf } from "../../protocol/member/room_key.ts";
 import { encodeInvite, serverUrlSchema } from "../../protocol/signal/invite.ts";
 import { installationFolder, type RoomAccess } from "../../settings/config.ts";
@@ -168,7 +168,7 @@ async function createPermanentRoom(
 
 function admitsNewcomers(token: string, { passes, removals }: RoomMembers): boolean {
   const { publicKey } = roomKeyOf(token);
-  return passes.some(({ pass }) => pass.key === publicKey && !isRevoked("", pass, removals));
+  return passes.some(({ pass }) => pass.key === publicKey && !isClosed(pass, removals));
 }
 
 function parseUrl(text: string): string {

@@ -8,7 +8,8 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { ConnectedPeer, PresentMembers } from "../../remote/room/linked_clients.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
 import { MACHINES_MAX } from "../../protocol/member/pass.ts";
-import { isRevoked } from "../../protocol/member/removal.ts";
+import { isBarred } from "../../protocol/member/place.ts";
+import { isClosed } from "../../protocol/member/removal.ts";
 import { bindingIn } from "../../protocol/name/identity.ts";
 import { clientName, workerName } from "../../protocol/name/peer_name.ts";
 import { installationFolder } from "../../settings/config.ts";
@@ -49,7 +50,8 @@ interface MemberInfo {
 }
 
 /** Returns a row per invite with the peers that use it. Peers without an invite are the owner's. */
-function describeMembers({ passes, removals, present }: PresentMembers): readonly MemberInfo[] {
+function describeMembers(list: PresentMembers): readonly MemberInfo[] {
+  const { passes, removals, present } = list;
   const nameOf = ({ peer_id, role }: ConnectedPeer) =>
     role === "worker" ? workerName(peer_id) : clientName(peer_id);
   // Each running command is a separate peer, so names can repeat.
@@ -72,14 +74,13 @@ function describeMembers({ passes, removals, present }: PresentMembers): readonl
     ...(owners.length === 0 ? [] : [owner]),
     ...passes.map(({ pass, machines }) => ({
       name: pass.name,
-      machines: machines.filter(({ key }) => !isRevoked(key, pass, removals)).length,
+      machines: machines.filter(({ key }) => !isBarred(key, pass, list)).length,
       machines_max: pass.uses,
       machines_limit: pass.uses ?? MACHINES_MAX,
       is_full: machines.length >= (pass.uses ?? MACHINES_MAX),
       made_at: pass.made_at,
       ...termsOf(pass),
-      // The empty key stands for a new computer, which no removal can name.
-      is_out: isRevoked("", pass, removals),
+      is_out: isClosed(pass, removals),
       here: namesOf(present.filter(({ member_key }) => member_key === pass.key)),
     })),
   ];

@@ -3,11 +3,11 @@
 import type { PeerId, RoomId } from "../../base/id.ts";
 import { KNOWN_WORKERS_MAX } from "../../base/limits.ts";
 import type { Log } from "../../base/log.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, unixSeconds } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
-import { termsOf } from "../../protocol/member/invite_role.ts";
 import { type MemberList, mergeMembers, signedMembers } from "../../protocol/member/member_list.ts";
+import { admitsWithoutServer } from "../../protocol/member/place.ts";
 import { roomKeyOf } from "../../protocol/member/room_key.ts";
 import type { PublicKey } from "../../protocol/name/identity.ts";
 import type { FromServer } from "../../protocol/signal/signal_message.ts";
@@ -199,18 +199,11 @@ export class RoomMemory {
     });
   }
 
-  /**
-   * Whether a member may connect without the server. Only the server counts an invite's computers, so
-   * a limited or expired invite works only on those that it is known to have admitted.
-   */
+  /** Whether a member may connect without the server. */
   admitsCaller({ pass, public_key }: Pick<Hello, "pass" | "public_key">): boolean {
     if (this.#isRefused) return false;
     if (pass === undefined) return true;
-    const isCurrent = (termsOf(pass).expires_at ?? Infinity) * SECOND_MS > systemClock.wallMs();
-    if (pass.uses === null && isCurrent) return true;
-    return this.members.passes.some((known) =>
-      known.pass.key === pass.key && known.machines.some(({ key }) => key === public_key)
-    );
+    return admitsWithoutServer(public_key, pass, this.members, unixSeconds(systemClock.wallMs()));
   }
 
   #admitted(message: Welcome): void {

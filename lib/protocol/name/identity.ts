@@ -52,6 +52,11 @@ export function peerIdOf(name: string, publicKey: PublicKey): PeerId {
   return id;
 }
 
+/** Like {@linkcode bindingIn}, for the peer IDs of `publicKey`. */
+export function bindingFor(publicKey: PublicKey): string {
+  return isPublicKey(publicKey) ? `-${bindingOf(publicKey)}` : "";
+}
+
 /** Whether `peerId` is bound to `publicKey`. */
 export function ownsPeerId(publicKey: PublicKey, peerId: PeerId): boolean {
   if (!isPublicKey(publicKey)) return false;

@@ -15,10 +15,13 @@ import { encodeTerms, type InviteTerms } from "../../protocol/member/invite_role
 import { missingMembers, type RoomMembers } from "../../protocol/member/member_list.ts";
 import { type Pass, signPass } from "../../protocol/member/pass.ts";
 import { EVERYONE } from "../../protocol/member/person.ts";
+import { inviteTime, placesIn, removalTime } from "../../protocol/member/place.ts";
 import {
   isPeerRevoked,
   isRevoked,
   type Removal,
+  type RemovalTerms,
+  rotationTerms,
   signRemoval,
 } from "../../protocol/member/removal.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
@@ -92,7 +95,7 @@ export class RoomOwner {
    * @throws {Failure} If the server does not answer, or refuses.
    */
   async invite(invitation: Invitation): Promise<Invite> {
-    return await this.#invite(invitation, nowSeconds());
+    return await this.#invite(invitation, inviteTime(await this.members(), nowSeconds()));
   }
 
   /**
@@ -166,7 +169,7 @@ export class RoomOwner {
     const members = await addClients?.(registered) ?? registered;
     // Resolve all names first, so that a typo changes nothing.
     const info = names.flatMap((name) => removalsOf(name, members));
-    const at = nowSeconds();
+    const at = removalTime(members, nowSeconds());
     const outcome = await this.#remove(info.map((each) => ({ ...each, at })));
     const removed = members.present.filter(({ peer_id: client_id, member_key }) => {
       const pass = members.passes.find(({ pass }) => pass.key === member_key)?.pass;
@@ -183,27 +186,21 @@ export class RoomOwner {
    */
   async rotate(): Promise<Rotation> {
     const members = await this.members();
-    const { passes, removals } = members;
-    const staying = passes.flatMap(({ pass, machines }) =>
-      machines.filter(({ key }) => !isRevoked(key, pass, removals)).map(({ key }) => key)
+    const places = placesIn(members);
+    const sponsored = members.passes.flatMap((invite) =>
+      sponsoredKeys(invite, members).map((machineKey) => ({
+        inviteKey: invite.pass.key,
+        machineKey,
+      }))
     );
-    const at = nowSeconds();
-    const stays = [...new Set(staying)];
-    const exempt = new Set([...stays, ...passes.flatMap((one) => sponsoredKeys(one, members))]);
-    const { removals: signed, failure } = await this.#remove([{
-      key: null,
-      at,
-      staying: [...exempt],
-    }]);
+    const at = removalTime(members, nowSeconds());
+    const { removals, failure } = await this.#remove(rotationTerms([...places, ...sponsored], at));
     if (failure !== undefined) throw failure;
-    // The removal covers invites created up to `at`, so the new one must be later.
-    const invite = await this.#invite(FOR_EVERYONE, at + 1);
-    return { removals: signed, invite, staying: stays.length };
+    const invite = await this.invite(FOR_EVERYONE);
+    return { removals, invite, staying: new Set(places.map(({ machineKey }) => machineKey)).size };
   }
 
-  async #remove(
-    info: readonly Pick<Removal, "key" | "at" | "staying">[],
-  ): Promise<RemovalOutcome> {
+  async #remove(info: readonly RemovalTerms[]): Promise<RemovalOutcome> {
     const removals = info.map((each) =>
       signRemoval({ room_id: this.#room.roomId, ...each }, this.#key)
     );

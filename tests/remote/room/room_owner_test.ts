@@ -164,6 +164,30 @@ test("a rotation keeps all existing members, including offline ones", async (sce
   await until("a room of three", () => [one, back, newcomer].every((each) => linked(each, 2)));
 });
 
+test("after a rotation, a member cannot use an invite that it had not joined with", async ({ owner }) => {
+  const enter = async (invite: Invite, identity: PeerIdentity) => {
+    const options = { room: accessBy(invite), identity, log: SILENT_LOG, signal: SIGNAL };
+    await (await Session.open(options)).close();
+  };
+  const lab = await owner.invite({ ...FOR_EVERYONE, role: "user" });
+  const gpus = await owner.invite(FOR_EVERYONE);
+  const ann = await owner.invite({ ...ANN, uses: 2 });
+  const laptop = temporaryIdentity();
+  const desk = temporaryIdentity();
+  await enter(lab, laptop);
+  await enter(ann, desk);
+  const { invite } = await owner.rotate();
+  await rejects(enter(gpus, laptop), /was revoked/);
+  await rejects(enter(ann, laptop), /was revoked/);
+  await rejects(enter(lab, desk), /was revoked/);
+  await enter(lab, laptop);
+  await enter(ann, desk);
+  // Within the same second, a rotation still closes the invite of the one before.
+  await owner.rotate();
+  await rejects(enter(invite, laptop), /was revoked/);
+  await enter(await owner.invite(ANN), laptop);
+});
+
 test("an expired invite admits no new machine", async ({ owner, begin }) => {
   const expires_at = Math.floor(Date.now() / SECOND_MS) - 1;
   const late = begin("late", accessBy(await owner.invite({ ...ANN, expires_at })));
