@@ -11,7 +11,7 @@ import type { QueueNode } from "./own_queue.ts";
 export interface KeeperMesh extends QueueNode {
   readonly view: Pick<
     MeshView,
-    "self" | "admin" | "entries" | "liveness" | "partitioned" | "hasServer"
+    "self" | "admin" | "entries" | "liveness" | "isCutOff"
   >;
   readonly entries: MeshView["entries"];
   readonly invites: ReadonlyMap<PeerId, string | null>;

@@ -372,10 +372,9 @@ export class RoomKeeper implements KeptTasks {
 
   #refreshWorkers(): void {
     if (this.#mesh === undefined) return;
-    const { partitioned, hasServer } = this.#mesh.view;
     this.#workers = seenWorkers(this.#mesh);
     // A minority acts too, if it has the server: most of a room may be preempted at once.
-    this.#keeper.see(partitioned && !hasServer ? undefined : this.#workers);
+    this.#keeper.see(this.#mesh.view.isCutOff ? undefined : this.#workers);
     this.#queue?.wake();
   }
 

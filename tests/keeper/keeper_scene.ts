@@ -86,10 +86,9 @@ export class KeeperScene implements AsyncDisposable {
       admin: self,
       entries,
       liveness: this.liveness,
-      get partitioned() {
+      get isCutOff() {
         return isCutOff();
       },
-      hasServer: false,
     };
     keeper.enter({
       view,

@@ -158,6 +158,11 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
     return this.context.presence.isAlive(worker);
   }
 
+  /** It may reach both sides of a partition, and a side would replace any run that it ends. */
+  protected override get choosesRuns(): boolean {
+    return !this.holders.some((worker) => this.context.presence.keepsTasks(worker));
+  }
+
   /** People move their files after a handover, so a laptop relies even on holders that are offline. */
   protected override inputFailure({ reason }: InputLoss): string | undefined {
     const isKept = this.task.record.holders.some(({ has }) => has === "inputs");

@@ -18,6 +18,7 @@ import {
   isForgottenTask,
   mayRunAgain,
   newestRun,
+  openRuns,
   type Task,
   taskState,
   validResults,
@@ -69,14 +70,14 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
     isForgottenTask(task) || areResultsGone(task, room.poolOf);
   if (hasEnded) return { actor: "nobody" };
   const run = newestRun(record);
-  if (state === "running" && run !== undefined && room.isOnline(run.worker)) {
-    return { actor: "runner", worker: run.worker };
-  }
+  const live = openRuns(task).find(({ worker }) => room.isOnline(worker));
+  if (live !== undefined && state !== "succeeded") return { actor: "runner", worker: live.worker };
   const results = state === "succeeded" ? validResults(task) : [];
   const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
   if (results.some((one) => isServed(one, room))) {
     return areResultsDenied(task) ? { actor: "nobody" } : { actor: "owner", ...expiry };
   }
+  if (live !== undefined) return { actor: "runner", worker: live.worker };
 
   // It needs another run, or the return of a worker.
   const wait = { untilMs: room.deadlineMs(task), waitsFor: unservedDependencies(task, room) };

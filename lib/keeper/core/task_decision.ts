@@ -23,6 +23,7 @@ import {
   keepersOf,
   mayRunAgain,
   newestRun,
+  openRuns,
   runChange,
   type Task,
   taskState,
@@ -131,6 +132,8 @@ export abstract class TaskDecider<Context extends DecisionContext> {
   protected wakeAt: Instant = FAR_FUTURE;
   /** Whether a closed dependency counts as known to a former holder that has not said otherwise. */
   protected abstract readonly trustsFormerHolders: boolean;
+  /** Whether this keeper ends a run in favour of another. */
+  protected abstract readonly choosesRuns: boolean;
 
   constructor(task: KeptTask, context: Context) {
     this.task = task;
@@ -162,9 +165,10 @@ export abstract class TaskDecider<Context extends DecisionContext> {
       .filter((worker) => !isOwnId(role, worker) && presence.keepsTasks(worker));
   }
 
-  /** The newest run, if its end is still unknown and matters. */
+  /** The run that counts, if its end is still unknown and matters. */
   protected get unreportedRun(): Run | undefined {
-    const run = this.newest;
+    const { newest: run, sparedRun } = this;
+    if (sparedRun !== undefined) return sparedRun;
     const isOpen = run && !hasRunEnded(run) && this.state !== "succeeded" && !this.isClosed;
     return isOpen ? run : undefined;
   }
@@ -175,9 +179,29 @@ export abstract class TaskDecider<Context extends DecisionContext> {
       !this.isGone(this.newest.worker);
   }
 
+  /**
+   * The run that goes on although the record has a better one, because that is out of reach or lost.
+   *
+   * A record can cross a partition, for example on a laptop that reaches both sides. If each side
+   * ended its run for the other's, and then replaced that one as missing, they would use up the task's
+   * runs (invariant 1 in docs/design/liveness.md).
+   */
+  protected get sparedRun(): Run | undefined {
+    const { presence, room } = this.context;
+    if (this.isClosed || this.state === "failed" || this.task.record.request === "cancel") {
+      return undefined;
+    }
+    const results = this.state === "succeeded" ? this.results : [];
+    const sources = results.flatMap((run) => workersWith(run, room.poolOf));
+    if (sources.some((worker) => presence.isAlive(worker))) return undefined;
+    const open = openRuns(this.task).filter(({ worker }) => !this.isGone(worker));
+    const run = open.find(({ worker }) => presence.isAlive(worker)) ?? open[0];
+    return run === this.newest && this.state === "running" ? undefined : run;
+  }
+
   /** Whether the task should get another run. */
   protected get needsRun(): boolean {
-    if (this.isClosed || !mayRunAgain(this.task)) return false;
+    if (this.isClosed || !mayRunAgain(this.task) || this.sparedRun !== undefined) return false;
     if (this.state === "queued") return true;
     if (this.state === "succeeded") {
       return !this.#isReachable(this.task) && !areResultsGone(this.task, this.context.room.poolOf);
@@ -220,10 +244,11 @@ export abstract class TaskDecider<Context extends DecisionContext> {
     return record.runs.flatMap((run): TaskOperation[] => {
       if (hasRunEnded(run) || !this.canReach(run.worker)) return [];
       if (record.request === "cancel") return [{ type: "end", task, run, how: "cancel" }];
-      if (run !== this.newest || this.isClosed || this.state === "succeeded") {
-        return [{ type: "end", task, run, how: "replace" }];
+      const isCurrent = run === this.newest && !this.isClosed && this.state !== "succeeded";
+      if (isCurrent || run === this.sparedRun) {
+        return record.request === "stop" ? [{ type: "end", task, run, how: "stop" }] : [];
       }
-      return record.request === "stop" ? [{ type: "end", task, run, how: "stop" }] : [];
+      return this.isClosed || this.choosesRuns ? [{ type: "end", task, run, how: "replace" }] : [];
     });
   }
 
@@ -308,8 +333,8 @@ export abstract class TaskDecider<Context extends DecisionContext> {
   #presumedLoss(): Partial<TaskRecord> | undefined {
     const run = this.newest;
     if (run === undefined || run.end !== undefined || !this.isGone(run.worker)) return undefined;
-    const isLast = this.state === "failed" || run.number >= this.task.info.runs_max ||
-      this.#isReachable(this.task);
+    const isLast = this.state === "failed" || this.#isReachable(this.task) ||
+      (run.number >= this.task.info.runs_max && this.sparedRun === undefined);
     const end = { state: "lost", at_ms: run.at_ms, reason: OFFLINE } as const;
     return isLast ? runChange(run, { end }) : undefined;
   }

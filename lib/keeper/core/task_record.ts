@@ -166,6 +166,16 @@ export function taskState(task: Task): TaskState {
   return newest.number < info.runs_max ? "queued" : "failed";
 }
 
+/**
+ * Returns the runs that may still be going on and could give the task its result, newest first. It has
+ * several after a partition.
+ */
+export function openRuns(task: Task): Run[] {
+  const newest = newestRun(task.record);
+  return task.record.runs
+    .filter((run) => !hasRunEnded(run) && (run === newest || !isOutdated(run, task))).reverse();
+}
+
 /** Returns whether a task in that state has an outcome. */
 export function isFinished(state: TaskState): boolean {
   return state !== "queued" && state !== "running";

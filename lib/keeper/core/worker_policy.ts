@@ -30,6 +30,7 @@ import {
 import {
   hasRunEnded,
   isClosedTask,
+  isFinished,
   keepersOf,
   needsDependencies,
   type Task,
@@ -170,6 +171,8 @@ export class WorkerPolicy extends KeeperPolicy {
 }
 
 class WorkerDecider extends TaskDecider<WorkerContext> {
+  protected override readonly choosesRuns = true;
+
   override decide(): TaskDecision {
     const { presence, isAwaited, mustPassOnEnding } = this.context;
     const isReleased = this.#isReleased();
@@ -245,9 +248,9 @@ class WorkerDecider extends TaskDecider<WorkerContext> {
   #mirror(): TaskOperation[] {
     const { self, presence } = this.context;
     const { info, hasInputs } = this.task;
-    const run = this.newest;
+    const run = this.unreportedRun;
     if (!hasInputs || !kindTraits(info.kind).trains || info.runs_max === 1) return [];
-    if (this.state !== "running" || this.isClosed || run === undefined) return [];
+    if (run === undefined || isFinished(this.state)) return [];
     const isElsewhere = run.worker !== self && this.canReach(run.worker) &&
       presence.lists(info.id, run);
     return isElsewhere ? [{ type: "mirror", task: info.id, run }] : [];

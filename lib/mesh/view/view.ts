@@ -10,6 +10,7 @@ import type { DialTable, Retry } from "../links/dial_table.ts";
 import type { LinkTable } from "../links/link_table.ts";
 import type { Liveness } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { ServerView } from "../membership/server_view.ts";
 import type { Sharing } from "../queue/sharing.ts";
 import type { RoomState } from "../replica/room_state.ts";
 import type { RoomView } from "./room_view.ts";
@@ -22,7 +23,7 @@ export interface MeshViewParts {
   readonly membership: Membership;
   readonly queue: Pick<MeshView, "held">;
   readonly roomView: RoomView;
-  readonly server: { readonly reachable: boolean };
+  readonly server: Pick<ServerView, "reachable" | "freshRecord">;
   readonly state: RoomState;
   readonly sharing: Sharing;
 }
@@ -40,6 +41,11 @@ export interface MeshView {
   readonly partitioned: boolean;
   /** Whether it is registered with the signaling server. */
   readonly hasServer: boolean;
+  /**
+   * Whether it has no quorum, and the server has not answered for some seconds either. An open socket
+   * proves nothing, because it can die silently.
+   */
+  readonly isCutOff: boolean;
   /** How long it has been partitioned, or 0. */
   readonly staleMs: number;
   readonly liveness: ReadonlyMap<PeerId, Liveness>;
@@ -75,6 +81,7 @@ export function viewOf(parts: MeshViewParts, superseded: boolean, now: Instant):
     quorum: election.quorum,
     partitioned: partitionedSince !== undefined,
     hasServer: parts.server.reachable,
+    isCutOff: partitionedSince !== undefined && parts.server.freshRecord(now) === undefined,
     staleMs: msBetween(partitionedSince ?? now, now),
     liveness: new Map(liveness),
     links: links.peers,
