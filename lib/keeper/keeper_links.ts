@@ -1,7 +1,7 @@
 /** A client's links to the workers that keep its tasks, over which both sides send their records. */
 
 import type { JobId, PeerId } from "../base/id.ts";
-import { SECOND_MS } from "../base/time.ts";
+import { LIVENESS_TIMING } from "../net/core/liveness_timing.ts";
 import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
@@ -12,9 +12,6 @@ import {
 } from "../protocol/link/task_message.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Task } from "./core/task_record.ts";
-
-/** The deadline for a worker's view of the room. After that the server is asked. */
-const LIST_MS = 2 * SECOND_MS;
 
 /** What the links report. */
 export interface KeeperLinkHandlers {
@@ -33,6 +30,7 @@ interface Connection {
   /** The settled jobs that the request for all has left out, and that were not requested since. */
   readonly omitted: Set<JobId>;
   link?: WorkerClient;
+  isStalled?: boolean;
 }
 
 /** Returns what is left to request of `jobs`. */
@@ -58,6 +56,12 @@ export class KeeperLinks {
   constructor(reach: WorkerReach, handlers: KeeperLinkHandlers) {
     this.#reach = reach;
     this.#handlers = handlers;
+  }
+
+  /** The workers whose link is open, and has not stalled. */
+  get heard(): Set<PeerId> {
+    const live = [...this.#connections].filter(([, { link, isStalled }]) => link && !isStalled);
+    return new Set(live.map(([worker]) => worker));
   }
 
   /**
@@ -100,7 +104,7 @@ export class KeeperLinks {
   async list(): Promise<WorkerList | undefined> {
     const link = [...this.#connections.values()].find(({ link }) => link !== undefined)?.link;
     const asking = link?.discover({}).catch(() => undefined);
-    return asking && await withinOr(asking, LIST_MS, undefined);
+    return asking && await withinOr(asking, LIVENESS_TIMING.listMs, undefined);
   }
 
   /** Closes the links, after the signal was aborted. */
@@ -121,6 +125,7 @@ export class KeeperLinks {
         for (const { id } of message.tasks) heard.add(id);
         this.#handlers.onUpdates(worker, message.tasks);
       },
+      stalled: (isStalled) => connection.isStalled = isStalled,
       lost: () => {
         end();
         if (connection.link !== undefined) this.#handlers.lost(worker);

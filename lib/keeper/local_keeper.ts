@@ -19,7 +19,6 @@ import type { TaskUpdate } from "../protocol/link/task_message.ts";
 import { propertyOf } from "../protocol/worker/property.ts";
 import type { WorkerList } from "../protocol/worker/query.ts";
 import type { Needs } from "../protocol/worker/queue_message.ts";
-import type { WorkerView } from "../protocol/worker/worker.ts";
 import { type LinkedOptions, LinkedSession } from "../remote/room/linked_session.ts";
 import type { Session } from "../remote/room/session.ts";
 import type { SubmissionEvent } from "../remote/run/event.ts";
@@ -27,6 +26,7 @@ import { type QueuedRun, QueuePlace, workerWithoutTurn } from "../remote/run/que
 import { DELETED_INPUTS } from "./core/input_state.ts";
 import { expectedTasks } from "./core/job_summary.ts";
 import { LAPTOP_ROLE } from "./core/keeper_role.ts";
+import { LaptopView } from "./core/laptop_view.ts";
 import type { TaskScheduler } from "./core/scheduler.ts";
 import { isSettledJob } from "./core/settled_job.ts";
 import type { KeptTask } from "./core/task_decision.ts";
@@ -53,8 +53,6 @@ const KNOWN_ANSWER_MS = 5 * SECOND_MS;
 const UNKNOWN_ANSWER_MS = 20 * SECOND_MS;
 /** Added to such a wait for each task whose record has to travel. */
 const ANSWER_MS_PER_TASK = 2;
-/** For how long the server may list a machine that has lost power. */
-const SERVER_LAG_MS = 70 * SECOND_MS;
 
 /**
  * Journals of settled jobs that are checked each second, in turn. Workers also send their rare changes.
@@ -90,7 +88,7 @@ export class LocalKeeper implements AsyncDisposable {
   readonly #refusals = new Map<JobId, string>();
   /** Workers that may have taken a task whose upload was aborted. */
   readonly #offeredTo = new Set<PeerId>();
-  readonly #lostAt = new Map<PeerId, Instant>();
+  readonly #view = new LaptopView();
   /** The scheduler's latest query to each worker. Its answer reveals the tasks that the worker has lost. */
   readonly #queries = new Map<PeerId, Promise<void>>();
   readonly #ticking: Promise<void>;
@@ -171,6 +169,11 @@ export class LocalKeeper implements AsyncDisposable {
   /** The scheduler, for reading. */
   get scheduler(): Omit<TaskScheduler, "step"> {
     return this.#keeper.scheduler;
+  }
+
+  /** What this computer's own attempts say about the workers. */
+  get view(): Pick<LaptopView, "reachOf" | "returnedAt"> {
+    return this.#view;
   }
 
   /** The jobs that were subscribed to and have tasks. */
@@ -359,9 +362,9 @@ export class LocalKeeper implements AsyncDisposable {
     return [...confirmed];
   }
 
-  /** A link to a worker has broken. Only other workers' word counts against that. */
-  suspect(worker: PeerId): void {
-    this.#lostAt.set(worker, systemClock.now());
+  /** An attempt to reach a worker, which began at `startedAt`, has failed. */
+  missed(worker: PeerId, startedAt: Instant): void {
+    this.#view.miss(worker, startedAt, systemClock.now());
   }
 
   /** Calls `listener` with each task that changes. */
@@ -466,11 +469,11 @@ export class LocalKeeper implements AsyncDisposable {
   }
 
   async #refreshWorkers(): Promise<void> {
+    const startedAt = systemClock.now();
     try {
-      const linked = await this.#links.list();
-      // A worker that is cut off misjudges the others, but the server does not know the queue.
-      const isCurrent = linked !== undefined && !linked.stale && linked.left_out === undefined;
-      this.#list = isCurrent ? linked : await this.#discover(linked);
+      const { list, isServerCopy } = await this.#fetchList();
+      const look = { workers: list.workers, isServerCopy, startedAt, heard: this.#links.heard };
+      this.#list = { ...list, workers: [...this.#view.see(look, systemClock.now())] };
       this.#outage = undefined;
       this.#lookedAt = systemClock.now();
       this.#keeper.see(this.#list.workers);
@@ -479,17 +482,20 @@ export class LocalKeeper implements AsyncDisposable {
       this.#outage = error instanceof Failure
         ? error
         : new Failure("server_unreachable", errorMessage(error), { cause: error });
+      this.#view.lose();
       this.#keeper.see(undefined);
     }
   }
 
-  async #discover(cutOff: WorkerList | undefined): Promise<WorkerList> {
+  async #fetchList(): Promise<{ list: WorkerList; isServerCopy: boolean }> {
+    const linked = await this.#links.list();
+    // A worker that is cut off misjudges the others, but the server does not know the queue.
+    const isCurrent = linked !== undefined && !linked.stale && linked.left_out === undefined;
+    if (isCurrent) return { list: linked, isServerCopy: false };
     const { list, via } = await this.session.discover({});
-    if (via === "admin") return list;
-    const isLost = ({ peer_id }: WorkerView) =>
-      msBetween(this.#lostAt.get(peer_id) ?? FAR_PAST, systemClock.now()) < SERVER_LAG_MS;
-    const queue = cutOff?.waiting && { waiting: cutOff.waiting, stale: cutOff.stale };
-    return { ...list, ...queue, workers: list.workers.filter((worker) => !isLost(worker)) };
+    const queue = via !== "admin" && linked?.waiting &&
+      { waiting: linked.waiting, stale: linked.stale };
+    return { list: { ...list, ...queue }, isServerCopy: via === "server" };
   }
 
   async #query(worker: PeerId, query: number, first: readonly JobId[]): Promise<void> {

@@ -118,6 +118,7 @@ export class TaskDriver {
     this.#records = new JobRecords(context.options.jobsFolder);
     this.#follower = new TaskFollower(task.id, {
       scheduler: keeper.scheduler,
+      view: keeper.view,
       mayRestart,
       canRun: ({ info }, except) =>
         eligibleWorkers(keeper.list, { ...info.needs, worker: null })
@@ -177,7 +178,7 @@ export class TaskDriver {
       if (effect.type === "attach" || effect.type === "moving") return effect;
       if (effect.type === "leave") this.#left.abort(effect.reason);
       else if (effect.type === "record") keeper.record(this.#task.id, effect.change);
-      else if (effect.type === "suspect") keeper.suspect(effect.worker);
+      else if (effect.type === "missed") keeper.missed(effect.worker, effect.startedAt);
       else if (effect.type === "lost") this.#task.lost?.(effect.reason);
       else if (effect.type === "outage") this.#settings.onOutage?.(effect.reason);
       else log.write(effect.type, effect.reason);

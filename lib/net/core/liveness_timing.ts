@@ -40,8 +40,12 @@ export interface LivenessTiming {
   readonly dialMs: readonly number[];
   /** How long a laptop waits for one worker's list of the room, before it asks elsewhere. */
   readonly listMs: number;
-  /** A longer gap between two lists of the room is an outage of the laptop itself. */
+  /** A list that takes longer shows an outage of the laptop itself. */
   readonly viewGapMs: number;
+  /** For how long a failed attempt is reason enough to give a worker up. */
+  readonly freshMs: number;
+  /** For how long the server may list a machine that has lost power. */
+  readonly serverLagMs: number;
   /** After this time, a room that still lists a worker has not lost it. */
   readonly noticeMs: number;
   /** How long a command leaves a worker alone after a failed attempt. */
@@ -74,6 +78,8 @@ export const LIVENESS_TIMING: LivenessTiming = validateLiveness({
   dialMs: [2_000, 3_000, 6_000],
   listMs: 2_000,
   viewGapMs: 8_000,
+  freshMs: 2_000,
+  serverLagMs: 70_000,
   noticeMs: 12_000,
   retryMs: 13_000,
   transferStallMs: 15_000,
@@ -117,6 +123,8 @@ export function validateLiveness(timing: LivenessTiming): LivenessTiming {
     ["linkSilenceMs", "transferStallMs", "a dead link would be reported as a stalled transfer"],
     ["a list from a second worker", "viewGapMs", "a dead worker would look like our own outage"],
     ["the mesh's failure detection", "noticeMs", "a dead worker would count as still listed"],
+    ["freshMs", "retryMs", "a worker would be given up for an attempt that is due again"],
+    ["retryMs", "serverLagMs", "each attempt would hide a worker that the server still hears"],
     ["noticeMs", "retryMs", "a dead worker would be tried before the room has noticed"],
     ["retryMs", "failoverMs", "a job would move before its command has tried again"],
   ] as const;

@@ -383,6 +383,8 @@ export class Session {
       : new Failure("protocol", "The room has no admin worker because its mesh is turned off");
     signal.throwIfAborted();
     if (!(answer instanceof Failure)) return { list: answer, via: "admin" };
+    // The question may have been lost in a dead socket, and then every later one would be too.
+    if (this.#keepsRegistry) this.probeServer();
     log.write("info", `${answer.message}; asking the server instead`);
     const list = await fetchWorkers({ ...room, machine: identity }, filters, { signal });
     return { list, via: "server" };

@@ -15,7 +15,7 @@ import {
   UnknownRun,
 } from "../../../lib/base/failure.ts";
 import type { Sha256 } from "../../../lib/base/id.ts";
-import { DAY_MS, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
+import { DAY_MS, FAR_PAST, instant, MINUTE_MS, SECOND_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
@@ -32,6 +32,8 @@ type Input = FollowerInput<{ folder: string }>;
 
 const A = keeper("a");
 const B = keeper("b");
+/** The view of a laptop with a steady network. `follower_network_test.ts` has the real one. */
+const CONFIRMING_VIEW = { reachOf: () => "unreachable" as const, returnedAt: FAR_PAST } as const;
 const DONE = { runs: [run(1, "succeeded")] };
 const SAVED: Input[] = [
   { type: "saved", success: { digest: sha256Schema.parse("1".repeat(64)), isStoppedEarly: false } },
@@ -73,7 +75,7 @@ function follow(scene: Scene) {
   const scheduler = schedulerWith([task(record)], online);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
-    { scheduler, mayRestart: () => true, canRun: () => canRun },
+    { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => canRun },
     { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false, ...rules },
   );
   for (let ms = 0; ms < 5 * MINUTE_MS; ms += SECOND_MS / 2) {
@@ -222,7 +224,7 @@ Deno.test("follower: a pool that has denied an unfinished run is asked again whe
   const scheduler = schedulerWith([task({ runs: [run(1, undefined, onSlurm)] })], [pool]);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
-    { scheduler, mayRestart: () => true, canRun: () => true },
+    { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => true },
     { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
   );
   const asked = (...inputs: Input[]) =>
@@ -241,7 +243,12 @@ Deno.test("follower: it waits for the run that replaces the result of a wiped wo
   const bench = new SchedulerBench(undefined, [done], [A]);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
-    { scheduler: bench.scheduler, mayRestart: () => true, canRun: () => true },
+    {
+      scheduler: bench.scheduler,
+      view: CONFIRMING_VIEW,
+      mayRestart: () => true,
+      canRun: () => true,
+    },
     { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
   );
   const asked = (ms: number, ...inputs: Input[]) =>
@@ -268,7 +275,7 @@ Deno.test("follower: after a second loss of one worker, the room again has time 
   const scheduler = schedulerWith([task({ runs: [run(1)] })], [A]);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
-    { scheduler, mayRestart: () => true, canRun: () => true },
+    { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => true },
     { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
   );
   const stateAfter = (seconds: number, ...inputs: Input[]) => {
@@ -291,7 +298,7 @@ Deno.test("follower: a worker that reports a lost run gets time to be ready, how
     const scheduler = schedulerWith([task({ runs: [run(1, "lost")] })], online);
     const follower = new TaskFollower(
       INFO.id,
-      { scheduler, mayRestart: () => true, canRun: () => false },
+      { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => false },
       { isFetchOnly: false, waitsForWorkers: false, ...REATTACH },
     );
     const step = (input: Input, ms: number) => {
@@ -330,7 +337,7 @@ for (const [kind, record] of ENDINGS) {
     const scheduler = schedulerWith([task({ runs: [run(1)] })], [A]);
     const follower = new TaskFollower(
       INFO.id,
-      { scheduler, mayRestart: () => true, canRun: () => true },
+      { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => true },
       { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false },
     );
     const update = (record: Partial<TaskRecord>) =>
@@ -365,7 +372,7 @@ function dependentFollower(record: Partial<TaskRecord>) {
   const scheduler = schedulerWith([model, prediction], [A]);
   const follower = new TaskFollower(
     id,
-    { scheduler, mayRestart: () => true, canRun: () => true },
+    { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => true },
     { isFetchOnly: false, reattachMs: 0, waitsForWorkers: true },
   );
   return {

@@ -5,18 +5,12 @@
  */
 
 import { type Failure, UnknownRun } from "../../../base/failure.ts";
-import { SECOND_MS } from "../../../base/time.ts";
 import type { KeptTask } from "../../../keeper/core/task_decision.ts";
 import { taskState } from "../../../keeper/core/task_record.ts";
+import { LIVENESS_TIMING, registeredWithinMs } from "../../../net/core/liveness_timing.ts";
 import type { Run } from "../../../protocol/job/task.ts";
 
-/**
- * The time that the room needs to detect a dead worker. If it still lists the worker after that,
- * only this client cannot reach it.
- */
-const NOTICE_MS = 12 * SECOND_MS;
-/** The delay before a worker that was unreachable is asked again. */
-export const SOURCE_RETRY_MS = NOTICE_MS + SECOND_MS;
+const { noticeMs } = LIVENESS_TIMING;
 
 /** What a follower knows about a task without a usable source. */
 export interface WaitFacts {
@@ -38,7 +32,10 @@ export interface LossFacts {
   readonly isRunLost: boolean;
   /** Whether the room still lists a worker that has the run. */
   readonly isListed: boolean;
+  /** The time since the loss, without this computer's own outage. */
   readonly waitedMs: number;
+  /** The time since the room came back into view after an outage. */
+  readonly sinceOutageMs: number;
   readonly reattachMs: number;
   readonly mayRestart: boolean;
   /** Whether a worker could repeat the run, or the command waits for one. */
@@ -72,10 +69,12 @@ const LOSS_RULES = [
   ["unreachable", (facts) => !facts.isRunLost && facts.isListed && facts.waitedMs > retryMs(facts)],
   ["wait", ({ isRunLost, isListed }) => !isRunLost && isListed],
   ["wait", ({ isRunLost, waitedMs, reattachMs }) => !isRunLost && waitedMs < reattachMs],
+  // The outage may have been the server's, and a worker takes longer to return to it than a command.
+  ["wait", (facts) => !facts.isRunLost && facts.reattachMs > 0 && mayBeRegistering(facts)],
   ["last_run", ({ mayRestart }) => !mayRestart],
   ["wait", ({ expectsWorker }) => expectsWorker],
   // A worker that restarts reports its lost run as it leaves, or before the list shows it as ready.
-  ["wait", ({ sinceReportMs }) => sinceReportMs < NOTICE_MS],
+  ["wait", ({ sinceReportMs }) => sinceReportMs < noticeMs],
 ] as const satisfies Row<LossFacts>[];
 
 /** After `lost`, {@linkcode lossVerdict} decides. */
@@ -88,7 +87,7 @@ export function lossVerdict(facts: LossFacts): typeof LOSS_RULES[number][0] | "n
 }
 
 function mayMove({ task, run, refusal }: WaitFacts): boolean {
-  return (run?.number ?? 0) < task.info.runs_max && (refusal?.ageMs ?? 0) < NOTICE_MS;
+  return (run?.number ?? 0) < task.info.runs_max && (refusal?.ageMs ?? 0) < noticeMs;
 }
 
 function isCopyLost({ refusal }: WaitFacts): boolean {
@@ -96,5 +95,9 @@ function isCopyLost({ refusal }: WaitFacts): boolean {
 }
 
 function retryMs({ reattachMs }: LossFacts): number {
-  return reattachMs === 0 ? NOTICE_MS : Math.max(SOURCE_RETRY_MS, reattachMs);
+  return reattachMs === 0 ? noticeMs : Math.max(LIVENESS_TIMING.retryMs, reattachMs);
+}
+
+function mayBeRegistering({ sinceOutageMs }: LossFacts): boolean {
+  return sinceOutageMs < registeredWithinMs(LIVENESS_TIMING);
 }

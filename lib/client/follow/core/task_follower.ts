@@ -6,8 +6,9 @@
  * 1. There is at most one attempt at a time. Each ends with `finished` or `failed`.
  * 2. The task's record says which run counts. The follower only remembers what has failed here.
  * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
- *    room has had time to declare it dead. Unless retries are turned off, one failure to connect
- *    therefore never ends the following of a worker that the room still lists.
+ *    room has had time to declare it dead, or as soon as it or this computer is back. Unless retries
+ *    are turned off, a worker is given up only just after a failed attempt that counts against it
+ *    (invariant 3 in docs/design/liveness.md).
  * 4. Once faults end, it reaches an outcome, which agrees with the record. If they never end, it stops
  *    at the deadline of the task's next step.
  * 5. It never waits for the events of a run whose last event it has received.
@@ -23,7 +24,15 @@ import {
   UnknownRun,
 } from "../../../base/failure.ts";
 import type { JobId, PeerId, Sha256 } from "../../../base/id.ts";
-import { addMs, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../../base/time.ts";
+import {
+  addMs,
+  FAR_FUTURE,
+  FAR_PAST,
+  type Instant,
+  latest,
+  msBetween,
+} from "../../../base/time.ts";
+import type { LaptopView } from "../../../keeper/core/laptop_view.ts";
 import { areResultsMissing, isAbandoned } from "../../../keeper/core/next_step.ts";
 import { nextStepText, offlineText } from "../../../keeper/core/next_step_text.ts";
 import { removersOf, workersWith } from "../../../keeper/core/run_copies.ts";
@@ -44,6 +53,7 @@ import {
   keepersOf,
   mayRunAgain,
   newestRun,
+  openRuns,
   runChange,
   runKey,
   type Task,
@@ -51,6 +61,7 @@ import {
   validResults,
 } from "../../../keeper/core/task_record.ts";
 import { areResultsGone } from "../../../keeper/core/task_results.ts";
+import { LIVENESS_TIMING } from "../../../net/core/liveness_timing.ts";
 import {
   parentJobId,
   type Run,
@@ -59,7 +70,7 @@ import {
 } from "../../../protocol/job/task.ts";
 import { workerName } from "../../../protocol/name/peer_name.ts";
 import type { JobState } from "../../../remote/core/job_state.ts";
-import { lossVerdict, SOURCE_RETRY_MS, waitVerdict } from "./loss_rules.ts";
+import { lossVerdict, waitVerdict } from "./loss_rules.ts";
 
 /** Connectivity failures, which imply nothing about the task. */
 const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
@@ -80,6 +91,7 @@ export interface FollowRules {
 
 /** What a follower reads, and never changes. */
 export interface FollowedRoom extends KnownTasks {
+  readonly view: Pick<LaptopView, "reachOf" | "returnedAt">;
   /** Returns whether a task gets another run if its worker is lost. */
   mayRestart(task: Task): boolean;
   /** Returns whether a live worker other than `except` is suitable for a task. */
@@ -150,7 +162,8 @@ export type FollowerEffect =
   /** Aborts the attempt, which then fails with `reason`. */
   | { readonly type: "leave"; readonly reason: Failure }
   | { readonly type: "record"; readonly change: Partial<TaskRecord> }
-  | { readonly type: "suspect"; readonly worker: PeerId }
+  /** Tells the view that an attempt to reach a worker has failed. */
+  | { readonly type: "missed"; readonly worker: PeerId; readonly startedAt: Instant }
   /** Reports that the task moves off a worker. `keeper` restarts it, unless it has restarted. */
   | {
     readonly type: "moving";
@@ -161,6 +174,24 @@ export type FollowerEffect =
   /** Reports a run that will be restarted, an outage that is waited out, or a failed salvage. */
   | { readonly type: "lost" | "outage" | "warning"; readonly reason: string };
 
+/** A source that has failed. */
+interface Avoidance {
+  readonly at: Instant;
+  readonly until: Instant;
+  readonly refusal?: Failure;
+  /** Set if the worker was not reached at all. */
+  readonly isMiss?: boolean;
+}
+
+/** A run or worker that was lost. */
+interface Loss {
+  readonly failure: Failure;
+  readonly worker: PeerId;
+  readonly at: Instant;
+  /** Set until the user is told, which waits until a restart is due. */
+  isNews?: boolean;
+}
+
 export class TaskFollower<Result extends { readonly folder: string }> {
   readonly #id: JobId;
   readonly #room: FollowedRoom;
@@ -168,9 +199,13 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   readonly #effects: FollowerEffect[] = [];
   #state: FollowerState<Result> = { name: "waiting" };
   /** Sources that have failed, and until when they are skipped (invariant 3). */
-  readonly #avoided = new Map<string, { until: Instant; refusal?: Failure; at: Instant }>();
+  readonly #avoided = new Map<string, Avoidance>();
   /** Why the last run or its worker was lost, until another run is reached. */
-  #loss: { readonly failure: Failure; readonly worker: PeerId; readonly at: Instant } | undefined;
+  #loss: Loss | undefined;
+  /** Since when the current attempt has had no link. */
+  #unlinkedAt: Instant | undefined;
+  /** Whether the follower itself is aborting the current attempt. */
+  #isLeaving = false;
   /** When a worker last said itself that it has lost the run. */
   #lossReportedAt: Instant = FAR_PAST;
   #last: FollowedRun | undefined;
@@ -197,7 +232,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const state = this.#state;
     if (state.name === "ended") return;
     if (state.name === "waiting") {
-      if (input.type === "starting") this.#state = { name: "attached", source: input.source };
+      if (input.type === "starting") this.#begin(input.source, now);
       if (input.type === "due") this.#chooseSource(now);
       return;
     }
@@ -212,9 +247,11 @@ export class TaskFollower<Result extends { readonly folder: string }> {
         this.#state = { name: "waiting" };
         return;
       case "link_up":
+        this.#unlinkedAt = undefined;
         if (state.name === "reconnecting") this.#state = { name: "attached", source };
         return;
       case "link_down":
+        this.#unlinkedAt ??= now.at;
         if (state.name === "attached") {
           this.#state = { name: "reconnecting", source, since: now.at };
         }
@@ -249,18 +286,58 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   /** Attaches to the best source that has not just failed, or ends if waiting is pointless. */
   #chooseSource(now: Moment): void {
     const source = this.#sources().filter(({ run }) => !this.#hasReceivedLoss(run))
-      .find((one) => (this.#avoided.get(sourceKey(one))?.until ?? 0) <= now.at);
-    if (source === undefined) {
-      const failure = this.#rules.isFetchOnly ? this.#fetchFailure(now) : this.#finalFailure(now);
-      if (failure === undefined || this.#waitsOut(failure, now)) return this.#reportMove();
-      return this.#end({ error: failure });
-    }
+      .find((one) => this.#isDue(one, now));
+    if (source !== undefined) return this.#attach(source, now);
+    const failure = this.#rules.isFetchOnly ? this.#fetchFailure(now) : this.#finalFailure(now);
+    if (failure === undefined || this.#waitsOut(failure, now)) return this.#reportMove(now);
+    const untried = failure.kind === "worker_lost" ? this.#lastChance(now) : undefined;
+    if (untried === undefined) this.#end({ error: failure });
+    else if (untried !== "wait") this.#attach(untried, now);
+  }
+
+  /** A source rests after a failure, unless that has turned out to say nothing about its worker. */
+  #isDue(source: RunSource, now: Moment): boolean {
+    const avoided = this.#avoided.get(sourceKey(source));
+    if (avoided === undefined || avoided.until <= now.at) return true;
+    return avoided.isMiss === true && this.#rules.reattachMs > 0 &&
+      this.#room.view.reachOf(source.worker, now.at) === "untried";
+  }
+
+  /**
+   * Returns the source to try before the command gives up (invariant 3), or `wait` if the last attempt
+   * may have failed for a fault of this computer. It includes workers that the room no longer lists.
+   */
+  #lastChance(now: Moment): RunSource | "wait" | undefined {
+    const { isFetchOnly, reattachMs } = this.#rules;
+    if (isFetchOnly || reattachMs === 0) return undefined;
+    const task = this.#task;
+    const runs = taskState(task) === "succeeded" ? validResults(task) : openRuns(task).slice(0, 1);
+    const unlisted = runs.flatMap((run) => workersWith(run).map((worker) => ({ run, worker })));
+    const listed = this.#sources().filter(({ run }) => run.end?.state !== "lost");
+    const sources = (listed.length > 0 ? listed : unlisted)
+      .filter((source) => {
+        const avoided = this.#avoided.get(sourceKey(source));
+        return avoided === undefined || avoided.isMiss === true;
+      });
+    const reaches = sources.map(({ worker }) => this.#room.view.reachOf(worker, now.at));
+    if (reaches.includes("untried")) return sources[reaches.indexOf("untried")];
+    if (reaches.includes("unconfirmed")) return "wait";
+    return reaches.includes("unreachable") ? undefined : sources[0];
+  }
+
+  #begin(source: RunSource, now: Moment): void {
+    this.#state = { name: "attached", source };
+    this.#unlinkedAt = now.at;
+    this.#isLeaving = false;
+  }
+
+  #attach(source: RunSource, now: Moment): void {
     const isNext = this.#last !== undefined && this.#last.key !== runKey(source.run);
-    if (isNext && this.#reported === "started") this.#reportMove(source.run);
+    if (isNext && this.#reported === "started") this.#reportMove(now, source.run);
     // Even a download replays the log, for its losses, unless it was already read to the end.
     const isReplayed = !isNext && this.#last?.status === "done";
     const isPartial = this.#rules.isFetchOnly && taskState(this.#task) !== "succeeded";
-    this.#state = { name: "attached", source };
+    this.#begin(source, now);
     this.#effects.push({
       type: "attach",
       source,
@@ -275,17 +352,34 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   /** Reports once that the task is moving off its worker. */
-  #reportMove(next?: Run): void {
+  #reportMove(now: Moment, next?: Run): void {
     const { presence } = this.#room.scheduler;
     const task = this.#task;
     const from = this.#loss?.worker ?? task.record.runs.findLast((run) => run !== next)?.worker;
-    if (this.#reported === "moving" || from === undefined || !this.#room.mayRestart(task)) return;
-    const isGone = presence.isWatching && !presence.isAlive(from);
-    const isDue = mayRunAgain(task) && (taskState(task) === "queued" || isGone);
-    if (next === undefined && !isDue) return;
+    if (from === undefined || !this.#room.mayRestart(task)) return;
+    if (next === undefined && !this.#isRestartDue(now)) return;
+    this.#reportLoss();
+    if (this.#reported === "moving") return;
     this.#reported = "moving";
     const keeper = keepersOf(task).find((worker) => presence.isAlive(worker));
     this.#effects.push({ type: "moving", from, keeper, hasRestarted: next !== undefined });
+  }
+
+  /** A keeper waits for a missing worker, which may well return, and starts nothing meanwhile. */
+  #isRestartDue({ at }: Moment): boolean {
+    const { presence } = this.#room.scheduler;
+    const task = this.#task;
+    const results = taskState(task) === "succeeded" ? validResults(task) : [];
+    return mayRunAgain(task) && [...openRuns(task), ...results]
+      .flatMap((run) => workersWith(run))
+      .every((worker) => presence.goneAt(worker, task.info.grace_ms) <= at);
+  }
+
+  #reportLoss(): void {
+    const loss = this.#loss;
+    if (loss?.isNews !== true || !this.#room.mayRestart(this.#task)) return;
+    loss.isNews = false;
+    this.#effects.push({ type: "lost", reason: problemOf(loss.failure) });
   }
 
   /** Leaves a run that no longer counts, and an unreachable worker once another has the run. */
@@ -303,6 +397,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const problem = isOutdatedRun
       ? `The run on ${workerName(worker)} has read results that were since replaced`
       : `${workerName(worker)} no longer has the job`;
+    this.#isLeaving = true;
     this.#effects.push({ type: "leave", reason: new Failure("worker_lost", problem) });
   }
 
@@ -351,8 +446,12 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       this.#lose(error, source.worker, state.since);
     }
     const isRetried = isRefused || error.kind === "worker_lost" || last?.status === "lost" ||
-      SOURCE_FAULTS.includes(error.kind) || this.#waitsOut(error, now);
-    if (isRetried) return this.#avoid(source, error, now.at);
+      SOURCE_FAULTS.includes(error.kind) || this.#waitsOut(error, now) ||
+      (error.kind === "server_unreachable" && this.#rules.reattachMs > 0);
+    if (isRetried) {
+      this.#avoid(source, error, now.at);
+      return status === "lost" ? this.#reportLoss() : undefined;
+    }
     if (!(error instanceof TrainerFailure && hasModel)) return this.#end({ error });
     this.#state = { name: "downloading", source, failure: error };
     this.#effects.push({ type: "attach", source, aim: "salvage" });
@@ -362,24 +461,22 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const isRefusal = failure.kind !== "worker_lost" && !OUTAGES.includes(failure.kind) &&
       this.#last?.status !== "lost";
     const isFinal = isRefusal || this.#rules.isFetchOnly;
+    const isMiss = !this.#isLeaving &&
+      (failure.kind === "worker_lost" || failure.kind === "server_unreachable");
     this.#avoided.set(
       sourceKey(source),
       isFinal
         ? { at, until: FAR_FUTURE, refusal: failure }
-        : { at, until: addMs(at, SOURCE_RETRY_MS) },
+        : { at, until: addMs(at, LIVENESS_TIMING.retryMs), isMiss },
     );
     if (isRefusal) return;
-    if (failure.kind === "worker_lost") {
-      this.#effects.push({ type: "suspect", worker: source.worker });
-    }
-    this.#lose(failure, source.worker, at);
+    const { worker } = source;
+    if (isMiss) this.#effects.push({ type: "missed", worker, startedAt: this.#unlinkedAt ?? at });
+    this.#lose(failure, worker, at);
   }
 
   #lose(failure: Failure, worker: PeerId, at: Instant): void {
-    if (this.#loss?.worker === worker) return;
-    this.#loss = { failure, worker, at };
-    if (!this.#room.mayRestart(this.#task)) return;
-    this.#effects.push({ type: "lost", reason: problemOf(failure) });
+    if (this.#loss?.worker !== worker) this.#loss = { failure, worker, at, isNews: true };
   }
 
   #sources(): RunSource[] {
@@ -502,11 +599,13 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       worker: run.worker,
       at: now,
     };
+    const { returnedAt } = this.#room.view;
     const isRunLost = run.end?.state === "lost";
     const verdict = lossVerdict({
       isRunLost,
       isListed,
-      waitedMs: msBetween(at, now),
+      waitedMs: msBetween(latest(at, returnedAt), now),
+      sinceOutageMs: msBetween(returnedAt, now),
       reattachMs,
       mayRestart: this.#room.mayRestart(task) && mayRunAgain(task) && !isClosedTask(task) &&
         !areResultsMissing(task, this.#room.scheduler.nextStep(task)),

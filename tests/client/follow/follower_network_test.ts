@@ -1,0 +1,108 @@
+/** Tests when a command gives a worker up, and when it announces a restart. */
+
+import { deepEqual } from "node:assert/strict";
+import { Failure } from "../../../lib/base/failure.ts";
+import { instant } from "../../../lib/base/time.ts";
+import { type FollowerInput, TaskFollower } from "../../../lib/client/follow/core/task_follower.ts";
+import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
+import { LaptopView } from "../../../lib/keeper/core/laptop_view.ts";
+import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
+import { INFO, run, task } from "../../keeper/core/tasks.ts";
+import { worker } from "../../pool/core/members.ts";
+
+const A = { ...worker("a"), is_admin: true, last_heard_ms: 0 };
+const B = { ...worker("b"), is_admin: false, last_heard_ms: 0 };
+const LOST = new Failure("worker_lost", "Cannot connect");
+
+/** What is true in each second. The link to `a` closes at second 11. */
+interface Network {
+  isInView?(second: number): boolean;
+  isListed(second: number): boolean;
+  isReachable(second: number): boolean;
+  readonly hasOtherWorker?: boolean;
+  /** How a new attempt fails. */
+  readonly error?: Failure;
+}
+
+/** Follows a running task for 15 minutes. Returns what the user sees after second 11, and when. */
+function follow(network: Network): string[] {
+  const { isInView = () => true, isListed, isReachable, hasOtherWorker = false } = network;
+  const scheduler = new TaskScheduler(LAPTOP_ROLE);
+  const view = new LaptopView();
+  const follower = new TaskFollower(
+    INFO.id,
+    { scheduler, view, mayRestart: () => true, canRun: () => hasOtherWorker },
+    { isFetchOnly: false, reattachMs: 10_000, waitsForWorkers: false },
+  );
+  const seen: string[] = [];
+  scheduler.step({ type: "task", task: task({ runs: [run(1)] }), hasInputs: false }, instant(0), 0);
+  for (let second = 0; second < 900; second++) {
+    const at = instant(second * 1_000);
+    const fail = (error: Failure) =>
+      step({ type: "failed", error, isRefused: error === LOST, last: undefined, hasModel: false });
+    const step = (input: FollowerInput<{ folder: string }>): void => {
+      for (const effect of follower.step(input, { at, wallMs: 0 })) {
+        if (effect.type === "missed") view.miss(effect.worker, effect.startedAt, at);
+        else if (effect.type !== "attach") seen.push(`${second} ${effect.type}`);
+        else if (second > 0 && !isReachable(second)) fail(network.error ?? LOST);
+        else {
+          if (second > 0) seen.push(`${second} follows`);
+          step({ type: "link_up" });
+          step({ type: "run_started" });
+        }
+      }
+    };
+    const listed = [...second === 0 || isListed(second) ? [A] : [], ...hasOtherWorker ? [B] : []];
+    const look = { workers: listed, isServerCopy: false, startedAt: at, heard: new Set([]) };
+    const workers = isInView(second) ? view.see(look, at) : void view.lose();
+    scheduler.step({ type: "room", workers }, at, 0);
+    if (second === 11) step({ type: "link_down" });
+    if (second === 22) fail(LOST);
+    step({ type: "due" });
+    if (follower.state.name === "ended") return [...seen, `${second} exits`];
+  }
+  return seen;
+}
+
+const never = () => false;
+const always = () => true;
+const from = (first: number) => (second: number) => second >= first;
+
+for (const gap of [30, 45, 75, 600]) {
+  Deno.test(`follower: it follows again as soon as its own gap of ${gap} s is over`, () => {
+    const isInView = (second: number) => second < 15 || second >= gap;
+    deepEqual(follow({ isInView, isListed: always, isReachable: from(gap) }), [`${gap} follows`]);
+  });
+}
+
+Deno.test("follower: after an outage, a worker gets the time that it needs to register", () => {
+  const isInView = (second: number) => second < 15 || second >= 120;
+  deepEqual(follow({ isInView, isListed: from(140), isReachable: from(140) }), ["140 follows"]);
+  deepEqual(follow({ isInView, isListed: never, isReachable: never }), ["146 exits"]);
+});
+
+Deno.test("follower: a worker that is back before its job moves is tried again, and no restart is announced", () => {
+  const back = { isListed: from(28), isReachable: from(28), hasOtherWorker: true };
+  deepEqual(follow(back), ["28 follows"]);
+});
+
+Deno.test("follower: a restart is announced once the job has waited for its worker", () => {
+  const gone = { isListed: never, isReachable: never, hasOtherWorker: true };
+  deepEqual(follow(gone), ["31 lost", "31 moving"]);
+});
+
+Deno.test("follower: a worker that is gone or out of reach is given up as soon as the room has answered", () => {
+  deepEqual(follow({ isListed: never, isReachable: never }), ["23 exits"]);
+  deepEqual(follow({ isListed: always, isReachable: never }), ["25 exits"]);
+});
+
+Deno.test("follower: it tries a worker that the room has lost before it gives that up", () => {
+  const isInView = (second: number) => second < 15 || second >= 60;
+  deepEqual(follow({ isInView, isListed: never, isReachable: from(60) }), ["85 follows"]);
+});
+
+Deno.test("follower: an attempt that cannot even enter the room is repeated", () => {
+  const isInView = (second: number) => second < 15 || second === 60 || second >= 90;
+  const error = new Failure("server_unreachable", "Cannot connect to the signaling server");
+  deepEqual(follow({ isInView, isListed: always, isReachable: from(90), error }), ["90 follows"]);
+});
