@@ -6,8 +6,13 @@
 import { automergeReady } from "./base/automerge.ts";
 import { assertFound } from "./finding.ts";
 import { PLANTED_IN_ELECTIONS, PLANTED_IN_WITNESS } from "./planted/planted_election.ts";
-import { withPlantedFault, withPlantedRooms } from "./planted/planted_fault.ts";
+import {
+  withPlantedFault,
+  withPlantedReconnection,
+  withPlantedRooms,
+} from "./planted/planted_fault.ts";
 import { PLANTED_IN_GPU_ROOMS } from "./planted/planted_gpus.ts";
+import { PLANTED_IN_RECONNECTION } from "./planted/planted_liveness.ts";
 import { PLANTED_IN_MEMBERSHIP } from "./planted/planted_membership.ts";
 import { PLANTED_IN_QUEUES } from "./planted/planted_queue.ts";
 import { PLANTED_IN_REPLICAS } from "./planted/planted_replica.ts";
@@ -27,6 +32,15 @@ for (const { name, replacements, report, firstSeed } of PLANTED) {
     await withPlantedFault(
       replacements,
       (createNode) => assertFound({ createNode }, report, firstSeed),
+    );
+  });
+}
+
+for (const { name, replacements, report, firstSeed } of PLANTED_IN_RECONNECTION) {
+  Deno.test(`planted fault found within 100 seeds: ${name}`, async () => {
+    await withPlantedReconnection(
+      replacements,
+      (Reconnection) => assertFound({ Reconnection }, report, firstSeed),
     );
   });
 }

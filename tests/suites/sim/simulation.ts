@@ -6,6 +6,7 @@
 import { below, type Random, SeededRandom } from "../../../lib/base/random.ts";
 import type { Effect } from "../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../lib/mesh/step/input.ts";
+import type { Reconnection } from "../../../lib/net/core/reconnection.ts";
 import type { WorkerList } from "../../../lib/protocol/worker/query.ts";
 import type { JobEffect } from "../../../lib/worker/core/jobs/job_effect.ts";
 import type { JobInput } from "../../../lib/worker/core/jobs/job_input.ts";
@@ -19,6 +20,7 @@ import type { ServerOptions } from "./network/signal_server.ts";
 import { AdminReferee } from "./referee/admin_referee.ts";
 import { pending, unnoticedDeathIn } from "./referee/convergence.ts";
 import { JobReferee, type JobTally } from "./referee/job_referee.ts";
+import { LivenessReferee } from "./referee/liveness_referee.ts";
 import { QueueReferee } from "./referee/queue_referee.ts";
 import { Referee } from "./referee/referee.ts";
 import { unrestIn } from "./referee/unrest.ts";
@@ -49,6 +51,7 @@ export interface SimulationOptions {
   /** Receives each line of the trace. */
   readonly trace?: (line: string) => void;
   readonly createNode?: NodeFactory;
+  readonly Reconnection?: typeof Reconnection;
   readonly createRooms?: ServerOptions["createRooms"];
   /** Whether some processes are of a release that cannot use the server as a witness. */
   readonly isMixed?: boolean;
@@ -86,6 +89,7 @@ class Simulation {
   readonly #world: World;
   readonly #referee: Referee;
   readonly #adminReferee: AdminReferee;
+  readonly #livenessReferee = new LivenessReferee(() => this.#world);
   readonly #queueReferee: QueueReferee;
   readonly #jobReferee: JobReferee;
   readonly #digest = new Digest();
@@ -109,6 +113,8 @@ class Simulation {
       seed: seed ^ 0x5eed,
       gpuMemoryMb: drawGpuMemory(workers ?? count, this.#random),
       hasSeveralGpus: seed % 3 === 1,
+      hasPorts: seed % 4 === 2,
+      Reconnection: options.Reconnection,
       latencyMs: [0.3, 1, 5, 40][below(4, this.#random)] ?? 1,
       watcher: this,
       clientWatcher: this,
@@ -241,6 +247,7 @@ class Simulation {
   #inspectAgain(): void {
     this.#referee.inspect();
     this.#adminReferee.inspect();
+    this.#livenessReferee.inspect();
     this.#queueReferee.inspect();
     this.#jobReferee.inspect(this.#jobServices);
     this.#checkDeaths();

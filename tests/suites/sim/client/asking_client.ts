@@ -9,9 +9,10 @@ import type { FromServer } from "../../../../lib/protocol/signal/signal_message.
 import { pick, type Random } from "../../../../lib/base/random.ts";
 import type { SimTime, Timeline } from "../base/timeline.ts";
 import type { LinkLayer } from "../network/link_layer.ts";
-import type { SignalServer, Socket, SocketUser } from "../network/signal_server.ts";
+import type { SignalServer } from "../network/signal_server.ts";
 import type { WireCheck } from "../network/wire_check.ts";
-import { Caller, CLIENT, type LinkQuestion } from "./caller.ts";
+import { Caller, type LinkQuestion } from "./caller.ts";
+import { ClientSession } from "./client_session.ts";
 
 /** The interval between queries. */
 const ASK_MS = 1_500;
@@ -42,18 +43,16 @@ export interface ClientWatcher {
   linkAnswerDue(question: LinkQuestion): void;
 }
 
-export class AskingClient implements SocketUser {
-  readonly name = CLIENT;
+export class AskingClient {
   readonly #around: ClientSurroundings;
   readonly #caller: Caller;
   readonly #open = new Map<string, Question>();
-  #socket: Socket | undefined;
-  #registered = false;
+  #session: ClientSession | undefined;
   #count = 0;
 
   constructor(around: ClientSurroundings) {
     this.#around = around;
-    this.#caller = new Caller({ ...around, tell: (message) => this.#socket?.send(message) });
+    this.#caller = new Caller({ ...around, tell: (message) => this.#session?.line.send(message) });
   }
 
   /** Whether it has a link to a worker. */
@@ -61,18 +60,19 @@ export class AskingClient implements SocketUser {
     return this.#caller.linked;
   }
 
+  /** Since when the server has really had its socket, or `Infinity`. */
+  get soundSince(): SimTime {
+    return this.#session?.line.soundSince ?? Infinity;
+  }
+
   /** Starts the periodic queries. */
   start(): void {
+    this.#session = new ClientSession(this.#caller, this.#around, (message) => this.#hear(message));
     this.#ask();
   }
 
-  hear(message: FromServer): void {
+  #hear(message: FromServer): void {
     switch (message.type) {
-      case "registered_auth":
-        this.#registered = true;
-        return;
-      case "ping":
-        return this.#socket?.send({ type: "pong" });
       case "worker_list": {
         const question = this.#open.get(message.request_id);
         if (question !== undefined) question.answer = message.list;
@@ -92,11 +92,6 @@ export class AskingClient implements SocketUser {
     }
   }
 
-  lose(): void {
-    this.#socket = undefined;
-    this.#registered = false;
-  }
-
   #ask(): void {
     const { timeline, watcher } = this.#around;
     timeline.after(ASK_MS, () => this.#ask());
@@ -107,33 +102,17 @@ export class AskingClient implements SocketUser {
         if (called.answer === undefined) this.#caller.giveUp(called);
       });
     }
-    this.#connect();
-    if (!this.#registered) return;
+    const line = this.#session?.line;
+    if (line?.isRegistered !== true) return;
     const request_id = `question-${++this.#count}`;
     if (!isRequestId(request_id)) throw new Error(`Expected a request id, got ${request_id}`);
     const question: Question = { askedAt: timeline.now, answer: undefined, refusal: undefined };
     this.#open.set(request_id, question);
-    this.#socket?.send({ type: "query_workers", request_id, filters: {} });
+    line.send({ type: "query_workers", request_id, filters: {} });
     timeline.after(ANSWER_MS, () => {
       this.#open.delete(request_id);
       watcher.answerDue(question);
-    });
-  }
-
-  #connect(): void {
-    const { roomId, server } = this.#around;
-    this.#socket ??= server.connect(this, {
-      type: "register",
-      room_id: roomId,
-      member_key: "not looked at",
-      member_signature: "not looked at",
-      peer_id: this.#caller.peerId,
-      role: this.#caller.role,
-      incarnation: this.#caller.incarnation,
-      protocol: 1,
-      public_key: "not looked at",
-      signature: "not looked at",
-      metadata: this.#caller.metadata,
+      if (!question.answer && !question.refusal) line.step({ type: "doubt" });
     });
   }
 }

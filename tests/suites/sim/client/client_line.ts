@@ -3,25 +3,23 @@
  * a worker.
  */
 
-import { isLinkId, type LinkId, type PeerId, type RoomId } from "../../../../lib/base/id.ts";
+import { isLinkId, type LinkId, type PeerId } from "../../../../lib/base/id.ts";
 import { serverSignalMessage } from "../../../../lib/mesh/links/signal_router.ts";
 import type { Input } from "../../../../lib/mesh/step/input.ts";
 import { signalOf } from "../../../../lib/protocol/signal/link_signal.ts";
 import type { FromServer } from "../../../../lib/protocol/signal/signal_message.ts";
 import type { LinkLayer, LinkUser, LinkWord } from "../network/link_layer.ts";
-import type { SignalServer, Socket, SocketUser } from "../network/signal_server.ts";
 import type { WireCheck } from "../network/wire_check.ts";
+import { ClientSession, type SessionSurroundings } from "./client_session.ts";
 
 const DIAL_MS = 3_000;
 
-export interface ClientLineOptions {
+export interface ClientLineOptions extends SessionSurroundings {
   /** The name of the client's machine. */
   readonly name: string;
   readonly peerId: PeerId;
-  readonly server: SignalServer;
   readonly links: LinkLayer;
   readonly wire: WireCheck;
-  readonly roomId: RoomId;
   readonly opened: () => void;
   readonly heard: (message: LinkWord) => void;
   /** Called when the link closes, even if it never opened. */
@@ -34,7 +32,7 @@ interface Call {
   isOpen: boolean;
 }
 
-export class ClientLine implements LinkUser, SocketUser {
+export class ClientLine implements LinkUser {
   readonly name: string;
   readonly peerId: PeerId;
   readonly incarnation = 1;
@@ -42,7 +40,7 @@ export class ClientLine implements LinkUser, SocketUser {
   readonly role = "client";
   readonly #options: ClientLineOptions;
   #state: "running" | "dead" = "running";
-  #socket: Socket | undefined;
+  #session: ClientSession | undefined;
   #call: Call | undefined;
   #count = 0;
 
@@ -65,29 +63,16 @@ export class ClientLine implements LinkUser, SocketUser {
     return this.#call?.isOpen === true;
   }
 
-  /** Registers with the server, unless it is registered. */
+  /** Starts to register with the server, unless this process has. */
   connect(): void {
-    const { roomId, server } = this.#options;
-    this.#socket ??= server.connect(this, {
-      type: "register",
-      room_id: roomId,
-      member_key: "not looked at",
-      member_signature: "not looked at",
-      peer_id: this.peerId,
-      role: this.role,
-      incarnation: this.incarnation,
-      protocol: 1,
-      public_key: "not looked at",
-      signature: "not looked at",
-      metadata: this.metadata,
-    });
+    this.#session ??= new ClientSession(this, this.#options, (message) => this.#hear(message));
   }
 
   /**
    * Dials `worker`, unless a link exists or the server is not connected. Returns whether it dialed.
    */
   call(worker: PeerId): boolean {
-    if (this.#call !== undefined || this.#socket === undefined) return false;
+    if (this.#call !== undefined || this.#session?.line.isRegistered !== true) return false;
     const linkId = `${this.peerId.replace("-", ".")}.${++this.#count}`;
     if (!isLinkId(linkId)) throw new Error(`Expected a link id, got ${linkId}`);
     this.#call = { linkId, worker, isOpen: false };
@@ -111,8 +96,8 @@ export class ClientLine implements LinkUser, SocketUser {
   kill(): void {
     this.#state = "dead";
     this.#options.links.vanish(this);
-    this.#socket?.close();
-    this.#socket = undefined;
+    this.#session?.kill();
+    this.#session = undefined;
     this.#call = undefined;
   }
 
@@ -121,14 +106,9 @@ export class ClientLine implements LinkUser, SocketUser {
     this.#state = "running";
   }
 
-  hear(message: FromServer): void {
-    if (message.type === "ping") return this.#socket?.send({ type: "pong" });
+  #hear(message: FromServer): void {
     if (message.type !== "mesh_answer" && message.type !== "ice_candidate") return;
     this.#options.links.deliver(this, message.link_id, signalOf(message));
-  }
-
-  lose(): void {
-    this.#socket = undefined;
   }
 
   take(input: Input): void {
@@ -136,12 +116,13 @@ export class ClientLine implements LinkUser, SocketUser {
     if (this.#state === "dead" || call === undefined) return;
     if (!("linkId" in input) || input.linkId !== call.linkId) return;
     if (input.type === "link_signal") {
-      this.#socket?.send(serverSignalMessage(call.worker, call.linkId, input.signal));
+      this.#session?.line.send(serverSignalMessage(call.worker, call.linkId, input.signal));
     } else if (input.type === "link_opened") {
       call.isOpen = true;
       this.#options.opened();
     } else if (input.type === "link_closed") {
       this.#call = undefined;
+      if (!call.isOpen) this.#session?.line.step({ type: "doubt" });
       this.#options.closed();
     }
   }

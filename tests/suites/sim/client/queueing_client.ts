@@ -80,7 +80,7 @@ export class QueueingClient {
     this.#around = around;
     const { server, links, wire, roomId, random, timeline } = around;
     this.#referee = new ClientReferee(() => timeline.now, REATTACH_MS);
-    const common = { name: this.name, server, links, wire, roomId };
+    const common = { name: this.name, server, links, wire, roomId, random, timeline };
     this.#place = this.#line("place", index, {
       ...common,
       opened: () => this.#terminal === undefined ? this.#room.renew() : this.#terminal.opened(),

@@ -47,6 +47,8 @@ export interface LinkEnd {
   readonly user: LinkUser;
   readonly peerId: PeerId;
   readonly offers: boolean;
+  /** Whether it began at a port. */
+  readonly isCall: boolean;
   state: "dialling" | "open" | "over";
   readonly delivered: Set<LinkSignal["kind"]>;
   openedAt: SimTime;
@@ -87,26 +89,16 @@ export class LinkLayer {
 
   /** Starts a dial, or the answer to one. */
   begin(user: LinkUser, linkId: LinkId, peerId: PeerId, offers: boolean, limitMs: number): void {
-    const ends = this.#ends.get(user) ?? new Map<LinkId, LinkEnd>();
-    this.#ends.set(user, ends);
-    if (ends.has(linkId)) throw new Error(`Expected a new link, got ${linkId} again`);
-    const end: LinkEnd = {
-      linkId,
-      user,
-      peerId,
-      offers,
-      state: "dialling",
-      delivered: new Set(),
-      openedAt: Infinity,
-      brokenSince: undefined,
-      other: undefined,
-      path: undefined,
-    };
-    ends.set(linkId, end);
+    const end = this.#add(user, { linkId, peerId, offers, isCall: false }, limitMs);
     if (offers) this.#describe(end, "offer");
-    this.#timeline.after(limitMs, () => {
-      if (end.state === "dialling") this.#close(end, `No link within ${limitMs} ms`);
-    });
+  }
+
+  /** Starts a link at a worker's port, which needs no signals. */
+  call(caller: LinkUser, listener: LinkUser, linkId: LinkId, limitMs: number): void {
+    this.#handshake(
+      this.#add(caller, { linkId, peerId: listener.peerId, offers: true, isCall: true }, limitMs),
+      this.#add(listener, { linkId, peerId: caller.peerId, offers: false, isCall: true }, limitMs),
+    );
   }
 
   /** Delivers a signal from the other end of a dial. */
@@ -126,7 +118,7 @@ export class LinkLayer {
     end.path?.send(() => {
       if (other.state !== "open") return;
       other.user.hearOn(linkId, end.user.peerId, message);
-    });
+    }, message);
   }
 
   /** Closes one side of a link or dial, and notifies the other side. */
@@ -142,6 +134,34 @@ export class LinkLayer {
       end.path?.cut();
     }
     this.#ends.delete(user);
+  }
+
+  #add(
+    user: LinkUser,
+    { linkId, peerId, offers, isCall }: Pick<LinkEnd, "linkId" | "peerId" | "offers" | "isCall">,
+    limitMs: number,
+  ): LinkEnd {
+    const ends = this.#ends.get(user) ?? new Map<LinkId, LinkEnd>();
+    this.#ends.set(user, ends);
+    if (ends.has(linkId)) throw new Error(`Expected a new link, got ${linkId} again`);
+    const end: LinkEnd = {
+      linkId,
+      user,
+      peerId,
+      offers,
+      isCall,
+      state: "dialling",
+      delivered: new Set(),
+      openedAt: Infinity,
+      brokenSince: undefined,
+      other: undefined,
+      path: undefined,
+    };
+    ends.set(linkId, end);
+    this.#timeline.after(limitMs, () => {
+      if (end.state === "dialling") this.#close(end, `No link within ${limitMs} ms`);
+    });
+    return end;
   }
 
   #describe(end: LinkEnd, kind: "offer" | "answer"): void {
@@ -242,7 +262,7 @@ export class LinkLayer {
         if (end.state !== "open") continue;
         const other = end.other;
         const sound = other !== undefined && other.state !== "over" &&
-          other.user.state === "running" &&
+          other.user.state === "running" && end.path?.isForgotten === false &&
           this.#network.passesBothWays(user.name, other.user.name);
         end.brokenSince = sound ? undefined : end.brokenSince ?? now;
         if (end.brokenSince !== undefined && now - end.brokenSince >= CONSENT_MS) {

@@ -7,6 +7,7 @@ import type { RoomId } from "../../../../lib/base/id.ts";
 import { WORKERS_MAX } from "../../../../lib/base/limits.ts";
 import type { FromServer, ToServer } from "../../../../lib/protocol/signal/signal_message.ts";
 import type { Metadata } from "../../../../lib/protocol/worker/worker.ts";
+import { SIGNALING_LIMITS } from "../../../../signaling/guard/limits.ts";
 import type {
   Registration,
   RoomsEffect,
@@ -31,6 +32,8 @@ export interface SocketUser {
 }
 
 export interface Socket {
+  /** When it was opened, or `Infinity` if the server or the network has forgotten it. */
+  readonly soundSince: SimTime;
   send(message: ToServer): void;
   /** Closes the socket from the peer's side, as when its process exits. */
   close(): void;
@@ -54,7 +57,7 @@ const TICK_MS = 2_000;
 
 export class SignalServer {
   readonly #timeline: Timeline;
-  readonly #network: Network;
+  readonly network: Network;
   readonly #roomId: RoomId;
   readonly #wire: WireCheck;
   readonly #lines = new Map<number, Line>();
@@ -73,7 +76,7 @@ export class SignalServer {
     options: ServerOptions = {},
   ) {
     this.#timeline = timeline;
-    this.#network = network;
+    this.network = network;
     this.#roomId = roomId;
     this.#wire = wire;
     this.#options = options;
@@ -102,14 +105,11 @@ export class SignalServer {
     return workers.find(({ peer_id }) => peer_id === peerId)?.metadata;
   }
 
-  /** Stops the server, which closes all sockets and loses all state. */
-  stop(): void {
+  /** Stops the server, which loses all state. Unless it has lost power, it closes all sockets. */
+  stop({ hasPower = true } = {}): void {
     if (!this.#up) return;
     this.#up = false;
-    for (const { user, up, down } of [...this.#lines.values()]) {
-      up.cut();
-      down.send(() => user.lose());
-    }
+    for (const { user, down } of hasPower ? this.#lines.values() : []) down.send(() => user.lose());
     this.#lines.clear();
     this.#rooms = newRooms(this.#options);
     this.#clock = new SimClock(this.#timeline, SERVER);
@@ -125,15 +125,16 @@ export class SignalServer {
     this.#startedAt = this.#timeline.now;
   }
 
-  /** Opens a socket and registers. Returns `undefined` if the server is unreachable. */
-  connect(user: SocketUser, registration: Registration): Socket | undefined {
-    if (!this.#up || !this.#network.passesBothWays(user.name, SERVER)) return undefined;
+  /** Opens a socket and registers, or returns why that is not possible now. */
+  connect(user: SocketUser, registration: Registration): Socket | "refused" | "unanswered" {
+    if (!this.network.passesBothWays(user.name, SERVER)) return "unanswered";
+    if (!this.#up) return "refused";
     const id = ++this.#sockets;
     const arrive = (action: () => void): void => action();
     const line: Line = {
       user,
-      up: this.#network.path(user.name, SERVER, arrive),
-      down: this.#network.path(SERVER, user.name, arrive),
+      up: this.network.path(user.name, SERVER, arrive),
+      down: this.network.path(SERVER, user.name, arrive),
     };
     this.#lines.set(id, line);
     const room = {
@@ -143,12 +144,20 @@ export class SignalServer {
       max_workers: WORKERS_MAX,
     };
     const admitted = { kind: "admitted", socket: id, connectedAt: 0, room, registration } as const;
-    line.up.send(() => this.#step(admitted));
+    const openedAt = this.#timeline.now;
+    const isOpen = () => this.#lines.has(id);
+    // Its machine answers a packet of an unknown connection with a reset.
+    const deliver = (input: RoomsInput) => () =>
+      isOpen() ? this.#step(input) : line.down.send(() => user.lose());
+    line.up.send(deliver(admitted), registration);
     return {
+      get soundSince() {
+        return isOpen() && !line.up.isForgotten ? openedAt : Infinity;
+      },
       send: (sent) => {
         const message = this.#wire.toServer(sent);
         if (message.type === "register") throw new Error("Expected one registration a socket");
-        line.up.send(() => this.#step({ kind: "received", socket: id, message }));
+        line.up.send(deliver({ kind: "received", socket: id, message }), message);
       },
       close: () => {
         line.down.cut();
@@ -168,11 +177,10 @@ export class SignalServer {
         const line = this.#lines.get(effect.socket);
         const message = this.#wire.fromServer(effect.message);
         this.#options.serverSent?.(message);
-        line?.down.send(() => line.user.hear(message));
+        line?.down.send(() => line.user.hear(message), message);
       } else if (effect.kind === "close") {
         const line = this.#lines.get(effect.socket);
         this.#lines.delete(effect.socket);
-        line?.up.cut();
         line?.down.send(() => line.user.lose());
       }
     }
@@ -190,5 +198,5 @@ export class SignalServer {
 }
 
 function newRooms({ createRooms = (limits) => new Rooms(limits) }: ServerOptions): Rooms {
-  return createRooms({ pingIntervalMs: 15_000, silenceMs: 45_000 });
+  return createRooms(SIGNALING_LIMITS);
 }

@@ -3,16 +3,22 @@
 import { TaskFollower } from "../../../../lib/client/follow/core/task_follower.ts";
 import { claimedChange } from "../../../../lib/keeper/core/claim_reading.ts";
 import { evictableTasks } from "../../../../lib/keeper/core/eviction_choice.ts";
+import { LaptopView } from "../../../../lib/keeper/core/laptop_view.ts";
 import { areResultsMissing } from "../../../../lib/keeper/core/next_step.ts";
 import { TaskScheduler } from "../../../../lib/keeper/core/scheduler.ts";
 import { originRuns } from "../../../../lib/keeper/core/task_results.ts";
 import { taskExpiryMs } from "../../../../lib/keeper/core/task_expiry.ts";
+import { Keepalive } from "../../../../lib/net/core/keepalive.ts";
+import { Reconnection } from "../../../../lib/net/core/reconnection.ts";
 import { workersNeeded } from "../../../../lib/pool/core/demand.ts";
 
 /** The real code. */
 export const PLAN_CODE = {
   TaskScheduler,
   TaskFollower,
+  LaptopView,
+  Keepalive,
+  Reconnection,
   areResultsMissing,
   claimedChange,
   evictableTasks,

@@ -34,6 +34,8 @@
  *     worker that may have it cannot be asked. It never shows a result as missing that a keeper serves.
  * 12. A power cut never makes a worker forget an ending that it has confirmed.
  *
+ * `network_referee.ts` has the invariants from 13 on.
+ *
  * A permanent loss leaves a task to its deadline in three cases. A task waits if its dependency was
  * downloaded, or cancelled too late, and every machine with that result is lost. It waits if its inputs
  * have changed, and either a lost machine may have the last copy or a successful run would have to be
@@ -72,12 +74,11 @@ import {
   type TaskState,
 } from "../../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
-import { Violation } from "../referee/violation.ts";
+import { NetworkReferee, SPREAD_MS } from "./network_referee.ts";
+import { check, report } from "./plan_violation.ts";
 import type { Role, SimHost, SimRequest, SimRun } from "./sim_host.ts";
 import type { SimRoom } from "./sim_room.ts";
 
-/** The time allowed for a link to open, a view to catch up and a query to be answered. */
-const SPREAD_MS = 15 * SECOND_MS;
 /** The time allowed for a grace period to pass and a failed start to be retried. */
 const DEMAND_MS = 150 * SECOND_MS;
 
@@ -130,12 +131,14 @@ export interface History {
 
 /** The referee of one simulation. Its checks throw a `Violation`. */
 export class PlanReferee {
+  readonly network: NetworkReferee;
   readonly #room: SimRoom;
   readonly #histories = new Map<JobId, History>();
   #demandMetAt: SimTime | undefined;
 
   constructor(room: SimRoom) {
     this.#room = room;
+    this.network = new NetworkReferee(room);
   }
 
   get histories(): History[] {
@@ -185,7 +188,18 @@ export class PlanReferee {
 
   started(run: SimRun | undefined): void {
     const runs = run && this.of(run.info).runs;
-    if (run !== undefined && runs?.includes(run) === false) runs.push(run);
+    if (run === undefined || runs?.includes(run) !== false) return;
+    runs.push(run);
+    this.network.started(run, runs.filter((one) => !this.isOutdated(one)));
+  }
+
+  /** Checks that a keeper may end a run that is going on, given the task as it knows it. */
+  replacing(keeper: SimHost, run: SimRun, task: Task): void {
+    const { runs, downloads, isCancelled } = this.of(run.info);
+    const hasFailed = taskState(task) === "failed" && this.mayFail(this.of(run.info));
+    const isNeedless = downloads.size > 0 || isCancelled || hasFailed || this.isOutdated(run);
+    const rivals = isNeedless ? undefined : runs.filter((one) => one !== run);
+    this.network.replacing(keeper, run, rivals);
   }
 
   saved(host: SimHost, task: Task): void {
@@ -219,6 +233,7 @@ export class PlanReferee {
   ): Sha256[] {
     const { info } = task;
     const { witnesses, forgotten } = this.of(info);
+    this.network.committing(keeper, info);
     this.#noteEvent(info.id, `start ${runKey(details.run)}`);
     const isExecuted = this.runOf(info.id, details.run) === undefined;
     for (const [witness, { since, task: known }] of isExecuted ? witnesses : []) {
@@ -297,7 +312,7 @@ export class PlanReferee {
       one !== host && isLasting(one.role) && (one.inputs.has(info.id) || history.releasers.has(one))
     );
     const isViewStale = room.now - room.changedAt < SPREAD_MS;
-    const isCopied = others.some((one) => isViewStale || host.reaches(one));
+    const isCopied = others.some((one) => isViewStale || room.links.groupOf(host).has(one));
     const what = `is evicted by ${host.name}, although nobody can send its inputs again`;
     check(isCopied || info.can_resend === true, 10, history, what);
     history.evictions.push(others);
@@ -641,15 +656,6 @@ export class PlanReferee {
       .flatMap((id) => [...holders].findLast((host) => host.id === id) ?? [])
       .filter(({ role }) => role !== "seat");
   }
-}
-
-/** Formats a violation. */
-export function report(invariant: number, { info }: { info: TaskInfo }, what: string): string {
-  return `invariant ${invariant}: ${info.id} ${what}`;
-}
-
-function check(holds: boolean, ...info: Parameters<typeof report>): asserts holds {
-  if (!holds) throw new Violation(report(...info));
 }
 
 function hasOutcome(host: SimHost, known: Task, dependencies: (Task | undefined)[]): boolean {

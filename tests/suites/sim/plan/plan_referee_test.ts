@@ -15,7 +15,7 @@ function mayFail(facts: typeof HIDDEN_BACKUP): boolean {
   const referee = new PlanReferee(room);
   const today = { submitted_at_ms: room.wallMs };
   const add = (name: string, role: Role) => {
-    const host = new SimHost(name, role, { machine: name }, room.timeline);
+    const host = new SimHost(name, role, { machine: name }, room);
     room.hosts.push(host);
     host.boot();
     host.inputs.add(INFO.id);

@@ -1,6 +1,6 @@
 /**
  * Simulates jobs under the real `TaskScheduler`, in a room whose machines crash, reboot, pause, fill up, are
- * wiped and are partitioned. After the faults, the room must finish its work without the owners, and
+ * wiped and lose their routes. After the faults, the room must finish its work without the owners, and
  * then converge with them. The invariants are in `plan_referee.ts`.
  */
 
@@ -15,8 +15,10 @@ import { taskIdIn, type TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../../lib/protocol/name/name.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
+import { NETWORK_FAULTS, NetworkFaults } from "./network_faults.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
-import { DEADLINE_DAYS, type History, PlanReferee, report, stateOn } from "./plan_referee.ts";
+import { DEADLINE_DAYS, type History, PlanReferee, stateOn } from "./plan_referee.ts";
+import { report } from "./plan_violation.ts";
 import { type ReplacedWorld, replaceWorkers } from "./rolling_replacement.ts";
 import { SimCommands } from "./sim_commands.ts";
 import { hostId, type Role, SimHost } from "./sim_host.ts";
@@ -33,7 +35,7 @@ const CALM_S_MAX = 2_400;
 const DEADLINES_MAX = 3;
 const FAULTS = [
   ...["crash", "crash", "fuse", "fuse", "power", "reboot", "blackout", "pause"],
-  ...["partition", "cut", "link", "disk", "laptop"],
+  ...["network", "network", "network", "network", "disk", "laptop"],
 ] as const;
 /** For each task of a job, the numbers of the tasks that it depends on. */
 const GRAPHS = [[[], [1]], [[], [], [1, 2]], [[], [1], [1, 2]], [[], [1], [1], []]];
@@ -48,7 +50,12 @@ const POOL_PROPERTIES = {
 
 /** Returns whether the laptops of a seed run the real follower. */
 export function followsTasks(seed: number): boolean {
-  return seed % 7 === 2 || seed % 7 === 4;
+  return seed % 7 === 2 || seed % 7 === 4 || hasOnlyNetworkFaults(seed);
+}
+
+/** Returns whether a seed's machines are sound, so that the faults of its network have time to play out. */
+export function hasOnlyNetworkFaults(seed: number): boolean {
+  return seed % 11 < 3;
 }
 
 export interface PlanOptions {
@@ -98,6 +105,8 @@ class PlanWorld implements ReplacedWorld {
   readonly #neglected = new Set<JobId>();
   readonly #hasInputFaults: boolean;
   readonly #isReplaced: boolean;
+  readonly #network: NetworkFaults;
+  readonly #hasOnlyNetworkFaults: boolean;
   #isTroubled = true;
   /** Present if the laptops follow their tasks from the start, instead of only downloading them. */
   readonly #commands: SimCommands | undefined;
@@ -111,12 +120,15 @@ class PlanWorld implements ReplacedWorld {
     this.#isReplaced = replacesWorkers(seed);
     this.joinsLate = joinsLate(seed);
     this.referee = new PlanReferee(room);
+    this.#network = new NetworkFaults(room, (action) => this.#later(action));
+    this.#hasOnlyNetworkFaults = room.hasLongRuns = hasOnlyNetworkFaults(seed);
+    room.needsServer = room.oneIn(3);
     this.#commands = followsTasks(seed) ? new SimCommands(this) : undefined;
     this.viewLag = room.between(1, 8);
     this.#slurmWaitMs = room.between(5, room.oneIn(3) ? 300 : 30) * SECOND_MS;
     this.#wantsResults = room.oneIn(2);
     const add = (name: string, role: Role, traits: Partial<SimHost["traits"]> = {}) =>
-      room.hosts.push(new SimHost(name, role, { machine: name, ...traits }, room.timeline));
+      room.hosts.push(new SimHost(name, role, { machine: name, ...traits }, room));
     const hasPool = room.oneIn(3);
     const workers = hasPool ? room.between(0, 2) : room.between(1, 4);
     for (let at = 1; at <= workers; at++) {
@@ -140,6 +152,7 @@ class PlanWorld implements ReplacedWorld {
 
     this.#phase("calm, without the owners");
     for (const host of this.#hosts(({ isClient }) => isClient)) this.crash(host);
+    this.#network.mend();
     for (const host of room.hosts) this.#mend(host);
     if (room.oneIn(3)) this.#loseFinishedWork();
     if (this.#isReplaced) replaceWorkers(this);
@@ -207,8 +220,10 @@ class PlanWorld implements ReplacedWorld {
     room.note(`### ${host.name} goes down`);
     room.members.delete(host);
     host.state = "off";
+    host.isDark = isKilled;
+    host.unlinkedAt = room.now;
     for (const request of room.requests) if (request.from === host) room.withdraw(request);
-    room.closeLinks();
+    room.links.notice();
     if (host.role === "seat" && room.oneIn(2)) {
       for (const store of [host.journal, host.inputs, host.evicted, host.copies]) store.clear();
     }
@@ -241,7 +256,8 @@ class PlanWorld implements ReplacedWorld {
   /** Schedules the end of a fault, unless the fault phase is over by then. */
   #later(action: () => void): void {
     const { room } = this;
-    room.timeline.after(room.between(500, room.oneIn(2) ? 120_000 : 20_000), () => {
+    const isLong = !room.oneIn(this.#hasOnlyNetworkFaults ? 6 : 2);
+    room.timeline.after(room.between(500, isLong ? 120_000 : 20_000), () => {
       if (this.#isTroubled) action();
     });
   }
@@ -257,13 +273,16 @@ class PlanWorld implements ReplacedWorld {
     const plan = (times: number, action: () => void) => {
       for (let left = times; left > 0; left--) {
         const at = (pick(submissions, room.random) ?? 0) +
-          room.between(0, 2 ** room.between(11, 18));
+          room.between(0, 2 ** room.between(this.#hasOnlyNetworkFaults ? 15 : 11, 18));
         if (at < TROUBLE_S * SECOND_MS) room.timeline.at(at, () => this.#isTroubled && action());
       }
     };
-    plan(room.between(0, 16), () => this.#fault());
-    plan(room.between(-1, 3), () => this.#cancel());
-    plan(room.oneIn(3) ? 0 : 1, () => this.#lose());
+    plan(
+      this.#hasOnlyNetworkFaults ? room.between(2, 6) : room.between(0, 16),
+      () => this.#fault(),
+    );
+    plan(room.between(this.#hasOnlyNetworkFaults ? -3 : -1, 3), () => this.#cancel());
+    plan(this.#hasOnlyNetworkFaults || room.oneIn(3) ? 0 : 1, () => this.#lose());
     plan(room.oneIn(4) ? 0 : room.between(2, 12), () => this.#exceedQuota());
     if (this.#hasInputFaults) plan(room.between(1, 4), () => this.#inputFault());
     // A replacement begins while tasks are still waiting.
@@ -325,7 +344,7 @@ class PlanWorld implements ReplacedWorld {
     const busy = running.filter(({ work, inputs }) => work !== undefined || inputs.size > 0);
     const host = pick([...running, ...busy], room.random);
     const keeper = host && this.keepers.get(host);
-    const fault = pick(FAULTS, room.random);
+    const fault = this.#hasOnlyNetworkFaults ? "network" : pick(FAULTS, room.random);
     if (host === undefined || keeper === undefined || fault === undefined) return;
     room.note(`### fault: ${fault}, ${host.name}`);
     switch (fault) {
@@ -349,22 +368,20 @@ class PlanWorld implements ReplacedWorld {
       case "pause": {
         const pausedAt = room.now;
         host.state = "paused";
+        host.unlinkedAt = room.now;
         this.#later(() => {
           if (host.state !== "paused") return;
           if (room.now - pausedAt > 20 * SECOND_MS) host.returnedAt = room.now;
           room.note(`### ${host.name} resumes`);
           host.resume();
         });
-        return room.closeLinks();
+        return;
       }
-      case "partition":
-      case "cut": {
-        const moved = running.filter((one) => one === host || (fault !== "cut" && room.oneIn(3)));
-        this.#move(moved, fault === "cut" ? -1 : 1);
-        return this.#later(() => this.#move(moved, 0));
+      case "network": {
+        const kind = pick(NETWORK_FAULTS, room.random) ?? "cut";
+        room.note(`### network: ${kind}`);
+        return this.#network.strike(kind, host);
       }
-      case "link":
-        return room.closeLinks(host);
       case "disk":
         host.isFull = true;
         return room.oneIn(2) ? this.#later(() => host.isFull = false) : undefined;
@@ -422,15 +439,6 @@ class PlanWorld implements ReplacedWorld {
     for (const one of hosts) one.spoiled.add(task.info.id);
   }
 
-  #move(hosts: readonly SimHost[], side: number): void {
-    for (const host of hosts.filter((host) => host.side !== side)) {
-      this.room.note(`### ${host.name} is on side ${side}`);
-      host.side = side;
-      host.steadySince = this.room.now;
-    }
-    this.room.closeLinks();
-  }
-
   /** Wipes a worker, or loses a machine for good if another remains. A pool's seats are lost with it. */
   #lose(): void {
     const lasting = this.#hosts(({ role }) => role === "worker" || role === "pool");
@@ -482,7 +490,6 @@ class PlanWorld implements ReplacedWorld {
     if (keeper !== undefined) keeper.fuse = Infinity;
     host.isFull = false;
     host.isShareAway = false;
-    this.#move([host], 0);
     if (host.state === "paused") host.resume();
     if (!host.isClient && host.role !== "seat") this.start(host);
   }
@@ -536,9 +543,9 @@ class PlanWorld implements ReplacedWorld {
 
   tick(): void {
     const { room, referee } = this;
-    room.timeline.run(room.now + SECOND_MS);
+    room.tick();
     this.virtualMs += SECOND_MS;
-    room.openLinks();
+    referee.network.observe();
     for (const [host, keeper] of this.keepers) {
       if (host.state !== "on") continue;
       keeper.tick();

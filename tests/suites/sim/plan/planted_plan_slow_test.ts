@@ -13,11 +13,13 @@ const SEEDS = 1_000;
 const MODULES: Record<string, string[]> = {
   "keeper/core": [
     "eviction_choice.ts",
+    "laptop_view.ts",
     "next_step.ts",
     "scheduler.ts",
     "task_results.ts",
     "task_expiry.ts",
   ],
+  "net/core": ["keepalive.ts"],
   "pool/core": ["demand.ts"],
   "client/follow/core": ["task_follower.ts"],
 };

@@ -12,7 +12,8 @@ import { type Publication, publicationId } from "../../../../lib/protocol/job/pu
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { START_DATE_MS } from "../../../support/clocks.ts";
 import { Violation } from "../referee/violation.ts";
-import { type History, type PlanReferee, report } from "./plan_referee.ts";
+import type { History, PlanReferee } from "./plan_referee.ts";
+import { report } from "./plan_violation.ts";
 import { hostId, SimHost, type SimRun } from "./sim_host.ts";
 import type { Stage } from "./sim_keeper.ts";
 
@@ -65,7 +66,7 @@ export function replaceWorkers(world: ReplacedWorld): void {
     const leavers = old.splice(0, room.between(1, 2));
     const joinsAt = new Map<SimHost, number>();
     for (const { name } of leavers) {
-      const host = new SimHost(`new-${name}`, "worker", { machine: `new-${name}` }, room.timeline);
+      const host = new SimHost(`new-${name}`, "worker", { machine: `new-${name}` }, room);
       room.hosts.push(host);
       if (world.joinsLate) joinsAt.set(host, room.between(0, JOINING_S_MAX));
       else world.start(host);

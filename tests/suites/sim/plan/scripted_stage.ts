@@ -1,6 +1,5 @@
 /** A simulated room without random faults, in which a test starts and stops each host. */
 
-import { SECOND_MS } from "../../../../lib/base/time.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
 import { PlanReferee } from "./plan_referee.ts";
 import { type Role, SimHost } from "./sim_host.ts";
@@ -16,7 +15,7 @@ export class ScriptedStage implements Stage {
   constructor(readonly code: PlanCode = PLAN_CODE) {}
 
   add(name: string, role: Role): SimHost {
-    const host = new SimHost(name, role, { machine: name, person: "ann" }, this.room.timeline);
+    const host = new SimHost(name, role, { machine: name, person: "ann" }, this.room);
     this.room.hosts.push(host);
     return host;
   }
@@ -36,14 +35,14 @@ export class ScriptedStage implements Stage {
     for (const request of this.room.requests) {
       if (request.from === host) this.room.withdraw(request);
     }
-    this.room.closeLinks();
+    this.room.members.delete(host);
+    this.room.links.notice();
   }
 
   wait(seconds: number): void {
     const { room } = this;
     for (let left = seconds; left > 0; left--) {
-      room.timeline.run(room.now + SECOND_MS);
-      room.openLinks();
+      room.tick();
       for (const keeper of this.keepers.values()) keeper.tick();
       room.grant(() => {});
     }

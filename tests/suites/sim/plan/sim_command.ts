@@ -12,6 +12,7 @@ import type {
   FollowOutcome,
   TaskFollower,
 } from "../../../../lib/client/follow/core/task_follower.ts";
+import type { LaptopView } from "../../../../lib/keeper/core/laptop_view.ts";
 import { workersWith } from "../../../../lib/keeper/core/run_copies.ts";
 import type { RunSource } from "../../../../lib/keeper/core/run_sources.ts";
 import {
@@ -24,42 +25,44 @@ import {
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
-import { report } from "./plan_referee.ts";
+import { report } from "./plan_violation.ts";
+import { SimClientLink, type Waiting } from "./sim_client_link.ts";
 import type { SimHost, SimRun } from "./sim_host.ts";
 import type { SimKeeper, Stage } from "./sim_keeper.ts";
+import { SimLaptopSight } from "./sim_laptop_sight.ts";
 
 interface Result {
   readonly folder: string;
   readonly run: SimRun;
 }
 
-/** An attempt yields the milliseconds to wait, and returns its last input. */
-type Attempt = Generator<number, FollowerInput<Result>, void>;
-
-/** A reserved run is refused as not started, and a client then asks again. */
-const EARLY_MS = 250;
+/** An attempt returns its last input. */
+type Attempt = Waiting<FollowerInput<Result>>;
 
 export class SimCommand {
   readonly keeper: SimKeeper;
-  readonly startedAt: SimTime;
+  endedAt: SimTime = Infinity;
   readonly #info: TaskInfo;
   readonly #host: SimHost;
   readonly #stage: Stage;
   readonly #follower: TaskFollower<Result>;
+  readonly #view: LaptopView;
   readonly #reattachMs: number;
   #left: Failure | undefined;
   #last: FollowedRun | undefined;
 
   constructor(info: TaskInfo, host: SimHost, keeper: SimKeeper, stage: Stage) {
     const { room } = stage;
+    if (!(keeper.sight instanceof SimLaptopSight)) throw new Error(`${host.name} is a worker`);
     this.keeper = keeper;
-    this.startedAt = room.now;
+    this.#view = keeper.sight.view;
     this.#info = info;
     this.#host = host;
     this.#stage = stage;
-    this.#reattachMs = (pick([0, 10, 120], room.random) ?? 0) * SECOND_MS;
+    this.#reattachMs = (pick([0, 10, 10, 120], room.random) ?? 0) * SECOND_MS;
     this.#follower = new stage.code.TaskFollower(info.id, {
       scheduler: keeper.scheduler,
+      view: this.#view,
       mayRestart: ({ info }) => info.runs_max > 1,
       canRun: (_task, except) =>
         keeper.scheduler.presence.workers.some(({ peer_id }) => peer_id !== except),
@@ -106,12 +109,22 @@ export class SimCommand {
     for (const effect of this.#follower.step(input, now)) {
       room.note(`${this.#host.name} follows ${id}: ${input.type} > ${JSON.stringify(effect)}`);
       if (effect.type === "attach") this.#run(this.#attempt(effect.source));
+      if (effect.type === "lost" || effect.type === "moving") this.#checkAnnouncement();
+      if (effect.type === "missed") this.#view.miss(effect.worker, effect.startedAt, now.at);
       if (effect.type === "leave") this.#left ??= effect.reason;
       if (effect.type === "record") {
         this.keeper.step({ type: "record_update", id, record: effect.change });
       }
     }
     this.#checkExit();
+  }
+
+  #checkAnnouncement(): void {
+    const { referee } = this.#stage;
+    const [run, ...others] = referee.of(this.#info).runs;
+    const recorded = this.keeper.scheduler.get(this.#info.id)?.record.runs ?? [];
+    const isOnly = others.length === 0 && recorded.length === 1 && recorded[0]?.end === undefined;
+    if (run !== undefined && run.end === undefined && isOnly) referee.network.announcing(run);
   }
 
   /** These exits are wrong at any time, even during faults. */
@@ -121,6 +134,7 @@ export class SimCommand {
     const task = this.keeper.scheduler.get(this.#info.id);
     const isAlive = this.#stage.keepers.get(this.#host) === this.keeper;
     if (this.outcome === undefined || task === undefined || !isAlive) return;
+    this.endedAt = this.#stage.room.now;
     this.#stage.room.note(`### ${this.#host.name} exits for ${task.info.id}: ${error ?? "done"}`);
     if (result !== undefined && fetchedRun(task.record) === undefined) {
       throw new Violation(report(8, task, "is downloaded, but its record does not say so"));
@@ -128,6 +142,20 @@ export class SimCommand {
     if (error instanceof Failure && error.kind === "job_cancelled" && !history.isCancelled) {
       throw new Violation(report(8, task, "is reported as cancelled, but not by its owner"));
     }
+    if (error instanceof Failure && error.kind === "worker_lost" && this.#reattachMs > 0) {
+      this.#stage.referee.network.givingUp(this.#host, task.info, this.#realSources(task));
+    }
+  }
+
+  /** Returns the workers that the record names for the task's run or result, and that really have it. */
+  #realSources(task: Task): SimHost[] {
+    const { room, referee } = this.#stage;
+    const runs = taskState(task) === "succeeded" ? validResults(task) : task.record.runs.slice(-1);
+    return runs.filter(({ end }) => end?.state !== "lost").flatMap((run) => {
+      const real = referee.runOf(task.info.id, run);
+      return workersWith(run).flatMap((id) => room.host(id) ?? [])
+        .filter((host) => real !== undefined && (host.work === real || room.serves(host, real)));
+    });
   }
 
   #run(attempt: Attempt): void {
@@ -150,8 +178,13 @@ export class SimCommand {
     const key = runKey(run);
     if (this.#last?.key !== key) this.#last = { key, status: "running" };
     const isReserved = () => source?.work?.info.id === id && "from" in source.work;
-    while (source && this.#host.reaches(source) && isReserved()) yield EARLY_MS;
-    if (source === undefined || !this.#host.reaches(source)) return this.#failed(lost, true);
+    let link = yield* SimClientLink.dial(this.#host, source, this.#stage);
+    if (source === undefined || link === undefined) return this.#failed(lost, true);
+    this.#step({ type: "link_up" });
+    if (!(yield* link.until(() => !isReserved()))) {
+      referee.network.dialFailed(this.#host, source);
+      return this.#failed(lost, true);
+    }
     const real = referee.runOf(id, run);
     const isDeleted = real?.host === source
       ? !source.runs.includes(real) && !source.copies.has(real) ||
@@ -161,19 +194,15 @@ export class SimCommand {
       return this.#failed(new UnknownRun(`${worker} does not know ${id}`), true);
     }
     this.#step({ type: "run_started" });
-    let lostAt: SimTime | undefined;
-    for (let downloadMs = room.between(10, 3_000); downloadMs > 0; yield SECOND_MS) {
-      const isLinked = this.#host.reaches(source);
-      this.#step({ type: isLinked ? "link_up" : "link_down" });
-      lostAt = isLinked ? undefined : lostAt ?? room.now;
-      if (room.now - (lostAt ?? Infinity) >= this.#reattachMs) return this.#failed(lost);
-      if (!isLinked || real.end === undefined) continue;
+    for (; link !== undefined; link = yield* this.#reattach(source)) {
+      if (!(yield* link.until(() => real.end !== undefined)) || real.end === undefined) continue;
       const { state } = real.end;
       this.#last = { key, status: state === "succeeded" ? "done" : state };
       if (state !== "succeeded") return this.#failed(failureOf(state));
       this.#host.staged.add(id);
-      downloadMs -= SECOND_MS;
+      if (yield* link.download(room.between(10, 3_000))) break;
     }
+    if (link === undefined) return this.#failed(lost);
     const task = this.keeper.scheduler.get(id);
     const digest = real.end?.digest;
     if (task === undefined || digest === undefined) return this.#failed(lost);
@@ -185,6 +214,20 @@ export class SimCommand {
     this.#host.staged.delete(id);
     if (source === real.host) real.fetchedAtMs = room.wallMs;
     return { type: "finished", result: { folder: id, run: real }, hasModel: false };
+  }
+
+  /** Dials again for as long as `--reattach` allows, as a `ClientJob` does. */
+  *#reattach(source: SimHost): Waiting<SimClientLink | undefined> {
+    const { room } = this.#stage;
+    for (const lostAt = room.now; room.now - lostAt < this.#reattachMs;) {
+      this.#step({ type: "link_down" });
+      yield SECOND_MS;
+      const link = yield* SimClientLink.dial(this.#host, room.host(source.id), this.#stage);
+      if (link === undefined || link.connection.ends[1] !== source) continue;
+      this.#step({ type: "link_up" });
+      return link;
+    }
+    return undefined;
   }
 
   #failed(error: Failure, isRefused = false): FollowerInput<Result> {

@@ -12,7 +12,7 @@ import {
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
-import { report } from "./plan_referee.ts";
+import { report } from "./plan_violation.ts";
 import { SimCommand } from "./sim_command.ts";
 import type { SimHost } from "./sim_host.ts";
 import type { SimKeeper, Stage } from "./sim_keeper.ts";
@@ -31,7 +31,7 @@ function isOwed(task: Task, { staged, saved }: SimHost): boolean {
 export class SimCommands {
   readonly #stage: Stage;
   readonly #commands = new Map<JobId, SimCommand>();
-  /** From when on a command must agree with the record. */
+  /** From when on an exit must agree with the record. `SimCommand` judges earlier ones. */
   #calmAt: SimTime = Infinity;
 
   constructor(stage: Stage) {
@@ -76,8 +76,8 @@ export class SimCommands {
     return undefined;
   }
 
-  #check({ startedAt, hasAgreed, outcome }: SimCommand, task: Task): void {
-    if (startedAt < this.#calmAt || hasAgreed || this.#isExcused(task.info)) return;
+  #check({ endedAt, hasAgreed, outcome }: SimCommand, task: Task): void {
+    if (endedAt < this.#calmAt || hasAgreed || this.#isExcused(task.info)) return;
     const what = `is ${taskState(task)}, but its command says: ${outcome?.error ?? "downloaded"}`;
     throw new Violation(report(8, task, what));
   }

@@ -11,8 +11,9 @@ import type { Run, RunOutcome, TaskInfo } from "../../../../lib/protocol/job/tas
 import { peerIdSchema } from "../../../../lib/protocol/name/name.ts";
 import { LEAVING_PROPERTIES } from "../../../../lib/protocol/worker/leaving.ts";
 import type { Needs } from "../../../../lib/protocol/worker/queue_message.ts";
-import type { Properties } from "../../../../lib/protocol/worker/worker.ts";
+import type { Properties, WorkerView } from "../../../../lib/protocol/worker/worker.ts";
 import type { SimTime, Timeline } from "../base/timeline.ts";
+import type { Network } from "../network/network.ts";
 
 /** A `seat` is a temporary worker of the pool. A `desktop` is a second computer, without inputs. */
 export type Role = "worker" | "pool" | "seat" | "laptop" | "desktop";
@@ -42,6 +43,12 @@ export interface SimRequest {
   grantedBy: SimHost | undefined;
 }
 
+/** What a host needs of its room. */
+interface Surroundings {
+  readonly timeline: Timeline;
+  readonly network: Network;
+}
+
 /** Returns the ID of a host. All hosts share one key, as a pool and its seats must. */
 export function hostId(name: string): PeerId {
   return peerIdSchema.parse(`${name}-${"a".repeat(20)}`);
@@ -66,11 +73,8 @@ export class SimHost {
   /** Whether it forgets a closed task as some builds up to 0.2.0 do, whatever its laptop has heard. */
   forgetsEarly = false;
   state: "off" | "on" | "paused" | "lost" = "off";
-  /**
-   * Hosts reach those on the same side of a partition. Side 0 has the server, and a negative side
-   * is isolated.
-   */
-  side = 0;
+  /** Whether its machine has lost power, and so refuses no connection. */
+  isDark = false;
   isFull = false;
   /** Whether the share with its tasks' inputs is unmounted. */
   isShareAway = false;
@@ -79,31 +83,36 @@ export class SimHost {
   /** Tasks whose inputs it has evicted under a quota. */
   readonly evicted = new Set<JobId>();
 
-  /** When it last started, resumed or changed sides. */
+  /** When it last started or resumed, or could have got over a change of the network. */
   steadySince: SimTime = 0;
   /** When it last started, or resumed from a long pause. */
   returnedAt: SimTime = 0;
-  /** When one of its links last broke. */
+  /** When it last fell silent, or one of its links broke. */
   unlinkedAt: SimTime = 0;
-  readonly #timeline: Timeline;
+  readonly #around: Surroundings;
   readonly #deferred: (() => void)[] = [];
   #incarnation = 0;
   #isLeaving = false;
   #work: SimRun | SimRequest | undefined;
-  #entry: SeenWorker | undefined;
+  #entry: (WorkerView & SeenWorker) | undefined;
 
   constructor(
     readonly name: string,
     readonly role: Role,
     readonly traits: { machine: string; person?: string; properties?: Properties },
-    timeline: Timeline,
+    around: Surroundings,
   ) {
     this.id = hostId(name);
-    this.#timeline = timeline;
+    this.#around = around;
   }
 
   get isClient(): boolean {
     return this.role === "laptop" || this.role === "desktop";
+  }
+
+  /** Counts its processes. */
+  get incarnation(): number {
+    return this.#incarnation;
   }
 
   get hasGpu(): boolean {
@@ -131,13 +140,15 @@ export class SimHost {
   }
 
   /** Its entry in the room state. The object is replaced when the entry changes. */
-  get entry(): SeenWorker {
+  get entry(): WorkerView & SeenWorker {
     const work = this.#work;
     const idle = this.hasGpu && !this.#isLeaving ? "available" : "maintenance";
     return this.#entry ??= {
       peer_id: this.id,
       incarnation: this.#incarnation,
       alive: true,
+      is_admin: false,
+      last_heard_ms: 0,
       invite: null,
       status: work === undefined ? idle : "host" in work ? "busy" : "reserved",
       current_job: work === undefined
@@ -155,11 +166,11 @@ export class SimHost {
     };
   }
 
-  /** Returns whether the two hosts can currently communicate. */
+  /** Returns whether packets pass between two running hosts. Only the world and the referee know. */
   reaches(other: SimHost): boolean {
     if (this.state !== "on" || other.state !== "on") return false;
     if (this === other) return true;
-    return this.side === other.side && (this.isClient ? this.side === 0 : this.side >= 0);
+    return this.#around.network.passesBothWays(this.name, other.name);
   }
 
   /** Returns its run of a task with that number. */
@@ -175,12 +186,12 @@ export class SimHost {
       if (this.state === "on") action();
       else if (this.state === "paused") this.#deferred.push(call);
     };
-    this.#timeline.after(delayMs, call);
+    this.#around.timeline.after(delayMs, call);
   }
 
   /** Returns the same machine after a reinstallation: it has its old ID, and an empty disk. */
   reinstalled(): SimHost {
-    const host = new SimHost(this.name, this.role, this.traits, this.#timeline);
+    const host = new SimHost(this.name, this.role, this.traits, this.#around);
     host.#incarnation = this.#incarnation;
     host.forgetsEarly = this.forgetsEarly;
     return host;
@@ -189,16 +200,17 @@ export class SimHost {
   /** Starts a new process. */
   boot(): void {
     this.state = "on";
+    this.isDark = false;
     this.#incarnation++;
     this.isLeaving = false;
     this.#deferred.length = 0;
-    this.steadySince = this.returnedAt = this.#timeline.now;
+    this.steadySince = this.returnedAt = this.#around.timeline.now;
   }
 
   /** Continues a paused process. */
   resume(): void {
     this.state = "on";
-    this.steadySince = this.#timeline.now;
+    this.steadySince = this.#around.timeline.now;
     for (const call of this.#deferred.splice(0)) call();
   }
 }

@@ -1,13 +1,12 @@
 /** Models the runtime around one real `TaskScheduler`: feeds it inputs and performs its effects. */
 
-import type { JobId, Sha256 } from "../../../../lib/base/id.ts";
+import type { JobId, PeerId, Sha256 } from "../../../../lib/base/id.ts";
 import { pick } from "../../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
 import { DEFERRED_FLUSH_MS, isRecoverable } from "../../../../lib/keeper/core/deferred_flush.ts";
 import type { Departure } from "../../../../lib/keeper/core/handover.ts";
 import type { TaskOperation } from "../../../../lib/keeper/core/operation_queue.ts";
-import type { SeenWorker } from "../../../../lib/keeper/core/presence.ts";
 import { workersWith } from "../../../../lib/keeper/core/run_copies.ts";
 import { DELETED_INPUTS } from "../../../../lib/keeper/core/input_state.ts";
 import { LAPTOP_ROLE } from "../../../../lib/keeper/core/keeper_role.ts";
@@ -41,21 +40,22 @@ import {
   type TaskRecord,
 } from "../../../../lib/protocol/job/task.ts";
 import type { Needs } from "../../../../lib/protocol/worker/queue_message.ts";
+import type { WorkerView } from "../../../../lib/protocol/worker/worker.ts";
 import { SimClock } from "../base/sim_clock.ts";
 import type { SimTime } from "../base/timeline.ts";
 import type { PlanCode } from "./plan_code.ts";
 import type { PlanReferee } from "./plan_referee.ts";
+import { SimClientLink, type Waiting } from "./sim_client_link.ts";
 import { type SimHost, type SimRequest, type SimRun, simRunId } from "./sim_host.ts";
+import { SimLaptopSight } from "./sim_laptop_sight.ts";
 import type { Member, SimRoom } from "./sim_room.ts";
+import { SimSocket } from "./sim_socket.ts";
+import { type Sight, SimWorkerSight } from "./sim_worker_sight.ts";
 
 /** How often the referee checks the tasks that no step has changed. */
 const AUDIT_MS = 20 * SECOND_MS;
 
-/** The longest time by which a view lags behind the room. */
-const VIEW_LAG_MS_MAX = 6 * SECOND_MS;
-
-/** A coroutine that yields the number of milliseconds to wait. */
-type Work<Result = Outcome> = Generator<number, Result, void>;
+type Work<Result = Outcome> = Waiting<Result>;
 type OperationOf<Type> = Extract<TaskOperation, { type: Type }>;
 
 /** What the keepers of one simulation share. */
@@ -75,13 +75,17 @@ export class SimKeeper implements Member {
   /** The process crashes after this many further effects. */
   fuse = Infinity;
   readonly clock: SimClock;
+  readonly socket: SimSocket;
+  readonly sight: Sight;
   readonly #stage: Stage;
   readonly #room: SimRoom;
   readonly #host: SimHost;
-  readonly #view = new Map<SimHost, SeenWorker>();
+  /** The last view that the scheduler was given. */
+  #view: readonly WorkerView[] | undefined;
   /** What each worker claimed about its runs when it was last seen. */
-  readonly #claims = new Map<SimHost, ReturnType<typeof claimsOf>>();
-  readonly #staleSince = new Map<SimHost, SimTime>();
+  readonly #claims = new Map<PeerId, ReturnType<typeof claimsOf>>();
+  /** What a client wants to send to each worker that it is dialling. */
+  readonly #dials = new Map<SimHost, (() => void)[]>();
   /** The last flushed record of each task whose newer one waits for a flush, and since when. */
   readonly #unflushed = new Map<JobId, { readonly flushed: Task; readonly since: number }>();
   readonly #works = new Map<number, Work>();
@@ -96,6 +100,10 @@ export class SimKeeper implements Member {
     this.#room = stage.room;
     this.#host = host;
     this.clock = new SimClock(stage.room.timeline, host.name);
+    this.socket = new SimSocket(host, stage, this.clock);
+    this.sight = host.isClient
+      ? new SimLaptopSight(host, stage, this)
+      : new SimWorkerSight(host, stage, this.socket);
     const role = host.isClient ? LAPTOP_ROLE : { name: "worker", self: host.id } as const;
     this.scheduler = new stage.code.TaskScheduler(role, {
       copyState: (id, run) => {
@@ -143,7 +151,7 @@ export class SimKeeper implements Member {
   }
 
   sees(worker: SimHost): boolean {
-    return this.#view.get(worker)?.alive === true;
+    return this.#view?.some(({ peer_id, alive }) => alive && peer_id === worker.id) === true;
   }
 
   step(input: SchedulerInput): void {
@@ -258,9 +266,9 @@ export class SimKeeper implements Member {
   list(): void {
     const host = this.#host;
     for (const worker of this.#room.workersAt(host)) {
-      this.#room.send(host, worker, () => {
+      this.#ask(worker, () => {
         const tasks = [...worker.journal.values()].filter(({ info }) => isOwner(host, info));
-        this.#room.send(worker, host, () => {
+        this.#room.links.send(worker, host, () => {
           // As in `LocalKeeper`, a worker that turns out to know less is told the rest.
           for (const task of tasks) {
             const { info: { id }, record } = task;
@@ -348,54 +356,51 @@ export class SimKeeper implements Member {
     }
   }
 
-  /** Brings the view closer to the room. A client polls, so it sees all workers at one time. */
+  /** Gives the scheduler the current view, if that has changed or `isNeeded`. */
   #look(isNeeded: boolean): void {
-    const host = this.#host;
     const room = this.#room;
-    if (host.side < 0 || (host.isClient && host.side !== 0)) {
-      this.#view.clear();
-      this.#claims.clear();
-      if (this.scheduler.presence.isWatching) this.step({ type: "room", workers: undefined });
-      return;
-    }
-    if (host.isClient && !isNeeded && !room.oneIn(3)) return;
-    const changed: SeenWorker[] = [];
-    for (const worker of room.hosts) {
-      if (worker.isClient) continue;
-      const successor = worker.state === "lost" ? room.host(worker.id) ?? worker : worker;
-      if (successor !== worker) {
-        // Others cannot tell a reinstalled machine from a restarted one.
-        const seen = this.#view.get(worker);
-        if (seen !== undefined) this.#view.set(successor, seen);
-        this.#view.delete(worker);
-        continue;
-      }
-      const seen = this.#view.get(worker);
-      const isReached = host.reaches(worker);
-      if (isReached ? seen === worker.entry : seen?.alive !== true) {
-        this.#staleSince.delete(worker);
-        continue;
-      }
-      const since = this.#staleSince.get(worker) ?? room.now;
-      this.#staleSince.set(worker, since);
-      const isDue = host.isClient || worker === host || room.now - since >= VIEW_LAG_MS_MAX;
-      if (!isDue && !room.oneIn(this.#stage.viewLag)) continue;
-      const entry = isReached ? worker.entry : { ...worker.entry, ...seen, alive: false };
-      this.#view.set(worker, entry);
-      this.#staleSince.delete(worker);
-      changed.push(entry);
-    }
-    if (changed.length === 0 && !isNeeded) return;
-    this.step({ type: "room", workers: [...this.#view.values()] });
-    for (const [worker, { alive }] of this.#view) {
-      if (alive && host.reaches(worker)) this.#claims.set(worker, claimsOf(worker));
+    this.sight.renew();
+    const { workers } = this.sight;
+    if (workers === this.#view && (!isNeeded || workers === undefined)) return;
+    this.#view = workers;
+    this.step({ type: "room", workers });
+    if (workers === undefined) return this.#claims.clear();
+    for (const { peer_id: worker, alive } of workers) {
+      const host = room.host(worker);
+      if (alive && host && this.sight.isCurrent(host)) this.#claims.set(worker, claimsOf(host));
       for (const { id, ...claim } of this.#claims.get(worker) ?? []) {
         const task = this.scheduler.get(id);
-        const own = { ...claim, worker: worker.id, isOnline: alive, canBeAsked: alive };
+        const own = { ...claim, worker, isOnline: alive, canBeAsked: alive };
         const change = task && this.#stage.code.claimedChange(task, own, room.wallMs);
         if (change !== undefined) this.#record(id, change);
       }
     }
+  }
+
+  /** Sends a request to a worker. A client first dials it, if it has no link. */
+  #ask(worker: SimHost, deliver: () => void): void {
+    const host = this.#host;
+    const { links } = this.#room;
+    if (!host.isClient || links.has(host, worker)) return links.send(host, worker, deliver);
+    const waiting = this.#dials.get(worker);
+    if (waiting !== undefined) return void waiting.push(deliver);
+    this.#dials.set(worker, [deliver]);
+    this.#spawn(this.#connect(worker));
+  }
+
+  *#connect(worker: SimHost): Work {
+    const { links } = this.#room;
+    const link = yield* this.#dial(worker);
+    const requests = this.#dials.get(worker) ?? [];
+    this.#dials.delete(worker);
+    if (link === undefined) return "failed";
+    links.add(link);
+    for (const deliver of requests) links.send(this.#host, worker, deliver);
+    return "done";
+  }
+
+  #dial(worker: SimHost | undefined): Work<SimClientLink | undefined> {
+    return SimClientLink.dial(this.#host, worker, this.#stage);
   }
 
   #record(id: JobId, record: Partial<TaskRecord>): void {
@@ -426,7 +431,7 @@ export class SimKeeper implements Member {
 
   #send(to: SimHost, input: SchedulerInput): void {
     if (!this.#isAlive) return;
-    this.#room.send(this.#host, to, () => this.#stage.keepers.get(to)?.step(input));
+    this.#room.links.send(this.#host, to, () => this.#stage.keepers.get(to)?.step(input));
   }
 
   #perform(effect: SchedulerEffect): void {
@@ -451,7 +456,7 @@ export class SimKeeper implements Member {
       case "query": {
         const to = room.host(effect.worker);
         if (to === undefined) return;
-        return room.send(host, to, () => {
+        return this.#ask(to, () => {
           const keeper = this.#stage.keepers.get(to);
           if (keeper !== undefined) keeper.#answer(host, effect);
         });
@@ -591,13 +596,14 @@ export class SimKeeper implements Member {
         request.needs = needsOf();
       }
       const worker = request.grantedBy;
-      yield room.between(10, room.oneIn(4) ? 20_000 : 500);
-      if (worker.work !== request || !room.link(from, worker)) return "failed";
+      const link = yield* this.#dial(worker);
+      const isSent = link && (yield* link.upload(room.between(10, room.oneIn(4) ? 20_000 : 500)));
+      if (!isSent || worker.work !== request) return "failed";
       const run = { number, worker: worker.id, at_ms: room.wallMs, copies: [] };
       const origins = commit(run);
       if (origins === undefined) return "failed";
       yield room.latencyMs;
-      if (worker.work !== request) return "failed";
+      if (!(yield* link.until()) || worker.work !== request) return "failed";
       room.startRun(request, worker, origins);
       this.#stage.referee.started(worker.runOf(info.id, run));
       const adopter = from.isClient ? this.#stage.keepers.get(worker) : undefined;
@@ -605,7 +611,7 @@ export class SimKeeper implements Member {
         adopter.#take({ info, record: { holders: [], runs: [run] } }, { hasInputs: true });
       }
       yield room.latencyMs;
-      return "done";
+      return (yield* link.until()) ? "done" : "failed";
     } finally {
       room.withdraw(request);
     }
@@ -616,8 +622,10 @@ export class SimKeeper implements Member {
     const host = this.#host;
     for (const source of sources.flatMap((id) => room.host(id) ?? [])) {
       yield room.latencyMs;
-      if (source.id === run.worker) yield* this.#awaitEnd(task, run, source);
-      if (!host.reaches(source) || !room.link(host, source)) continue;
+      const link = yield* this.#dial(source);
+      // The answer waits while the run, or its reservation, holds the worker's GPU.
+      const hasEnded = () => source.id !== run.worker || !holds(source, task, run);
+      if (link === undefined || !(yield* link.until(hasEnded))) continue;
       const real = this.#stage.referee.runOf(task.info.id, run);
       if (real === undefined || !room.serves(source, real)) {
         this.step({ type: "run_unknown", id: task.info.id, run, worker: source.id });
@@ -627,9 +635,9 @@ export class SimKeeper implements Member {
       if (host.isClient || real.end?.state === "lost" || real.end?.state === "cancelled") {
         return "done";
       }
-      yield room.between(10, 4_000);
+      const isReceived = yield* link.download(room.between(10, 4_000));
       if (host.isFull) return "failed";
-      if (!host.reaches(source) || !room.serves(source, real)) continue;
+      if (!isReceived || !room.serves(source, real)) continue;
       host.copies.add(real);
       this.#record(task.info.id, runChange(run, { copies: [host.id] }));
       return "done";
@@ -637,25 +645,21 @@ export class SimKeeper implements Member {
     return "failed";
   }
 
-  /** Waits while the run, or its reservation, holds the worker's GPU. */
-  *#awaitEnd({ info }: Task, { number }: Run, worker: SimHost): Work<void> {
-    const holds = () => worker.work?.info.id === info.id && worker.work.number === number;
-    while (this.#host.reaches(worker) && holds()) yield SECOND_MS;
-  }
-
   *#end(task: Task, { run, how }: OperationOf<"end">): Work {
     const room = this.#room;
     const worker = room.host(run.worker);
+    const link = yield* this.#dial(worker);
     yield room.latencyMs;
-    if (worker === undefined || !this.#host.reaches(worker)) return "failed";
+    if (worker === undefined || link === undefined || !(yield* link.until())) return "failed";
     const real = worker.runOf(task.info.id, run);
     const states = { stop: "succeeded", cancel: "cancelled", replace: "lost" } as const;
-    if (real !== undefined) room.endRun(real, states[how]);
-    else if (worker.work?.info.id === task.info.id && worker.work.number === run.number) {
-      worker.work = undefined;
+    if (real !== undefined && real.end === undefined && how === "replace") {
+      this.#stage.referee.replacing(this.#host, real, task);
     }
+    if (real !== undefined) room.endRun(real, states[how]);
+    else if (holds(worker, task, run)) worker.work = undefined;
     yield room.latencyMs;
-    if (!this.#host.reaches(worker)) return "failed";
+    if (!(yield* link.until())) return "failed";
     if (real !== undefined) return this.#ended(task, run, real.end);
     this.step({ type: "run_unknown", id: task.info.id, run, worker: worker.id });
     return "failed";
@@ -675,20 +679,20 @@ export class SimKeeper implements Member {
 
   *#replicate(task: Task, { to, isRecordOnly }: OperationOf<"replicate">): Work {
     const room = this.#room;
-    const host = this.#host;
     const { id } = task.info;
     const target = room.host(to);
     const sent = { info: task.info, record: task.record };
     const hasInputs = this.scheduler.get(id)?.hasInputs === true && !isRecordOnly;
-    if (target === undefined || !host.reaches(target) || !room.link(host, target)) return "failed";
+    const link = yield* this.#dial(target);
+    if (target === undefined || link === undefined) return "failed";
+    const isSent = yield* link.upload(room.between(10, room.oneIn(4) ? 10_000 : 500));
     const keeper = this.#stage.keepers.get(target);
-    yield room.between(10, room.oneIn(4) ? 10_000 : 500);
-    if (keeper === undefined || !keeper.#isAlive || !host.reaches(target)) return "failed";
+    if (!isSent || keeper === undefined) return "failed";
     if (target.isFull) return "refused";
     keeper.#take(sent, { hasInputs });
     const record = target.journal.get(id)?.record;
     yield room.latencyMs;
-    if (record === undefined || !host.reaches(target) || room.oneIn(20)) return "failed";
+    if (record === undefined || !(yield* link.until()) || room.oneIn(20)) return "failed";
     this.step({ type: "record_update", id, record, from: to });
     return "done";
   }
@@ -711,6 +715,11 @@ function claimsOf({ runs }: SimHost): { id: JobId; number: number; state: RunSta
     const isListed = info.count === 1 || state === "running" || state === "lost";
     return isListed ? { id: info.id, number, state } : [];
   });
+}
+
+/** Returns whether a run, or its reservation, holds a worker's GPU. */
+function holds({ work }: SimHost, { info }: Task, { number }: Run): boolean {
+  return work?.info.id === info.id && work.number === number;
 }
 
 function isOwner(host: SimHost, { owner }: TaskInfo): boolean {

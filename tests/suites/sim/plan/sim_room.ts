@@ -1,20 +1,25 @@
-/** Simulates the environment of the keepers: links, the queue and the trainers. */
+/** Simulates the environment of the keepers: the network, the queue and the trainers. */
 
 import type { JobId, PeerId, Sha256 } from "../../../../lib/base/id.ts";
 import { below, SeededRandom, shuffle } from "../../../../lib/base/random.ts";
 import { SECOND_MS } from "../../../../lib/base/time.ts";
 import type { SchedulerInput } from "../../../../lib/keeper/core/scheduler_step.ts";
 import { fairOrder } from "../../../../lib/mesh/queue/fair_order.ts";
+import { LIVENESS_TIMING } from "../../../../lib/net/core/liveness_timing.ts";
 import type { RunOutcome } from "../../../../lib/protocol/job/task.ts";
 import { sha256Schema } from "../../../../lib/protocol/name/name.ts";
 import type { Waiting } from "../../../../lib/protocol/worker/queue_message.ts";
 import { dateAt } from "../base/sim_clock.ts";
 import { type SimTime, Timeline } from "../base/timeline.ts";
-import { Violation } from "../referee/violation.ts";
+import { Network } from "../network/network.ts";
 import type { SimHost, SimRequest, SimRun } from "./sim_host.ts";
+import { SimLinks } from "./sim_links.ts";
+import { SimServer } from "./sim_server.ts";
+import type { SimSocket } from "./sim_socket.ts";
 
 /** The process of a host, as the room sees it. */
 export interface Member {
+  readonly socket: SimSocket;
   step(input: SchedulerInput): void;
   /** Takes note of a result of its own GPU. */
   holdResult(run: SimRun): void;
@@ -27,12 +32,19 @@ export interface Row extends Waiting {
   readonly request: SimRequest;
 }
 
-const EVENTS_MAX = 20_000;
 const NEWCOMER = { used_ms: 0, last_start_ms: 0, has_high_hours: true };
 
 export class SimRoom {
   readonly timeline = new Timeline();
   readonly random: SeededRandom;
+  /** The route between two machines stands for all paths between them, including relays. */
+  readonly network: Network;
+  readonly server = new SimServer(this);
+  readonly links = new SimLinks(this);
+  /** Set if no port is reachable, so that only the server can introduce two hosts. */
+  needsServer = false;
+  /** Set if most runs outlast a fault. */
+  hasLongRuns = false;
   readonly hosts: SimHost[] = [];
   readonly members = new Map<SimHost, Member>();
   readonly requests = new Set<SimRequest>();
@@ -40,13 +52,14 @@ export class SimRoom {
   readonly doomed = new Set<JobId>();
   /** Unset once no worker takes a run any more, so that only its deadline can end a job. */
   takesRuns = true;
-  /** For each open link, when its last message arrives. */
-  readonly #links = new Map<string, { ends: readonly [SimHost, SimHost]; busyUntil: SimTime }>();
+  /** For how long each reservation's sender has been silent. */
+  readonly #silentMs = new WeakMap<SimRequest, number>();
   readonly #latencyMsMax: number;
   #results = 0;
 
   constructor(seed: number, readonly trace?: (line: string) => void) {
     this.random = new SeededRandom(seed);
+    this.network = new Network(this.timeline, this.random, 0);
     this.#latencyMsMax = this.oneIn(3) ? 1_500 : 100;
   }
 
@@ -59,7 +72,7 @@ export class SimRoom {
     return dateAt(this.now);
   }
 
-  /** When a host last started, resumed, changed sides or lost a link. */
+  /** When a host last started, resumed, lost a link or could have got over a network change. */
   get changedAt(): SimTime {
     return this.hosts.reduce((last, host) => Math.max(last, host.steadySince, host.unlinkedAt), 0);
   }
@@ -90,49 +103,25 @@ export class SimRoom {
     return this.hosts.findLast((host) => host.id === id);
   }
 
-  /** Returns whether two hosts have an open link. A client opens one if it can. */
-  link(from: SimHost, to: SimHost): boolean {
-    if (from === to || this.#links.has(pairOf(from, to))) return true;
-    if (!from.isClient || !from.reaches(to)) return false;
-    this.#links.set(pairOf(from, to), { ends: [from, to], busyUntil: 0 });
-    return true;
+  /** Returns whether an attempt to connect would succeed now. */
+  canDial(from: SimHost, to: SimHost): boolean {
+    if (from === to) return true;
+    const isRegistered = (host: SimHost) => this.members.get(host)?.socket.carries === true;
+    return from.reaches(to) && (!this.needsServer || (isRegistered(from) && isRegistered(to)));
   }
 
-  /** Calls `deliver` at `to`, after earlier messages and unless the link breaks first. */
-  send(from: SimHost, to: SimHost, deliver: () => void): void {
-    const pair = pairOf(from, to);
-    const link = this.link(from, to) ? this.#links.get(pair) : undefined;
-    if (link === undefined) return;
-    if (this.timeline.size > EVENTS_MAX) throw new Violation("the keepers never stop talking");
-    link.busyUntil = Math.max(link.busyUntil, this.now + this.latencyMs);
-    to.after(link.busyUntil - this.now, () => {
-      if (this.#links.get(pair) === link) deliver();
-    });
-  }
-
-  /** Closes the links whose ends no longer reach each other, and all links of `broken`. */
-  closeLinks(broken?: SimHost): void {
-    for (const [pair, { ends }] of this.#links) {
-      if (ends[0].reaches(ends[1]) && !ends.some((end) => end === broken)) continue;
-      this.#links.delete(pair);
-      for (const end of ends) end.unlinkedAt = this.now;
-      this.#relinked(ends);
-    }
+  /** Lets one second pass on the network. */
+  tick(): void {
+    this.timeline.run(this.now + SECOND_MS);
+    for (const [host, { socket }] of this.members) if (host.state === "on") socket.tick();
+    this.server.tick();
+    this.links.tick();
     for (const host of this.hosts) {
       const { work } = host;
-      if (work !== undefined && "from" in work && !work.from.reaches(host)) this.#revoke(work);
-    }
-  }
-
-  /** Links the workers that reach each other. */
-  openLinks(): void {
-    const workers = this.hosts.filter((host) => !host.isClient && host.state === "on");
-    for (const one of workers) {
-      for (const other of workers) {
-        if (one.name >= other.name || !one.reaches(other) || this.link(one, other)) continue;
-        this.#links.set(pairOf(one, other), { ends: [one, other], busyUntil: 0 });
-        this.#relinked([one, other]);
-      }
+      if (work === undefined || !("from" in work)) continue;
+      const silentMs = work.from.reaches(host) ? 0 : (this.#silentMs.get(work) ?? 0) + SECOND_MS;
+      this.#silentMs.set(work, silentMs);
+      if (silentMs >= LIVENESS_TIMING.transferStallMs) this.#revoke(work);
     }
   }
 
@@ -196,7 +185,10 @@ export class SimRoom {
     this.note(`### ${host.name} starts run ${number} of ${info.id}`);
     host.runs.push(run);
     host.work = run;
-    const durationMs = this.between(200, this.oneIn(3) ? 90_000 : 10_000);
+    const durationMs = this.between(
+      200,
+      this.hasLongRuns ? 200_000 : this.oneIn(3) ? 90_000 : 10_000,
+    );
     const state = this.doomed.has(info.id) ? "failed" : "succeeded";
     this.timeline.after(durationMs, () => this.endRun(run, state));
   }
@@ -222,14 +214,4 @@ export class SimRoom {
   #revoke(request: SimRequest): void {
     if (request.grantedBy?.work === request) request.grantedBy.work = undefined;
   }
-
-  #relinked([one, other]: readonly [SimHost, SimHost]): void {
-    for (const [host, { id: worker }] of [[one, other], [other, one]] as const) {
-      host.after(0, () => this.members.get(host)?.step({ type: "relinked", worker }));
-    }
-  }
-}
-
-function pairOf({ name: one }: SimHost, { name: other }: SimHost): string {
-  return one < other ? `${one} ${other}` : `${other} ${one}`;
 }

@@ -6,6 +6,7 @@ import { PLANTED_IN_ELECTIONS, PLANTED_IN_WITNESS } from "./planted_election.ts"
 import type { PlantedFault, Replacement } from "./planted_fault.ts";
 import { PLANTED_IN_GPU_ROOMS, PLANTED_IN_GPUS } from "./planted_gpus.ts";
 import { PLANTED_IN_LINKS } from "./planted_link.ts";
+import { PLANTED_IN_RECONNECTION } from "./planted_liveness.ts";
 import { PLANTED_IN_MEMBERSHIP } from "./planted_membership.ts";
 import { PLANTED_IN_PLANS } from "./planted_plans.ts";
 import { PLANTED_IN_QUEUES } from "./planted_queue.ts";
@@ -29,6 +30,7 @@ const BY_FOLDER: Readonly<Record<string, readonly Fault[]>> = {
     ...PLANTED_IN_SHARING.map(fromRow),
     ...Object.entries(PLANTED_IN_STORIES).map(([name, one]) => ({ name, replacements: [one] })),
   ],
+  "lib/net/core": PLANTED_IN_RECONNECTION,
   "lib/net/link": PLANTED_IN_LINKS,
   "lib/worker/core": [
     ...PLANTED_IN_BUSY_WORKERS,

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { ClientJob } from "../../../../lib/remote/core/client_job.ts";
 import type { MeshNode } from "../../../../lib/mesh/node.ts";
+import type { Reconnection } from "../../../../lib/net/core/reconnection.ts";
 import type { PeerLink } from "../../../../lib/net/link/peer_link.ts";
 import type { WorkerJobs } from "../../../../lib/worker/core/jobs/worker_jobs.ts";
 import type { ClusterNode } from "../../../../signaling/ownership/node.ts";
@@ -118,6 +119,19 @@ export async function withPlantedRooms<T>(
       pathToFileURL(join(folder, "rooms.ts")).href
     );
     return use((limits) => new copy.Rooms(limits));
+  });
+}
+
+/** Calls `use` with a faulty `Reconnection`, which is valid until `use` returns. */
+export async function withPlantedReconnection<T>(
+  replacements: readonly Replacement[],
+  use: (planted: typeof Reconnection) => T,
+): Promise<T> {
+  return await withCopy("lib/net/core", replacements, async (folder) => {
+    const copy: { Reconnection: typeof Reconnection } = await import(
+      pathToFileURL(join(folder, "reconnection.ts")).href
+    );
+    return use(copy.Reconnection);
   });
 }
 

@@ -107,4 +107,39 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     'step.actor === "nobody" &&',
     "false &&",
   ]],
+  13: [
+    [
+      "a run is ended for one that is out of reach",
+      DECISION,
+      "? undefined : run;",
+      "? undefined : undefined;",
+    ],
+    [
+      "a laptop chooses between the two sides",
+      "keeper/core/laptop_policy.ts",
+      "return !this.holders.some(",
+      "return true || !this.holders.some(",
+    ],
+  ],
+  15: [
+    [
+      "a laptop counts its own outage against a worker",
+      "keeper/core/laptop_view.ts",
+      "if (this.#isOut || isSlow) this",
+      "if (false) this",
+    ],
+    [
+      "a worker is given up without a new attempt",
+      FOLLOWER,
+      'failure.kind === "worker_lost" ? this.#lastChance(now)',
+      "false ? this.#lastChance(now)",
+    ],
+    ["a restart is announced before it is due", FOLLOWER, "task.info.grace_ms) <= at", "0) <= at"],
+  ],
+  16: [[
+    "only whole frames are signs of life",
+    "net/core/keepalive.ts",
+    "if (receivedBytes !== this.#receivedBytes) this",
+    "if (false) this",
+  ]],
 };

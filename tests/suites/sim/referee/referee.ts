@@ -30,6 +30,7 @@ import { decodeOnce } from "../base/shared_decoder.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { ANSWER_MS, type Question } from "../client/asking_client.ts";
 import { CLIENT, type LinkQuestion } from "../client/caller.ts";
+import type { LinkEnd } from "../network/link_layer.ts";
 import { SERVER } from "../network/signal_server.ts";
 import type { WorkerLife } from "../world/worker_life.ts";
 import type { World } from "../world/world.ts";
@@ -172,6 +173,8 @@ export class Referee {
       world.server.startedAt,
       world.network.fineSince(admin.name, SERVER),
       world.network.fineSince(CLIENT, SERVER),
+      admin.serverLine.soundSince,
+      world.client.soundSince,
     );
     if (wellSince > question.askedAt - ANSWER_MS) return;
     throw new Violation(`A question at ${Math.round(question.askedAt)} ms was not answered`);
@@ -225,15 +228,13 @@ export class Referee {
 
   #checkDial(life: WorkerLife, peerId: PeerId): void {
     const world = this.#world();
-    const dials = world.links.endsOf(life).filter((end) => end.offers && end.state === "dialling");
+    const dials = world.links.endsOf(life).filter(isDialling);
     if (dials.length >= MESH_TIMING.dialsInFlightMax) {
       throw new Violation(`${life.name} has ${dials.length + 1} dials in flight`);
     }
     const other = world.lives.find((candidate) => candidate.peerId === peerId);
     const glare = other !== undefined &&
-      world.links.endsOf(other).some((end) =>
-        end.offers && end.state === "dialling" && end.peerId === life.peerId
-      );
+      world.links.endsOf(other).some((end) => isDialling(end) && end.peerId === life.peerId);
     if (glare) throw new Violation(`${life.name} and ${peerId} dial each other at once`);
   }
 
@@ -269,4 +270,9 @@ export class Referee {
       throw new Violation(`${life.name} counts links to [${counted}], but has them to [${open}]`);
     }
   }
+}
+
+/** A call to a port needs no signaling, and is not limited like a dial. */
+function isDialling({ offers, isCall, state }: LinkEnd): boolean {
+  return offers && !isCall && state === "dialling";
 }

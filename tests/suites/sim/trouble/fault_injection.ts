@@ -9,6 +9,7 @@ import type { CurrentJob } from "../../../../lib/protocol/worker/worker.ts";
 import type { SimTime } from "../base/timeline.ts";
 import type { World } from "../world/world.ts";
 import { cutInTwo, drawFaults } from "./faults.ts";
+import { SILENT_FAULTS } from "./silent_faults.ts";
 import { TwoTongues } from "./two_tongues.ts";
 
 /**
@@ -18,7 +19,7 @@ import { TwoTongues } from "./two_tongues.ts";
 const LONG_CUT = { share: 0.05, durationMs: 100_000 };
 /**
  * In some rooms the server is periodically unreachable but keeps its state. An outage may be
- * shorter or longer than its 45 s timeout for silent sockets.
+ * shorter or longer than its 60 s timeout for silent sockets.
  */
 const OUTAGE = { share: 0.2, durationMs: 70_000, everyMs: 60_000 };
 /**
@@ -30,6 +31,9 @@ const UNREACHABLE_SHARE = 0.1;
 const TWO_TONGUES = { share: 0.25, everyMs: 8_000 };
 /** In some rooms most machines, but never all, are permanently removed in quick succession. */
 const REPLACED = { share: 0.15, withinMs: 2_000 };
+
+/** In some rooms the network has faults that it reports to nobody. */
+const SILENT = { share: 0.4, everyMs: 30_000 };
 
 export interface FaultInjectionOptions {
   readonly seed: number;
@@ -82,6 +86,7 @@ export class FaultInjection {
     this.#loseForGood(until);
     using tongues = new TwoTongues(world);
     this.#lieAgain(tongues, new SeededRandom(this.#seed ^ 0x2709));
+    this.#failSilently(new SeededRandom(this.#seed ^ 0x511e));
     world.client.start();
     this.#workAgain(until);
     this.#botherAgain();
@@ -120,6 +125,21 @@ export class FaultInjection {
         this.#note(`${machine.peerId} is gone for good`);
         this.#world.takeAway(machine);
       });
+    }
+  }
+
+  #failSilently(chance: Random): void {
+    if (chance.next() >= SILENT.share) return;
+    for (const [name, strike] of Object.entries(SILENT_FAULTS)) {
+      const wild = pick([0, 1, 4], chance) ?? 0;
+      const again = () =>
+        this.#world.timeline.after(2 * SILENT.everyMs * chance.next(), () => {
+          if (this.#isOver) return;
+          this.#note(`strikes: ${name}`);
+          strike(this.#world, chance, wild);
+          again();
+        });
+      if (wild > 0) again();
     }
   }
 

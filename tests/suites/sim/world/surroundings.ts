@@ -5,6 +5,7 @@ import type { Random } from "../../../../lib/base/random.ts";
 import type { MeshNode, NodeOptions } from "../../../../lib/mesh/node.ts";
 import type { Effect } from "../../../../lib/mesh/step/effect.ts";
 import type { Input } from "../../../../lib/mesh/step/input.ts";
+import type { Reconnection } from "../../../../lib/net/core/reconnection.ts";
 import type { Metadata, Properties } from "../../../../lib/protocol/worker/worker.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { LinkLayer } from "../network/link_layer.ts";
@@ -35,6 +36,11 @@ export interface Surroundings {
   readonly random: Random;
   readonly watcher: Watcher;
   readonly createNode: NodeFactory;
+  readonly Reconnection: typeof Reconnection;
+  /** Whether workers can reach each other's ports. */
+  readonly hasPorts: boolean;
+  /** Returns the process that listens at a machine's port. */
+  readonly listenerAt: (worker: PeerId) => WorkerLife | undefined;
   readonly roomId: RoomId;
   /** Runs jobs. Absent in a room without jobs. */
   readonly workshop: Workshop | undefined;

@@ -4,7 +4,6 @@
  */
 
 import type { LinkId, PeerId } from "../../../../lib/base/id.ts";
-import { fullJitterMs } from "../../../../lib/base/backoff.ts";
 import { memoizeLast } from "../../../../lib/base/memo.ts";
 import type { Instant } from "../../../../lib/base/time.ts";
 import type { Effect } from "../../../../lib/mesh/step/effect.ts";
@@ -19,6 +18,7 @@ import type {
   WorkerEntry,
   WorkerStatus,
 } from "../../../../lib/protocol/worker/worker.ts";
+import type { Registration } from "../../../../signaling/rooms/room_event.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";
 import { dateAt } from "../base/sim_clock.ts";
 import { createStandInSigner, standInKey } from "../base/stand_in_signer.ts";
@@ -26,20 +26,19 @@ import type { SimTime } from "../base/timeline.ts";
 import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
 import type { LinkUser, LinkWord } from "../network/link_layer.ts";
-import type { Socket, SocketUser } from "../network/signal_server.ts";
+import { ServerLine } from "../network/server_line.ts";
 import { FalseReports } from "./false_reports.ts";
+import { PortCalls } from "./port_calls.ts";
 import type { Person, SimulatedNode, Surroundings } from "./surroundings.ts";
 import { WorkerProcess } from "./worker_process.ts";
 
-/** The backoff between attempts to reach the server. */
-const RECONNECT = { baseMs: 1_000, capMs: 5_000, floorMs: 50 };
-
-export class WorkerLife implements LinkUser, SocketUser {
+export class WorkerLife implements LinkUser {
   readonly node: SimulatedNode;
   readonly peerId: PeerId;
   readonly incarnation: number;
   readonly metadata: Metadata;
   readonly process: WorkerProcess;
+  readonly serverLine: ServerLine;
   readonly role = "worker";
   /** Runs its jobs. Absent in a room without jobs. */
   readonly jobService: SimulatedJobService | undefined;
@@ -48,10 +47,9 @@ export class WorkerLife implements LinkUser, SocketUser {
   slots: Shown;
   readonly #around: Surroundings;
   readonly #view = memoizeLast((now: Instant, _steps: number) => this.node.view(now));
+  readonly #portCalls: PortCalls | undefined;
   #steps = 0;
   #timers = 0;
-  #socket: Socket | undefined;
-  #attempts = 0;
   #isUp = false;
 
   constructor(person: Person, around: Surroundings) {
@@ -76,6 +74,19 @@ export class WorkerLife implements LinkUser, SocketUser {
       decode: decodeOnce,
       random: around.random,
     });
+    this.serverLine = new ServerLine({
+      name: this.name,
+      server: around.server,
+      process: this.process,
+      reconnection: new around.Reconnection("worker", around.random),
+      registration: () => this.#registration,
+      heard: (message) => this.#hear(message),
+      lost: () => {
+        this.#step({ type: "server_lost" });
+        this.#portCalls?.step({ type: "server_lost" });
+      },
+    });
+    this.#portCalls = around.hasPorts ? new PortCalls(this, around) : undefined;
     this.jobService = around.workshop?.open(this);
   }
 
@@ -133,7 +144,7 @@ export class WorkerLife implements LinkUser, SocketUser {
     this.#isUp = true;
     if (this.slots.some(({ status }) => status !== "available")) this.workIn(this.slots);
     this.take({ type: "started" });
-    this.#connect();
+    this.serverLine.start();
   }
 
   /** Queues an input for the node. It waits while the process is paused. */
@@ -184,7 +195,9 @@ export class WorkerLife implements LinkUser, SocketUser {
     if (this.state === "dead") return;
     this.slots = slots;
     if (this.state === "paused") throw new Error("Expected a process that is not stopped");
-    if (this.#isUp) this.#step({ type: "status_changed", slots });
+    if (!this.#isUp) return;
+    this.serverLine.step({ type: "busy", isBusy: slots.some(({ current_job }) => current_job) });
+    this.#step({ type: "status_changed", slots });
   }
 
   /** Simulates SIGTERM: the worker says goodbye and exits a moment later. */
@@ -205,27 +218,19 @@ export class WorkerLife implements LinkUser, SocketUser {
     this.process.end();
     this.#around.links.vanish(this);
     if (silently) this.jobService?.losePower();
-    if (!silently) this.#socket?.close();
-    this.#socket = undefined;
+    if (!silently) this.serverLine.close();
     this.node.dispose();
   }
 
-  hear(message: FromServer): void {
-    this.take({ type: "server_said", message });
+  #hear(message: FromServer): void {
+    if (message.type === "registered_auth") this.#portCalls?.step({ type: "registered" });
+    this.#step({ type: "server_said", message });
   }
 
-  lose(): void {
-    this.#socket = undefined;
-    this.take({ type: "server_lost" });
-    this.#reconnectLater();
-  }
-
-  #connect(): void {
-    if (this.state === "dead" || this.#socket !== undefined) return;
-    const { server, roomId } = this.#around;
-    this.#socket = this.state === "paused" ? undefined : server.connect(this, {
+  get #registration(): Registration {
+    return {
       type: "register",
-      room_id: roomId,
+      room_id: this.#around.roomId,
       member_key: "not looked at",
       member_signature: "not looked at",
       peer_id: this.peerId,
@@ -235,21 +240,12 @@ export class WorkerLife implements LinkUser, SocketUser {
       public_key: standInKey(this.peerId),
       signature: "not looked at",
       metadata: this.node.presence,
-    });
-    if (this.#socket === undefined) this.#reconnectLater();
-    else this.#attempts = 0;
-  }
-
-  #reconnectLater(): void {
-    const { timeline, random } = this.#around;
-    const delayMs = fullJitterMs(this.#attempts++, RECONNECT, random);
-    timeline.after(delayMs, () => this.#connect());
+    };
   }
 
   #step(input: Input): void {
-    // Answer here rather than on arrival, so that a paused process answers only when it resumes.
-    if (input.type === "server_said" && input.message.type === "ping") {
-      this.#socket?.send({ type: "pong" });
+    if (input.type === "link_opened" && input.role === "worker") {
+      this.#portCalls?.remember(input.peerId);
     }
     this.#tellJobService(input);
     if (input.type === "link_closed") this.falseReports.forget(input.linkId);
@@ -278,7 +274,7 @@ export class WorkerLife implements LinkUser, SocketUser {
         return;
       }
       case "tell_server":
-        return this.#socket?.send(effect.message);
+        return this.serverLine.send(effect.message);
       case "dial":
         return links.begin(this, effect.linkId, effect.peerId, true, effect.limitMs);
       case "answer":
@@ -291,7 +287,7 @@ export class WorkerLife implements LinkUser, SocketUser {
         const { requestId: request_id, list, asker } = effect;
         const answer = { type: "worker_list", request_id, list } as const;
         if (asker.by === "link") return links.send(this, asker.linkId, wire.client(answer));
-        return this.#socket?.send({ ...answer, to_peer_id: asker.peerId });
+        return this.serverLine.send({ ...answer, to_peer_id: asker.peerId });
       }
       case "wake": {
         this.#timers++;

@@ -7,6 +7,7 @@ import { isRoomId, type PeerId, type RoomId } from "../../../../lib/base/id.ts";
 import { type Random, SeededRandom } from "../../../../lib/base/random.ts";
 import { ClientJob } from "../../../../lib/remote/core/client_job.ts";
 import { MeshNode } from "../../../../lib/mesh/node.ts";
+import { Reconnection } from "../../../../lib/net/core/reconnection.ts";
 import { type SimTime, Timeline } from "../base/timeline.ts";
 import { AskingClient, type ClientWatcher } from "../client/asking_client.ts";
 import { CLIENT } from "../client/caller.ts";
@@ -32,6 +33,9 @@ export interface WorldOptions extends ServerOptions {
   readonly latencyMs?: number;
   readonly watcher?: Watcher;
   readonly createNode?: NodeFactory;
+  readonly Reconnection?: typeof Reconnection | undefined;
+  /** Whether workers can reach each other's ports, and so need no server to reconnect. */
+  readonly hasPorts?: boolean;
   readonly clientWatcher?: ClientWatcher;
   /** The number of clients that submit jobs, 0 by default. */
   readonly queuers?: number;
@@ -116,6 +120,9 @@ export class World {
       changeWritten: () => this.noteWritten(),
       watcher: options.watcher ?? { stepped: () => {} },
       createNode: options.createNode ?? ((nodeOptions) => new MeshNode(nodeOptions)),
+      Reconnection: options.Reconnection ?? Reconnection,
+      hasPorts: options.hasPorts ?? false,
+      listenerAt: (worker) => this.lives.find(({ peerId }) => peerId === worker),
       roomId,
       workshop: this.workshop,
     };
@@ -178,8 +185,13 @@ export class World {
 
   /** Starts a machine's worker after a delay, unless the fault phase is over by then. */
   startLater(machine: Machine, delayMs: number, clockSetBack = false): void {
+    this.duringFaults(delayMs, () => this.start(machine, clockSetBack));
+  }
+
+  /** Schedules `action`, unless the fault phase is over by then. */
+  duringFaults(delayMs: number, action: () => void): void {
     this.timeline.after(delayMs, () => {
-      if (!this.#mended) this.start(machine, clockSetBack);
+      if (!this.#mended) action();
     });
   }
 
@@ -227,6 +239,24 @@ export class World {
   serverDown(durationMs: number): void {
     this.server.stop();
     this.#mendLater(() => this.server.start(), durationMs);
+  }
+
+  /** Like `serverDown`, but its machine answers no packet meanwhile, and closes no socket. */
+  serverLosesPower(durationMs: number): void {
+    this.server.stop({ hasPower: false });
+    this.#mendLater(() => this.server.start(), durationMs);
+    this.serverUnreachable(durationMs);
+  }
+
+  /** Silently ends the connections between some machines. */
+  forget(isHit: (one: string, other: string) => boolean): void {
+    this.network.forget(isHit, this.endpoints);
+    this.noteWrong();
+  }
+
+  changeAddress(name: string): void {
+    this.network.changeAddress(name, this.endpoints);
+    this.noteWrong();
   }
 
   /** Pauses a process for a while. */
