@@ -6,6 +6,7 @@ import { cleanText } from "../text/terminal_text.ts";
 export function shellWord(text: string): string {
   const clean = cleanText(text);
   const isWindows = Deno.build.os === "windows";
-  if ((isWindows ? /^[\w@+=:,./\\-]+$/ : /^[\w@+=:,./-]+$/).test(clean)) return clean;
+  // zsh replaces a word that starts with `=` by the path of a command.
+  if ((isWindows ? /^[\w@+=:,./\\-]+$/ : /^(?!=)[\w@+=:,./-]+$/).test(clean)) return clean;
   return isWindows ? `"${clean}"` : `'${clean.replaceAll("'", `'\\''`)}'`;
 }

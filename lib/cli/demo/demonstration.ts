@@ -120,7 +120,6 @@ class Demonstration {
       const { hostname, port } = new URL(server);
       this.#narrator.command(`sleap-rtc signal --host ${hostname} --port ${port}`);
       this.#narrator.command(`sleap-rtc create-room --server ${server}`);
-      this.#narrator.command("export SLEAP_RTC_INVITE=…  # the invite from create-room");
       this.#narrator.passed(`Room ${roomId}; its secret never reaches the server`);
       const { report, folder } = await this.#play(lab);
       this.#narrator.say("");
@@ -235,8 +234,8 @@ class Demonstration {
         `The admin worker (${admin_peer_id ?? "none"}) is not one of the demo's workers`,
       );
     }
-    this.#narrator.step("Kill the admin worker");
-    this.#narrator.command(`kill -9 ${admin.program.pid}  # ${admin.name}, the admin`);
+    this.#narrator.step(`Kill the admin worker, ${admin.name}`);
+    this.#narrator.command(`kill -9 ${admin.program.pid}`);
     const others = workers.filter((worker) => worker !== admin);
     const killedAt = systemClock.now();
     const elections = others.map(({ program }) => newAdmin(program, admin));
