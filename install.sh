@@ -123,6 +123,39 @@ fail_to_run() {
   fail "The new sleap-rtc does not run on this computer (see above). Nothing in $to was changed."
 }
 
+# macOS refuses to run a quarantined binary that Apple has not notarized. A browser quarantines its
+# downloads, and tar and cp pass that on to the file $1.
+lift_quarantine() {
+  [ "$kernel" = Darwin ] && xattr -p com.apple.quarantine "$1" >/dev/null 2>&1 || return 0
+  xattr -d com.apple.quarantine "$1" ||
+    fail "Cannot remove macOS's quarantine from the new sleap-rtc. Give --from the release's URL."
+  echo "Removed macOS's quarantine from the new sleap-rtc"
+}
+
+# Prints the first of the given files that exists in the home folder, or else the last.
+first_startup_file() {
+  for name in "$@"; do [ ! -f "${HOME:-}/$name" ] || break; done
+  # shellcheck disable=SC2088 # This is text for the user.
+  echo "~/$name"
+}
+
+# Explains how to put the folder $1 on PATH in the user's shell.
+advise_path() {
+  quoted="'$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")'"
+  line="export PATH=$quoted:\"\$PATH\""
+  shell=${SHELL:-sh}
+  case ${shell##*/}:$kernel in
+    zsh:*) file=${ZDOTDIR:-'~'}/.zshrc ;;
+    # A Mac's terminal starts login shells, which read only the first of these files that exists.
+    bash:Darwin) file=$(first_startup_file .bash_profile .bash_login .profile) ;;
+    bash:*) file=$(first_startup_file .bashrc) ;;
+    fish:*) file=${XDG_CONFIG_HOME:-'~/.config'}/fish/config.fish line="set -gx PATH $quoted \$PATH" ;;
+    csh:* | tcsh:*) file=$(first_startup_file .tcshrc .cshrc) line="setenv PATH $quoted:\"\$PATH\"" ;;
+    *) file=$(first_startup_file .profile) ;;
+  esac
+  printf 'That folder is not on PATH. Run this line, and add it to %s:\n  %s\n' "$file" "$line"
+}
+
 # All is in a function, so that a script that arrives in part does nothing.
 main() {
   version=latest
@@ -170,14 +203,16 @@ main() {
   new=$to/.sleap-rtc-$$
   cp "$work/sleap-rtc" "$new"
   chmod 755 "$new"
+  lift_quarantine "$new"
   said=$("$new" version) || fail_to_run
   mv -f "$new" "$to/sleap-rtc"
   rm -f "$to/sleap-rtc.NOTICES.txt"
   [ ! -f "$work/NOTICES.txt" ] || cp "$work/NOTICES.txt" "$to/sleap-rtc.NOTICES.txt"
   echo "Installed $(echo "$said" | head -n 1) as $to/sleap-rtc"
+  folder=$(CDPATH='' cd -- "$to" && pwd)
   case :$PATH: in
-    *:"$to":*) ;;
-    *) echo "That folder is not on PATH. Run this line, and add it to ~/.profile: export PATH=\"$to:\$PATH\"" ;;
+    *:"$to":* | *:"$folder":*) ;;
+    *) advise_path "$folder" ;;
   esac
 }
 

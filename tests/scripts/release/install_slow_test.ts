@@ -50,12 +50,19 @@ class Place implements AsyncDisposable {
   /** The shell that runs the script. A bare name is looked up among the stubs. */
   shell = "/bin/sh";
 
+  /** Further variables of the script. */
+  env: Readonly<Record<string, string>> = {};
+
   /** Creates the folders, which are removed on disposal. */
   constructor() {
     for (const name of ["path", "temporary"]) Deno.mkdirSync(join(this.#folder, name));
     // Simulate Linux x64 on any machine.
     this.shadow("uname", '[ "$1" = -s ] && echo Linux || echo x86_64');
     this.shadow("getconf", "echo glibc 2.36");
+  }
+
+  get home(): string {
+    return this.#folder;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -90,7 +97,9 @@ class Place implements AsyncDisposable {
     const { code, stdout, stderr } = await new Deno.Command(this.shell, {
       args: [SCRIPT, "--from", `http://127.0.0.1:${this.#server.addr.port}/`, ...args],
       clearEnv: true,
+      cwd: this.#folder,
       env: {
+        ...this.env,
         HOME: this.#folder,
         PATH: `${join(this.#folder, "path")}:${path}`,
         TMPDIR: join(this.#folder, "temporary"),
@@ -226,6 +235,60 @@ test("installs a compiled binary, and does not choose between versions", async (
   match(await install("--version", "1.0.0"), /^0,/);
   deepEqual(place.left(), ["sleap-rtc"]);
   match(await install("--version", "1.0.0", "--to", notices), /^1,.*another folder with --to/s);
+});
+
+/** Simulates a Mac, and returns the options that install a compiled binary with this `script`. */
+async function onMac(place: Place, script: string): Promise<string[]> {
+  place.shadow("uname", '[ "$1" = -s ] && echo Darwin || echo arm64');
+  place.shadow("sysctl", "echo 0");
+  place.shadow("xattr", "exit 1");
+  const binary = join(place.home, "sleap-rtc-1.0.0-aarch64-apple-darwin");
+  await Deno.writeTextFile(binary, `#!/bin/sh\n${script}\n`);
+  return ["--from", place.home];
+}
+
+test("names the startup file that the user's shell reads", async (place) => {
+  await place.offer("latest/download", "echo sleap-rtc 2.0.0");
+  const advice = async (env: Place["env"], args: readonly string[] = []) => {
+    place.env = env;
+    return /add it to (.*):\n {2}(\w+)/.exec((await place.install(args))[1])?.slice(1);
+  };
+  deepEqual(await advice({}), ["~/.profile", "export"]);
+  deepEqual(await advice({ SHELL: "/bin/bash" }), ["~/.bashrc", "export"]);
+  deepEqual(await advice({ SHELL: "/bin/zsh" }), ["~/.zshrc", "export"]);
+  deepEqual(await advice({ SHELL: "/bin/zsh", ZDOTDIR: "/z" }), ["/z/.zshrc", "export"]);
+  deepEqual(await advice({ SHELL: "/opt/bin/fish" }), ["~/.config/fish/config.fish", "set"]);
+  deepEqual(await advice({ SHELL: "/bin/tcsh" }), ["~/.cshrc", "setenv"]);
+  const mac = await onMac(place, "echo sleap-rtc 1.0.0");
+  deepEqual(await advice({ SHELL: "/bin/zsh" }, mac), ["~/.zshrc", "export"]);
+  deepEqual(await advice({ SHELL: "/bin/bash" }, mac), ["~/.profile", "export"]);
+  await Deno.writeTextFile(join(place.home, ".bash_profile"), "");
+  deepEqual(await advice({ SHELL: "/bin/bash" }, mac), ["~/.bash_profile", "export"]);
+});
+
+test("prints a line that puts any folder on PATH", async (place) => {
+  await place.offer("latest/download", "echo sleap-rtc 2.0.0");
+  const [, said] = await place.install(["--to", `Ann's "$new" tools!`]);
+  const line = said.trimEnd().split("\n").at(-1);
+  const { stdout } = await new Deno.Command("/bin/sh", { args: ["-c", `${line}\nsleap-rtc`] })
+    .output();
+  equal(new TextDecoder().decode(stdout), "sleap-rtc 2.0.0\n", said);
+});
+
+test("removes a Mac's quarantine before it runs the binary", async (place) => {
+  const mac = await onMac(place, '[ ! -e "$HOME/quarantine" ] && echo sleap-rtc 1.0.0');
+  match((await place.install(mac)).join(), /^0,Installed/);
+  await Deno.writeTextFile(join(place.home, "quarantine"), "");
+  const xattr = (removal: string) =>
+    place.shadow(
+      "xattr",
+      `[ "$2" = com.apple.quarantine ] && [ -x "$3" ] && { [ "$1" = -p ] || ${removal}; }`,
+    );
+  xattr("false");
+  match((await place.install(mac)).join(), /^1,Error: Cannot remove macOS's quarantine/);
+  xattr('rm "$HOME/quarantine"');
+  match((await place.install(mac)).join(), /^0,Removed macOS's quarantine.*\nInstalled/);
+  deepEqual(place.left(), ["sleap-rtc"]);
 });
 
 test("has no default source in the repository", async () => {
