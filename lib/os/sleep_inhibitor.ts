@@ -55,12 +55,12 @@ export async function inhibitorCommands({ os, env, hasSystemd }: {
   readonly env: (name: string) => string | undefined;
   readonly hasSystemd: boolean;
 }): Promise<string[][]> {
-  if (os === "darwin") return [["/usr/bin/caffeinate", "-i"]];
   // Inhibiting "idle" would also keep the screen from locking. GNOME needs its own request, because
   // systemd before 257 ignores a user's inhibitor when that user's desktop suspends.
   const gnome = ["--app-id", "sleap-rtc", "--reason", REASON, "--inhibit", "suspend"];
   const systemd = ["--who=sleap-rtc", `--why=${REASON}`, "--what=sleep"];
   const candidates = [
+    ["caffeinate", ["-i"], os === "darwin"],
     ["gnome-session-inhibit", gnome, /\bGNOME\b/.test(env("XDG_CURRENT_DESKTOP") ?? "")],
     ["systemd-inhibit", systemd, hasSystemd],
   ] as const;

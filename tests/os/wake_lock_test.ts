@@ -63,9 +63,10 @@ test("each system uses the inhibitors that it has", async (folder) => {
     return commands.map(([program]) => program?.split("/").at(-1));
   };
   deepEqual(await names("linux", true, "GNOME"), []);
+  deepEqual(await names("darwin", false), []);
   const gnome = "gnome-session-inhibit";
   const systemd = "systemd-inhibit";
-  for (const name of [gnome, systemd]) await script(folder, name, "");
+  for (const name of [gnome, systemd, "caffeinate"]) await script(folder, name, "");
   deepEqual(await names("linux", true, "ubuntu:GNOME"), [gnome, systemd]);
   deepEqual(await names("linux", true, "KDE"), [systemd]);
   deepEqual(await names("linux", false), []);

@@ -24,8 +24,28 @@ const INHERITED = [
   /^(SystemRoot|SystemDrive|windir|ComSpec|PATHEXT|ProgramData|ProgramFiles|USERNAME|WINE\w+)$/i,
 ];
 
+/** The commands by which the product reaches a Slurm cluster. */
+export const SLURM_PROGRAMS = ["sbatch", "scancel", "scontrol", "sinfo", "squeue"];
+
 /** The product looks for these on PATH. A test that needs one provides its own. */
-const HIDDEN_PROGRAMS = ["sleap-nn", "sleap-rtc", "nvidia-smi"];
+const HIDDEN_PROGRAMS = [
+  ...["sleap", "sleap-nn", "sleap-rtc"],
+  ...["sleap-track", "sleap-train", "sleap-nn-track", "sleap-nn-train"],
+  ...["nvidia-modprobe", "nvidia-smi"],
+  // Sleep inhibitors.
+  ...["caffeinate", "gnome-session-inhibit", "systemd-inhibit"],
+  // The desktop.
+  ...["notify-send", "open", "osascript", "xdg-open"],
+  // Service managers.
+  ...["journalctl", "launchctl", "loginctl", "systemctl"],
+  ...SLURM_PROGRAMS,
+];
+
+/** The product also looks for these files of NVIDIA's driver outside PATH. */
+const DRIVER_FILE = /^(nvidia-(smi|modprobe)(\.exe)?|libnvidia-ml\.so\.1|nvml\.dll)$/;
+
+/** The function that keeps Windows awake. */
+const WINDOWS_INHIBITOR = "SetThreadExecutionState";
 
 /** Tests put temporary paths in shebang lines and socket addresses, which need them short and plain. */
 const PLAIN_PATH = /^[\w./-]{1,32}$/;
@@ -36,8 +56,12 @@ export const DOWNLOAD_VARIABLES: Variables = Object.fromEntries(
     .filter(([name]) => /^(https?|all|no)_proxy$/i.test(name)),
 );
 
+/** The PATH of whoever runs the tests, for a test that asks for an installed program by name. */
+export const MACHINE_PATH = HAS_PERMISSIONS ? Deno.env.get("PATH") ?? "" : "";
+
 /**
- * Gives this process empty current, home and temporary folders, fixed variables and a fixed umask.
+ * Gives this process empty current, home and temporary folders, fixed variables and a fixed umask,
+ * and hides the machine's own programs and drivers.
  * Returns a function that undoes it, because `deno test` runs all its files in one process.
  */
 export function isolate(): () => void {
@@ -70,8 +94,10 @@ export function isolate(): () => void {
     TZ: "UTC",
   });
   Deno.chdir(cwd);
+  const showDrivers = hideDrivers(root);
 
   return () => {
+    showDrivers();
     Deno.chdir(outer.cwd);
     replaceVariables(outer.variables);
     if (umask !== undefined) Deno.umask(umask);
@@ -108,16 +134,39 @@ function searchPath(root: string): string {
   const path = Deno.env.get("PATH") ?? "";
   // Links need a privilege on Windows.
   if (IS_WINDOWS) return path;
-  return path.split(delimiter).map((folder, index) => {
-    if (!HIDDEN_PROGRAMS.some((name) => existsSync(join(folder, name)))) return folder;
+  // On most systems, /bin is a link to /usr/bin.
+  const replacements = new Map<string, string>();
+  return path.split(delimiter).map((entry, index) => {
+    if (!HIDDEN_PROGRAMS.some((name) => existsSync(join(entry, name)))) return entry;
+    const folder = Deno.realPathSync(entry);
+    const known = replacements.get(folder);
+    if (known !== undefined) return known;
     const links = join(root, `bin${index}`);
+    replacements.set(folder, links);
     Deno.mkdirSync(links);
     for (const { name } of Deno.readDirSync(folder)) {
       if (HIDDEN_PROGRAMS.includes(name)) continue;
-      Deno.symlinkSync(resolve(folder, name), join(links, name));
+      Deno.symlinkSync(join(folder, name), join(links, name));
     }
     return links;
   }).join(delimiter);
+}
+
+/**
+ * Makes the GPU driver outside `root`, and Windows' inhibitor, seem absent to this process. Returns a
+ * function that undoes it.
+ */
+function hideDrivers(root: string): () => void {
+  const { dlopen, stat } = Deno;
+  const isHidden = (path: string | URL) =>
+    typeof path === "string" && DRIVER_FILE.test(basename(path)) && !path.startsWith(root);
+  const absent = (path: string | URL) => new Deno.errors.NotFound(`${path} is hidden from tests`);
+  Deno.stat = (path) => isHidden(path) ? Promise.reject(absent(path)) : stat(path);
+  Deno.dlopen = (path, symbols) => {
+    if (isHidden(path) || WINDOWS_INHIBITOR in symbols) throw absent(path);
+    return dlopen(path, symbols);
+  };
+  return () => void Object.assign(Deno, { dlopen, stat });
 }
 
 /** Returns Deno's cache, which child processes would otherwise look for in the new home. */

@@ -70,7 +70,12 @@ async function machine(root: string) {
   const plan = async (changes: Partial<ServiceRequest>) => {
     const id = { kind: "signal", manager: "systemd", scope: "user" } as const;
     const request = { ...id, runAs: undefined, args: [], usage: signalCommand.parser.usage };
-    return (await planService({ ...request, ...changes }, host, fakeIo())).service;
+    const { service } = await planService({ ...request, ...changes }, host, fakeIo());
+    // The sandboxed server's status is in the real /var/lib.
+    const { statusFile } = service;
+    return statusFile.startsWith(root)
+      ? service
+      : { ...service, statusFile: join(root, statusFile) };
   };
   const run = async (line: string) => {
     const io = fakeIo({ env });
@@ -389,14 +394,15 @@ test("a system service's jobs survive their user's logout", async (on) => {
   deepEqual([await lingers("signal"), await lingers("worker")], [false, true]);
 });
 
-test("a service waits for the disks that it writes to", async ({ host, env }) => {
+test("a service waits for the disks that it writes to", async ({ host, env, standIn }) => {
+  await standIn("getent", `echo 'ben:x:1001:1001::${host.root}/ben:/bin/sh'`);
   const print = async (line: string) => {
     const io = fakeIo({ env });
     await enter(["service", "install", "--print", ...line.split(" ")], io);
     return io.outLines.join("\n");
   };
   // Every Linux has a mount at /proc.
-  const worker = await print("worker --system --run-as root --folder /proc/rtc");
+  const worker = await print("worker --system --run-as ben --folder /proc/rtc");
   match(worker, /^RequiresMountsFor=\S+sleap-rtc\nRequiresMountsFor=\/proc\/rtc$/m);
   for (
     const line of [

@@ -5,6 +5,7 @@ import { createSocket } from "node:dgram";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { stunAnswer } from "../../../signaling/stun/stun_answer.ts";
 import { StunPort } from "../../../signaling/stun/stun_port.ts";
+import { lacks } from "../../requirements.ts";
 import { fakeClock } from "../../support/clocks.ts";
 
 const CLOCK = fakeClock();
@@ -54,22 +55,25 @@ Deno.test("stun: malformed requests get no response", () => {
   equal(stunAnswer(REQUEST, { ...sender, port: 0 }), undefined);
 });
 
-Deno.test("stun: the port answers, and rate-limits each address", async () => {
-  const at = { hostname: "127.0.0.1", port: 0 };
+// Every system has two loopback addresses only if one is IPv6. macOS lacks 127.0.0.2.
+Deno.test("stun: the port answers, and rate-limits each address", {
+  ignore: lacks("ipv6"),
+}, async () => {
+  const at = { hostname: "::", port: 0 };
   const port = await StunPort.open(at, { clock: CLOCK, log: SILENT_LOG });
   if (port === undefined) throw new Error("Expected a port");
   const taken = { ...at, port: port.port };
   equal(await StunPort.open(taken, { clock: CLOCK, log: SILENT_LOG }), undefined);
   const hurried = createSocket("udp4");
-  const other = createSocket("udp4");
+  const other = createSocket("udp6");
   let answers = 0;
   hurried.on("message", () => answers++);
   await new Promise<void>((resolve) => hurried.bind(0, "127.0.0.1", resolve));
-  await new Promise<void>((resolve) => other.bind(0, "127.0.0.2", resolve));
+  await new Promise<void>((resolve) => other.bind(0, "::1", resolve));
   const ask = (socket: typeof other) =>
     new Promise<void>((resolve) => {
       socket.once("message", () => resolve());
-      socket.send(REQUEST, port.port, "127.0.0.1");
+      socket.send(REQUEST, port.port, socket.address().address);
     });
   for (let count = 0; count < 500; count++) await ask(hurried);
   hurried.send(REQUEST, port.port, "127.0.0.1");

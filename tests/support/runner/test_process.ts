@@ -56,9 +56,11 @@ export async function runDenoTest(
       : AbortSignal.any([interruption, AbortSignal.timeout(isInGate ? GATE_RUN_MS : RUN_MS)]);
     const child = new Deno.Command(Deno.execPath(), {
       args: [...common, ...flags, ...targets, ...testArgs],
-      // The tests of this runner must not add reports of their own.
       env: {
+        // Deno chooses its language as it starts, before a test file can isolate itself.
+        LC_ALL: "C.UTF-8",
         [SIZE_VARIABLE]: isFull ? "full" : "short",
+        // The tests of this runner must not add reports of their own.
         [REPORTS_VARIABLE]: "",
         [LOGS_VARIABLE]: logs,
       },

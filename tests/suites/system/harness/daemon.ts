@@ -3,11 +3,12 @@
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { Program } from "../../../../lib/demo/lab/program.ts";
+import { MACHINE_PATH } from "../../../support/isolation.ts";
 import { waitFor } from "./condition.ts";
 
 /** The first of these programs that is installed. */
 export function installed(...names: readonly string[]): string | undefined {
-  const folders = [...(Deno.env.get("PATH") ?? "").split(delimiter), "/usr/sbin"];
+  const folders = [...MACHINE_PATH.split(delimiter), "/usr/sbin"];
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
 
