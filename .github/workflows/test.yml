@@ -36,6 +36,7 @@ jobs:
           - compat
           - release
           - deployment
+          - newcomer
           - share
           - slow --shard 1/6
           - slow --shard 2/6
@@ -45,6 +46,7 @@ jobs:
           - slow --shard 6/6
           # The runner's user is not root, so this part runs the root tests with sudo.
           - other-user
+          - root
           - gui
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -68,6 +70,15 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: npx -y deno@2.9.6 task test
+      - name: Install with uv, and run the demo
+        if: ${{ !cancelled() }}
+        shell: bash
+        run: |
+          pipx run --spec uv==0.13.15 uv tool install ./lib/python \
+            --constraints .ci/python/tools.txt --build-constraints .ci/python/tools.txt
+          "$UV_TOOL_BIN_DIR/sleap-rtc" demo
+        env:
+          UV_TOOL_BIN_DIR: ${{ runner.temp }}/bin
 
   complete:
     needs: [gate, full, others]

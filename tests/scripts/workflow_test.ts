@@ -24,7 +24,9 @@ const workflowSchema = z.object({ jobs: z.record(z.string(), jobSchema) });
 
 const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
 const FULL = read(".ci/full");
-const CI_SCRIPTS = [read(".ci/install.sh"), read(".ci/run"), FULL].join("\n");
+const CI_SCRIPTS = [".ci/install.sh", ".ci/newcomer.sh", ".ci/run", ".ci/full"].map(read).join(
+  "\n",
+);
 
 function jobsOf(name: string) {
   return workflowSchema.parse(parse(Deno.readTextFileSync(join(WORKFLOWS, name)))).jobs;
@@ -109,7 +111,7 @@ Deno.test("a manual run of the release workflow skips only the publication", () 
 Deno.test("actions are pinned to commits, and uv to the version of the CI scripts", () => {
   const text = globSync(".github/**/*.yml", { cwd: ROOT }).map(read).join("\n");
   for (const [line] of text.matchAll(/uses: \w.*/g)) match(line, /@[0-9a-f]{40} # v\d+\.\d+\.\d+$/);
-  deepEqual(text.match(/\buv==[\d.]+/g), CI_SCRIPTS.match(/\buv==[\d.]+/g));
+  deepEqual([...new Set(text.match(/\buv==[\d.]+/g))], CI_SCRIPTS.match(/\buv==[\d.]+/g));
 });
 
 Deno.test("workflows use the Deno of the CI scripts", () => {
