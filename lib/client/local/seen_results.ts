@@ -4,6 +4,7 @@
  */
 
 import { dirname, join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { writeWhole } from "../../os/disk/whole_file.ts";
@@ -20,6 +21,9 @@ const sightingSchema = z.object({
 export type Sighting = z.infer<typeof sightingSchema>;
 
 const savedSchema = z.record(z.string(), sightingSchema);
+
+/** A change reads a file and then replaces it, so one that overlapped would undo it. */
+const inTurn = pLimit(1);
 
 /** The sightings of one installation, in a file for each job. */
 export class SeenResults {
@@ -43,19 +47,23 @@ export class SeenResults {
    */
   async add(sightings: ReadonlyMap<JobId, Sighting>): Promise<void> {
     for (const [job, own] of Map.groupBy(sightings, ([task]) => parentJobId(task))) {
-      const old = this.read(job);
-      const news = own.filter(([task, { predictions, corrected }]) =>
-        corrected || !old[task]?.corrected || old[task].predictions === predictions
-      );
-      const text = JSON.stringify({ ...old, ...Object.fromEntries(news) });
-      if (text !== JSON.stringify(old)) await this.#write(job, text);
+      await inTurn(async () => {
+        const old = this.read(job);
+        const news = own.filter(([task, { predictions, corrected }]) =>
+          corrected || !old[task]?.corrected || old[task].predictions === predictions
+        );
+        const text = JSON.stringify({ ...old, ...Object.fromEntries(news) });
+        if (text !== JSON.stringify(old)) await this.#write(job, text);
+      });
     }
   }
 
   /** Forgets the corrections of a task, which the user has abandoned. */
   async forget(task: JobId): Promise<void> {
-    const { [task]: forgotten, ...others } = this.read(parentJobId(task));
-    if (forgotten !== undefined) await this.#write(parentJobId(task), JSON.stringify(others));
+    await inTurn(async () => {
+      const { [task]: forgotten, ...others } = this.read(parentJobId(task));
+      if (forgotten !== undefined) await this.#write(parentJobId(task), JSON.stringify(others));
+    });
   }
 
   async #write(job: JobId, text: string): Promise<void> {

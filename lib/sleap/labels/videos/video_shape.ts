@@ -1,19 +1,29 @@
 /** Reads the frame count and size of a video or image from its headers, without decoding frames. */
 
-import { open } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { Dataset } from "h5wasm/node";
+import pLimit from "p-limit";
 import { BUNDLED, IS_BUNDLE } from "../../../base/bundled.ts";
 import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_source.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { isLabels } from "../training_package/signature.ts";
-import mediaInfoFactory, { type MediaInfo, type VideoTrack } from "mediainfo.js";
+import mediaInfoFactory, {
+  type MediaInfo,
+  type MediaInfoResult,
+  type VideoTrack,
+} from "mediainfo.js";
 import { indexedFrames } from "./containers/mp4_boxes.ts";
 import { readTiffLayout } from "./tiff_layout.ts";
 
 /** Enough for a week of video. A damaged header may state any duration. */
 const ESTIMATES_MAX = 1_000;
 
-let loading: Promise<MediaInfo> | undefined;
+/** Files that are read at once. Higher: more memory. Lower: a hung disk holds up others. */
+const READERS_MAX = 4;
+
+/** An instance reads one file at a time. */
+const idleReaders: MediaInfo[] = [];
+const inTurn = pLimit(READERS_MAX);
 
 /**
  * Returns the shapes that SLEAP may have recorded for the file, or none if its format is unknown.
@@ -53,18 +63,25 @@ async function tiffShapes(path: string): Promise<unknown[] | undefined> {
   ];
 }
 
-async function mediaShapes(path: string): Promise<unknown[]> {
-  const mediaInfo = await (loading ??= mediaInfoFactory({
+/** An instance that has failed is not used again, because its memory may be damaged. */
+async function analyze(file: FileHandle): Promise<MediaInfoResult> {
+  const reader = idleReaders.pop() ?? await mediaInfoFactory({
     locateFile: () =>
       IS_BUNDLE
         ? new URL(BUNDLED.mediaInfo, import.meta.url).href
         : import.meta.resolve("mediainfo.js/MediaInfoModule.wasm"),
-  }));
-  await using file = await open(path);
-  const { media } = await mediaInfo.analyzeData((await file.stat()).size, async (size, offset) => {
+  });
+  const result = await reader.analyzeData((await file.stat()).size, async (size, offset) => {
     const { buffer, bytesRead } = await file.read(new Uint8Array(size), 0, size, offset);
     return buffer.subarray(0, bytesRead);
   });
+  idleReaders.push(reader);
+  return result;
+}
+
+async function mediaShapes(path: string): Promise<unknown[]> {
+  await using file = await open(path);
+  const { media } = await inTurn(() => analyze(file));
   const video = media?.track.find((track) => track["@type"] === "Video");
   if (video === undefined) {
     const image = media?.track.find((track) => track["@type"] === "Image");

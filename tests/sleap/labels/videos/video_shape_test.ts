@@ -41,3 +41,15 @@ Deno.test("a truncated file has no shape", () =>
       deepEqual(await readShapes(path, undefined), [], name);
     }
   }));
+
+Deno.test("twenty overlapping calls each get the shape of their own file", async () => {
+  const names = Object.keys(RECORDED).filter((name) => !name.endsWith(".tif"));
+  const paths = Array.from(
+    { length: 20 },
+    (_, at) => fixture(`videos/${names[at % names.length]}`),
+  );
+  const shapes = await Promise.all(paths.map((path) => readShapes(path, undefined)));
+  for (const [at, path] of paths.entries()) {
+    deepEqual(shapes[at], await readShapes(path, undefined));
+  }
+});

@@ -67,6 +67,12 @@ assert.deepEqual(configs.map((file) => basename(file)), [
   "centroid.yaml",
   "centered_instance.yaml",
 ]);
+const overlapping = await Promise.all(Array.from({ length: 20 }, async (_, at) => {
+  const output = `overlapping_${at}`;
+  const job = await room.track({ ...demo, files: ["a.pkg.slp"], models: [folder], output });
+  return basename((await job.download()).folder ?? "");
+}));
+assert.deepEqual(overlapping, Array.from({ length: 20 }, (_, at) => `overlapping_${at}`));
 await Deno.remove(folder, { recursive: true });
 await assert.rejects(room.track({ ...both, models: [] }), /moved, changed or deleted/);
 
