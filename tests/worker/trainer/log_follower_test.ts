@@ -1,8 +1,10 @@
 /** Tests following the training logs of several stages, across a worker restart. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
+import { readSync } from "node:fs";
 import { join } from "node:path";
 import { LogFollower } from "../../../lib/worker/trainer/log_follower.ts";
+import { openTrainerFile } from "../../../lib/worker/trainer/trainer_file.ts";
 import { withFolder } from "../../support/condition.ts";
 
 const HEAD = "epoch,train_loss,val_loss\n";
@@ -124,4 +126,59 @@ Deno.test("log follower: an oversized log is no longer followed", () =>
     deepEqual(losses, [0.9]);
     match(complaints.at(-1) ?? "", /The log is larger than \d+ bytes/);
     follower.end();
+  }));
+
+/** Builds a follower whose descriptors go stale on request, as on NFS: only a new one works again. */
+function followedOnShare(path: string) {
+  const losses: (number | null)[] = [];
+  const complaints: string[] = [];
+  const share = { isStale: false, isDown: false };
+  const open: typeof openTrainerFile = (path) => {
+    share.isStale = share.isDown;
+    return openTrainerFile(path);
+  };
+  const read = (file: number, into: Uint8Array, at: number) => {
+    if (share.isStale) throw Object.assign(new Error("Stale file handle"), { code: "ESTALE" });
+    return readSync(file, into, 0, into.length, at);
+  };
+  const follower = new LogFollower(
+    [[path]],
+    {
+      epoch: ({ trainLoss }) => losses.push(trainLoss),
+      unreadable: (reason) => complaints.push(reason),
+    },
+    0,
+    { open, read },
+  );
+  return { follower, losses, complaints, share };
+}
+
+const AFTER_STALE_HANDLE: [string, string, number[]][] = [
+  ["the same log is read on, also within a row", "0,0.9,\n1,0.8,\n2,0.7,\n", [0.9, 0.8, 0.7]],
+  ["a new log is read from its start", "0,0.5,\n1,0.4,\n2,0.3,\n", [0.9, 0.5, 0.4, 0.3]],
+];
+for (const [what, rows, wanted] of AFTER_STALE_HANDLE) {
+  Deno.test(`log follower: after a stale handle, ${what}`, () =>
+    withFolder(async (folder) => {
+      const path = join(folder, "log.csv");
+      const { follower, losses, complaints, share } = followedOnShare(path);
+      await Deno.writeTextFile(path, `${HEAD}0,0.9,\n${rows.startsWith("0,0.9") ? "1,0." : ""}`);
+      follower.read();
+      share.isStale = true;
+      await Deno.writeTextFile(path, HEAD + rows);
+      follower.end();
+      deepEqual([losses, complaints], [wanted, []]);
+    }));
+}
+
+Deno.test("log follower: a disk that fails to the end is reported once", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, "log.csv");
+    const { follower, complaints, share } = followedOnShare(path);
+    await Deno.writeTextFile(path, `${HEAD}0,0.9,\n`);
+    share.isDown = true;
+    follower.read();
+    deepEqual(complaints, []);
+    follower.end();
+    deepEqual(complaints, ["The trainer's log cannot be read: Stale file handle"]);
   }));
