@@ -25,6 +25,7 @@ import {
   type SeenPath,
   seenPaths,
 } from "../core/sandbox_view.ts";
+import { HomeLookups } from "./home_lookups.ts";
 import { ifAccessible } from "./path_lookup.ts";
 import { pathVariables, programPaths } from "./program_places.ts";
 import { type PathLookup, RecentLookups } from "./recent_lookups.ts";
@@ -54,6 +55,7 @@ export class Sandbox {
   /** The folder with the bytecode of each Python that needs one. */
   readonly #bytecode = new Map<string, string | undefined>();
   readonly #lookups = new RecentLookups(systemClock);
+  readonly #home = new HomeLookups(homedir());
 
   private constructor(bubblewrap: string, options: SandboxOptions) {
     this.#bubblewrap = bubblewrap;
@@ -96,7 +98,8 @@ export class Sandbox {
   /**
    * Returns the plan with the sandbox added.
    *
-   * @param job Names a job whose tasks share the search for its programs. Data and secrets are always looked up.
+   * @param job Names a job whose tasks share the search for its programs. Data and secrets are
+   *   always looked up. If the home hangs, the secrets are hidden where they last were.
    * @throws {Error} If one of the job's programs is missing.
    */
   async confine(
@@ -153,18 +156,32 @@ export class Sandbox {
     const home = environment["HOME"] ?? homedir();
     const caches = modelCaches(environment, home);
     const fontFolder = fontCache(environment, home);
+    const optional = (path: string) => this.#home.optional(path, namesOf);
+    const lastKnown = async (paths: readonly string[]) =>
+      (await Promise.all([...new Set(paths)].map((path) => this.#home.orLastKnown(path, namesOf))))
+        .flat();
+    const isTrainer = environment[PACKAGE_VARIABLE] !== undefined;
     const programs = await look([needs.programs, caches, fontFolder], async () => {
-      const models = await Promise.all(caches.map(modelsIn));
-      const fonts = (await modelsIn(fontFolder)).filter((path) => FONT_LIST.test(basename(path)));
-      return await allNamesOf([...needs.programs, ...models.flat(), ...fonts]);
+      // A trainer waits for cached weights, because it may be unable to download them.
+      const models = await Promise.all(caches.map(async (cache) => {
+        const known = await this.#home.orLastKnown(cache, modelsIn);
+        return await Promise.all(known.map(isTrainer ? namesOf : optional));
+      }));
+      const fonts = (await this.#home.optional(fontFolder, modelsIn))
+        .filter((path) => FONT_LIST.test(basename(path)));
+      return [
+        ...await allNamesOf(needs.programs),
+        ...models.flat(2),
+        ...(await Promise.all(fonts.map(optional))).flat(),
+      ];
     });
     const { folders, files } = this.#options.secrets;
     const seen = seenPaths({
       ...needs,
-      homes: [home, ...await allNamesOf([home])],
+      homes: [home, ...await lastKnown([home])],
       programs,
       devices: devicesFor(readdirSync("/dev"), environment, this.#options.gpus ?? []),
-      secrets: { folders: await allNamesOf(folders), files: await allNamesOf(files) },
+      secrets: { folders: await lastKnown(folders), files: await lastKnown(files) },
     });
     const isThere = await Promise.all(seen.map(async ({ path, as }) => {
       // Keep the job's inputs, which may not exist until it starts.
@@ -172,7 +189,7 @@ export class Sandbox {
       if (as === "device") return isVisibleSync(path);
       if (as === "write") return pathExistsSync(path);
       const isSystem = as === "read" && !needs.data.includes(path);
-      return (await (isSystem ? look(path, () => namesOf(path)) : namesOf(path))).length > 0;
+      return (await (isSystem ? look(path, () => optional(path)) : namesOf(path))).length > 0;
     }));
     const paths = [...seen.filter((_, at) => isThere[at]), ...views];
     return [this.#bubblewrap, ...bubblewrapArgs(paths, folder)];

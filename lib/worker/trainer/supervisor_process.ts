@@ -11,6 +11,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import type { RunFolder } from "../../files/jobs/run_folder.ts";
 import { indirectStart } from "../../os/indirect_start.ts";
 import { selfCommand } from "../../os/self_command.ts";
+import { withoutHome } from "../../os/without_home.ts";
 
 /** The entry point of supervisors and stages. The binary uses subcommands instead. */
 export const SUPERVISOR_PROGRAM = join("lib", "worker", "trainer", "supervisor_program.ts");
@@ -139,7 +140,7 @@ async function spawn(
     args,
     cwd: path,
     clearEnv: true,
-    env,
+    env: withoutHome(env, path),
     stdin: isReused ? "piped" : "null",
     stdout: isReused ? "piped" : "null",
     stderr: "null",
