@@ -10,7 +10,13 @@ import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
 import type { RefusalCode } from "../../lib/protocol/signal/refusal_code.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import type { AdmittedRoom, Registration } from "../rooms/room_event.ts";
-import { DISK_FULL_REASON, DiskFull, type Store, type StoredRoom } from "../store/store.ts";
+import {
+  DISK_FULL_REASON,
+  DiskFull,
+  MembersFull,
+  type Store,
+  type StoredRoom,
+} from "../store/store.ts";
 import type { AuthThrottle } from "./auth_throttle.ts";
 import { wasDeleted } from "./deleted_rooms.ts";
 import { tooMany } from "./http_refusal.ts";
@@ -55,6 +61,9 @@ export type Admission =
 export function admit(...request: Parameters<typeof check>): Promise<Admission> {
   return check(...request).catch((error: unknown) => {
     // A personal invite's first use on a computer has to be stored.
+    if (error instanceof MembersFull) {
+      return { ok: false, code: "ROOM_REFUSED", reason: error.message } as const;
+    }
     if (!(error instanceof DiskFull)) throw error;
     return { ok: false, code: "SERVER_BUSY", reason: DISK_FULL_REASON } as const;
   });

@@ -16,6 +16,7 @@ import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import {
   DISK_FULL_REASON,
   DiskFull,
+  MembersFull,
   type Store,
   type StoredRoom,
   StoreUnavailable,
@@ -215,12 +216,15 @@ function provenMachine({ signature, machine }: Authorization): string | undefine
 /**
  * Awaits a call to the store or the identity provider.
  *
- * @throws {HttpRefusal} 503 if the call fails.
+ * @throws {HttpRefusal} 503 if the call fails, or 400 if the room has no space for more members.
  */
 export async function orServerBusy<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (cause) {
+    if (cause instanceof MembersFull) {
+      throw new HttpRefusal(400, "BAD_REQUEST", cause.message, { cause });
+    }
     const hasRetryAfter = cause instanceof StoreUnavailable || cause instanceof IdentityUnavailable;
     const waitMs = hasRetryAfter ? cause.retryAfterMs : BUSY_MS;
     const text = cause instanceof IdentityUnavailable

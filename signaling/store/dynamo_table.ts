@@ -79,6 +79,12 @@ export function isRefusedCondition(error: unknown): boolean {
   return error instanceof ConditionalCheckFailedException;
 }
 
+/** Whether a write would take an item beyond 400 KB. DynamoDB has no separate code for that. */
+export function isItemTooLarge(error: unknown): boolean {
+  return error instanceof Error && error.name === "ValidationException" &&
+    /Item size .*exceeded the maximum/.test(error.message);
+}
+
 /** Whether a request failed because DynamoDB throttled it, or did not answer it in time. */
 export function isOverloaded(error: unknown): boolean {
   return error instanceof StoreThrottled ||

@@ -23,6 +23,7 @@ import { SECOND_MS } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import {
   type DynamoOptions,
+  isItemTooLarge,
   isOverloaded,
   isRefusedCondition,
   KEY,
@@ -33,6 +34,7 @@ import { type CountedRoom, RoomCensus } from "./room_census.ts";
 import { SetupError } from "./setup_error.ts";
 import {
   IGNORE_EXPIRY,
+  MembersFull,
   type Renewal,
   type ServerHeartbeat,
   serverHeartbeatSchema,
@@ -417,6 +419,7 @@ async function ifConditionHolds<T>(request: Promise<T>): Promise<T | undefined> 
     return await request;
   } catch (cause) {
     if (isRefusedCondition(cause)) return undefined;
-    throw unavailable(cause);
+    // Only the list of members can grow that large.
+    throw isItemTooLarge(cause) ? new MembersFull(cause) : unavailable(cause);
   }
 }

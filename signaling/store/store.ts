@@ -78,6 +78,17 @@ export class UnreadableRoom extends Error {
   override readonly name = "UnreadableRoom";
 }
 
+/** The store has no space for more members in this room, so a retry would not help. */
+export class MembersFull extends Error {
+  override readonly name = "MembersFull";
+
+  constructor(cause: unknown) {
+    super("The room's list of invites and computers is full; its owner must create a new room", {
+      cause,
+    });
+  }
+}
+
 /** The store cannot make a change until its disk has space again. */
 export class DiskFull extends StoreUnavailable {
   override readonly name = "DiskFull";
@@ -114,7 +125,11 @@ export interface Store {
   /** Returns the latest heartbeat of any server, or `undefined` if there has been none. */
   readHeartbeat(): Promise<ServerHeartbeat | undefined>;
   writeHeartbeat(heartbeat: ServerHeartbeat): Promise<void>;
-  /** Compare-and-set: stores `members` and returns true, if the room still has `before`. */
+  /**
+   * Compare-and-set: stores `members` and returns true, if the room still has `before`.
+   *
+   * @throws {MembersFull} If the store limits the size of a room.
+   */
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean>;
   /** Sets the room's `token_key` to `key` if it is still `hash`. */
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void>;

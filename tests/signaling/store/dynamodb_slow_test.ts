@@ -6,7 +6,7 @@ import { instant } from "../../../lib/base/time.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
 import { DynamoStore } from "../../../signaling/store/dynamodb.ts";
 import { GuardedStore } from "../../../signaling/store/guarded.ts";
-import { StoreUnavailable } from "../../../signaling/store/store.ts";
+import { MembersFull, StoreUnavailable } from "../../../signaling/store/store.ts";
 import { testStore } from "../../support/contract/store_contract.ts";
 import { startDynalite, startWeather } from "./dynamo_stand_in.ts";
 
@@ -243,6 +243,24 @@ Deno.test("store dynamodb: another program's table is refused, and its rows are 
     assert.equal(await store.sweepExpired(100), 0);
   } finally {
     client.destroy();
+    await store.close();
+    await stop();
+  }
+});
+
+Deno.test("store dynamodb: a room that outgrows its item is no outage", async () => {
+  const { endpoint, stop } = await startDynalite();
+  const store = new GuardedStore(await openAt(endpoint), { now: () => instant(0) });
+  try {
+    await store.createRoom(ROOM, 100);
+    for (let attempt = 0; attempt < 4; attempt++) {
+      await assert.rejects(
+        store.replaceMembers(ROOM.room_id, "x".repeat(410_000), ""),
+        MembersFull,
+      );
+    }
+    assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+  } finally {
     await store.close();
     await stop();
   }
