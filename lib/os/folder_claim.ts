@@ -25,7 +25,7 @@ import { removeIfPresent } from "./file_removal.ts";
 import { unlessMissing } from "./folder_content.ts";
 import { machineId } from "./machine_id.ts";
 import { isSystemError } from "./platform/platform.ts";
-import { bootId } from "./process_identity.ts";
+import { kernelBootId } from "./process_identity.ts";
 
 export const CLAIM_FILE = "node_claim.json";
 const POLL_MS = SECOND_MS;
@@ -76,7 +76,7 @@ export class FolderClaim {
     const isShared = await isOnShare(folder);
     return new FolderClaim(folder, {
       host: Deno.hostname(),
-      boot_id: await bootId(),
+      boot_id: await kernelBootId(),
       machine_id: isShared ? await machineId() ?? null : null,
       is_on_share: isShared,
     });

@@ -16,7 +16,7 @@ import { pause } from "../../os/pause.ts";
 import { variableKey, type Variables, withVariables } from "../../os/platform/environment.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { isGroupGone, signalGroup } from "../../os/platform/process_group.ts";
-import { bootId, isSafeToSignal, type ProcessIdentity } from "../../os/process_identity.ts";
+import { hasRebooted, isSafeToSignal, type ProcessIdentity } from "../../os/process_identity.ts";
 import { decodeLine } from "../../protocol/job/stage_outcome.ts";
 import { INHERITED, isInherited } from "../../sleap/runner/inherited_variable.ts";
 import type { EnvironmentPlan, RunnerCommand } from "../../sleap/runner/runner_command.ts";
@@ -253,9 +253,7 @@ export async function settled(folder: RunFolder): Promise<RunEnd> {
 async function endOrphans(folder: RunFolder): Promise<string> {
   const trainer = await folder.trainer() ?? await folder.supervisor();
   if (trainer === undefined) return "The worker stopped before the trainer started";
-  if (trainer.boot_id !== null && trainer.boot_id !== await bootId()) {
-    return "The worker's computer restarted during the job";
-  }
+  if (await hasRebooted(trainer)) return "The worker's computer restarted during the job";
   const why = "The trainer's supervisor process was killed";
   if (!await isSafeToSignal(trainer)) return why;
   signalGroup(trainer.pid, "SIGKILL");
