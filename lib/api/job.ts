@@ -289,6 +289,11 @@ export class Job implements PublicJob {
     return isOwn ? target.outputFolder : undefined;
   }
 
+  /** Records why the results cannot be saved, for the list of jobs. */
+  async recordRefusal(reason: string): Promise<void> {
+    await this.#room.store.refusals.add(this.id, reason, this.#room.options.log);
+  }
+
   /**
    * Stops or cancels the job.
    *

@@ -229,7 +229,7 @@ export async function pruneClientFolder(
   }
 }
 
-const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags", "seen"];
+const TASK_FOLDERS = ["submitted", "tasks", "copies", "unassessed", "flags", "seen", "refused"];
 const AGED_FOLDERS = [CACHE_FOLDER, "studies"];
 
 async function filesIn(

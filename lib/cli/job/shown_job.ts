@@ -1,5 +1,6 @@
 /** Shows a followed job and prints its outcome, for every command that downloads results. */
 
+import { UsageError } from "../../base/usage_error.ts";
 import type { FollowOptions } from "../../client/follow/following.ts";
 import type { Job } from "../../api/job.ts";
 import { requireBatchExports } from "../../client/view/export_failure.ts";
@@ -150,6 +151,11 @@ export async function requireFreeResultsFolder(
     await job.keep();
   } finally {
     const folder = await job.ownFolder(output);
-    if (folder !== undefined) await requireNewFolder(folder);
+    if (folder !== undefined) {
+      await requireNewFolder(folder).catch(async (error: unknown) => {
+        if (error instanceof UsageError) await job.recordRefusal(error.message);
+        throw error;
+      });
+    }
   }
 }

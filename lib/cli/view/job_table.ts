@@ -28,6 +28,7 @@ export function jobJson(job: JobRow, now: number): Readonly<Record<string, unkno
     expires_at_ms: job.expiresAtMs ?? null,
     workers: (queueStatus?.waitReasons ?? []).map(waitReasonJson),
     ...taskJson(job),
+    download_error: job.downloadError ?? null,
     flag_names: job.flags ?? null,
     flagged_tasks: job.flaggedTasks ?? null,
   };
@@ -97,7 +98,7 @@ export function jobLines(
     ...ifUsed("EXPIRES", 7, ({ expiresAtMs: at }) => at === undefined ? at : localTime(at, "day")),
   ];
   // Reasons are sentences, so they go below the table where they are not truncated.
-  const reasons = jobs.flatMap((job) => reasonLines(job, now, noun));
+  const reasons = jobs.flatMap((job) => [...reasonLines(job, now, noun), ...refusalLines(job)]);
   const width = screen.isTerminal === false ? Infinity : screen.columns;
   const footer = ["", count(jobs.length, noun)];
   return [
@@ -127,6 +128,14 @@ function reasonLines(job: JobRow, now: number, noun: "job" | "task"): string[] {
   return [`${jobId} is queued: ${reason}${attempt}`];
 }
 
+function refusalLines({ jobId, downloadError }: JobRow): string[] {
+  if (downloadError === undefined) return [];
+  return [
+    `The download of ${jobId} was refused: ${cleanText(downloadError)}`,
+    `To download it elsewhere, run \`sleap-rtc results ${jobId} --output FOLDER\`.`,
+  ];
+}
+
 /** A pair or sweep has a number for each model. */
 function epochsText(job: JobRow): string {
   const epochs = (job.counts ? job.tasks : [job]).flatMap(({ epochs }) => epochs || []);
@@ -141,6 +150,7 @@ function tasksText({ counts, flaggedTasks }: JobRow): string | undefined {
 function stateText(job: JobRow): string {
   const standing = stateLabel(job);
   const { position, missing, flags = [] } = job;
+  if (job.downloadError !== undefined && job.state === "succeeded") return "download refused";
   if (flags.length > 0 && job.state === "succeeded") return `${standing}, flagged`;
   if (missing !== undefined && job.state === "succeeded") return "incomplete";
   return position === undefined ? standing : `${standing} (${position})`;

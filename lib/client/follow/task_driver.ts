@@ -202,7 +202,7 @@ export class TaskDriver {
 
   /** Tells the follower how `work` ends. A task without a record is still the submitter's concern. */
   async #attempt(work: () => Promise<FinishedRun | RunRefusal>): Promise<RunRefusal | undefined> {
-    const { keeper } = this.#context;
+    const { keeper, store, options: { log } } = this.#context;
     const fail = (error: unknown, isRefused: boolean) => {
       const last = this.#followed &&
         { key: this.#followed.key, status: this.#followed.state.standing };
@@ -216,6 +216,9 @@ export class TaskDriver {
       if (!isKnown) this.#step({ type: "withdrawn" });
       if (end.status === "rejected") {
         if (this.#settings.signal.aborted || !isKnown) throw end.reason;
+        if (end.reason instanceof Failure && end.reason.kind === "no_place") {
+          await store.refusals.add(this.#task.id, end.reason.message, log);
+        }
         await fail(end.reason, false);
       } else if (!isRunRefusal(end.value)) {
         const hasModel = includesModel(end.value.files.map(({ path }) => path));
@@ -259,11 +262,12 @@ export class TaskDriver {
     job: Omit<DrivenJob, "state">,
     isSalvage: boolean,
   ): Promise<FinishedRun | RunRefusal> {
-    const { keeper, options: { log } } = this.#context;
+    const { keeper, store, options: { log } } = this.#context;
     const { id, target } = this.#task;
     const { run, worker } = source;
     const isFetchOnly = isSalvage || this.#settings.isFetchOnly;
     const { record, known, state, folder } = await this.#resume(source, job, isFetchOnly);
+    await store.refusals.remove(id);
     const left = this.#left;
     let isReceived = false;
     let mirroring: Promise<void> | undefined;

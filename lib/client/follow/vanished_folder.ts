@@ -42,11 +42,11 @@ export async function checkVanishedFolders(
     ) {
       continue;
     }
-    throw new Failure(
-      "no_place",
+    const reason =
       `${shownPath(folder)} was moved or deleted, and its predictions had corrections. Run this ` +
-        "command in the study's new folder, or add --output to download the uncorrected results.",
-    );
+      "command in the study's new folder, or add --output to download the uncorrected results.";
+    await store.refusals.add(id, reason, log);
+    throw new Failure("no_place", reason);
   }
   for (const [folder] of gone.slice(0, 1)) {
     log.write(

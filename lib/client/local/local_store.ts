@@ -29,6 +29,7 @@ import {
 import { KnownPredictions } from "./known_predictions.ts";
 import { LocalTasks, type ResultTarget } from "./local_tasks.ts";
 import { MovedFolders, type Relocation } from "./moved_folders.ts";
+import { RefusedDownloads } from "./refused_downloads.ts";
 import { SavedFlags } from "./saved_flags.ts";
 import { SavedStudies } from "./saved_studies.ts";
 import { VideoPlace } from "./video_place.ts";
@@ -65,6 +66,7 @@ const SUMMARIES = cacheFormat("submissions", summarySchema);
 export class LocalStore {
   readonly tasks: LocalTasks;
   readonly flags: SavedFlags;
+  readonly refusals: RefusedDownloads;
   readonly studies: SavedStudies;
   readonly predictions: KnownPredictions;
   readonly #folder: string;
@@ -74,6 +76,7 @@ export class LocalStore {
   constructor(folder: string) {
     this.tasks = new LocalTasks(folder);
     this.flags = new SavedFlags(folder);
+    this.refusals = new RefusedDownloads(folder);
     this.studies = new SavedStudies(folder);
     this.predictions = new KnownPredictions(folder);
     this.#folder = join(folder, "submitted");
@@ -204,12 +207,13 @@ export class LocalStore {
     return summaries;
   }
 
-  /** Returns the stamp of each submission, run record and file of flags. */
+  /** Returns the stamp of each submission, run record, file of flags and refused download. */
   fileStamps(): [JobId, string | undefined][] {
     return [
       ...jobFileStamps(this.#folder, ".jsonl"),
       ...this.tasks.recordStamps(),
       ...this.flags.stamps(),
+      ...this.refusals.stamps(),
     ];
   }
 

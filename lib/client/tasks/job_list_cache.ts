@@ -1,6 +1,7 @@
 /** Rebuilds only those views of a watched list that may have changed. */
 
 import type { JobId } from "../../base/id.ts";
+import type { JobStamps } from "../../files/job_file_index.ts";
 import { isSettledJob } from "../../keeper/core/settled_job.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { JobContext } from "../connection/job_context.ts";
@@ -16,8 +17,9 @@ import {
 } from "./job_listing.ts";
 
 /**
- * The view of a finished job depends on its tasks, its run records, the room's runs and the workers'
- * presence. It stays the same object until one of those changes.
+ * The view of a finished job depends on its tasks, its run records, its refused downloads,
+ * the room's runs and the workers' presence.
+ * It stays the same object until one of those changes.
  */
 export class JobListCache implements Disposable {
   readonly #context: JobContext;
@@ -25,7 +27,8 @@ export class JobListCache implements Disposable {
   readonly #listening: Disposable;
   readonly #finished = new Map<JobId, JobView>();
   readonly #changed = new Set<JobId>();
-  #recordStamps: ReadonlyMap<JobId, string | undefined> = new Map();
+  #recordStamps: JobStamps = new Map();
+  #refusalStamps: JobStamps = new Map();
   #workers: string | undefined;
   #jobs: readonly JobView[] = [];
 
@@ -75,12 +78,8 @@ export class JobListCache implements Disposable {
   /** Returns whether anything has changed since the last call. */
   #dropChanged(): boolean {
     const { keeper, store } = this.#context;
-    const before = this.#recordStamps;
-    const stamps = store.tasks.recordStamps();
-    for (const id of stamps === before ? [] : [...before.keys(), ...stamps.keys()]) {
-      const stamp = stamps.get(id);
-      if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(parentJobId(id));
-    }
+    this.#recordStamps = this.#noteChanges(this.#recordStamps, store.tasks.recordStamps());
+    this.#refusalStamps = this.#noteChanges(this.#refusalStamps, store.refusals.stamps());
     const active = activeJobIds(keeper);
     const workers = workersStamp(keeper);
     const hasChanged = workers !== this.#workers || this.#changed.size + active.size > 0;
@@ -89,7 +88,16 @@ export class JobListCache implements Disposable {
     this.#changed.clear();
     // A job changes once more when its run leaves the room's view.
     for (const id of active) this.#changed.add(id);
-    [this.#recordStamps, this.#workers] = [stamps, workers];
+    this.#workers = workers;
     return hasChanged;
+  }
+
+  /** Marks the jobs whose files have changed, and returns `stamps`. */
+  #noteChanges(before: JobStamps, stamps: JobStamps): JobStamps {
+    for (const id of stamps === before ? [] : [...before.keys(), ...stamps.keys()]) {
+      const stamp = stamps.get(id);
+      if (stamp === undefined || stamp !== before.get(id)) this.#changed.add(parentJobId(id));
+    }
+    return stamps;
   }
 }

@@ -15,6 +15,7 @@ import type { JobContext } from "../connection/job_context.ts";
 import { activeRuns } from "../view/active_runs.ts";
 import type { JobRow } from "../view/job_row.ts";
 import { jobViews } from "../view/job_view.ts";
+import { withRefusals } from "../view/refused_view.ts";
 import { isActive, type JobView, taskAsJob, type ViewState } from "../view/task_view.ts";
 import { subscribeToJobs } from "./job_tasks.ts";
 
@@ -159,6 +160,7 @@ export async function subscribedJobs(
       saved && heard.done !== "whole" ? [[id, saved.files.map(({ path }) => path)]] : []
     ),
   );
+  const refusals = await store.refusals.read(unread, isWanted);
   return jobViews({
     list: keeper.list,
     self: { client_id: keeper.session.peerId, pass: keeper.session.membership.pass },
@@ -170,7 +172,8 @@ export async function subscribedJobs(
     runId: (id, run) => keeper.store.runId(id, run),
     nextStep: (task) => keeper.scheduler.nextStep(task),
     partialResults: (id) => partial.get(id),
-  }).filter(({ jobId }) => isWanted(parentJobId(jobId)));
+  }).filter(({ jobId }) => isWanted(parentJobId(jobId)))
+    .map((job) => withRefusals(job, refusals));
 }
 
 /** Returns the job, or the task as a job of its own, that has this ID. */

@@ -29,6 +29,7 @@ export const settledRowSchema = z.object({
   epochs: number,
   keepers: z.array(peerIdSchema).optional(),
   isDownloaded: z.boolean().optional(),
+  downloadError: text,
   flags: z.array(z.enum(QUALITY_FLAG_KINDS)).optional(),
   flaggedTasks: number,
   counts: z.object({

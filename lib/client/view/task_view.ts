@@ -79,6 +79,8 @@ export interface TaskView {
   /** Who acts next on the task, and until when. */
   readonly next?: NextStep;
   readonly isDownloaded?: boolean;
+  /** Why this computer could not save its results, until they are downloaded. */
+  readonly downloadError?: string;
   /** Why it has failed. */
   readonly failure?: string;
   /** Why the last attempt to start it failed. */
