@@ -246,6 +246,8 @@ function launchdPlist(service: Service): string[] {
     "<key>KeepAlive</key><true/>",
     "<!-- By default, launchd throttles the CPU and disk use of a service and its children. -->",
     entry("ProcessType", "Interactive"),
+    "<!-- A file that is only in iCloud or another cloud is downloaded when it is read. -->",
+    "<key>MaterializeDatalessFiles</key><true/>",
     ...when(
       leavesJobs(service),
       "<!-- Trainers keep running while the worker restarts. -->",

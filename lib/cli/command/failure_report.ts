@@ -6,7 +6,8 @@ import { UsageError } from "../../base/usage_error.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { shortageOf } from "../../os/disk_space.ts";
 import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
-import { isSystemError } from "../../os/platform/platform.ts";
+import { isSystemError, PLATFORM } from "../../os/platform/platform.ts";
+import { isPrivacyDenial, privacyAdvice } from "../../os/platform/privacy.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import { EXIT, exitCodeOf } from "../terminal/exit_code.ts";
 
@@ -24,14 +25,20 @@ const CAUSES_MAX = 4;
 const PATH_ERROR = /^E(NOENT|ACCES|NOTDIR|ISDIR|NAMETOOLONG|LOOP|ROFS|EXIST)$/;
 /** Deno's error for a file under `/dev` after the process has dropped its permissions. */
 const GUARDED_FILE = /^Requires all access to "\/dev\//;
+const BUG_ADVICE =
+  "This is a bug in sleap-rtc. Run the command again with --verbose and report the output.";
 
 /** Classifies a command's error. Error classes of lazily loaded modules are imported on demand. */
-export async function failureReportOf(error: unknown): Promise<FailureReport> {
+export async function failureReportOf(error: unknown, platform = PLATFORM): Promise<FailureReport> {
   if (!(error instanceof Error)) {
     return { exitCode: EXIT.fault, kind: "fault", message: cleanText(String(error)) };
   }
   const report = await classify(error, safeMessage(messageWithCauses(error)));
   const { kind, message } = report;
+  if (isPrivacyDenial(error, platform) && !message.includes(privacyAdvice())) {
+    const problem = message.replace(BUG_ADVICE, "").replace(/\.? ?$/, "");
+    return { ...report, message: `${problem}. ${privacyAdvice()}` };
+  }
   const isPathProblem = error instanceof UsageError
     ? error.kind === "bad_input"
     : kind === "mistake";
@@ -79,8 +86,7 @@ async function classify(error: Error, message: string): Promise<FailureReport> {
   return {
     exitCode: EXIT.fault,
     kind: "fault",
-    message: `${message}. This is a bug in sleap-rtc. ` +
-      "Run the command again with --verbose and report the output.",
+    message: `${message}. ${BUG_ADVICE}`,
   };
 }
 

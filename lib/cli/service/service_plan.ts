@@ -361,7 +361,8 @@ function warnOfOmissions(id: ServiceId, copied: readonly string[], host: Host): 
   if (omitted.length > 0) {
     const how = {
       systemd: `in ${resolve(servicePath(id, host), "../../../sleap-rtc", `${id.kind}.env`)}`,
-      launchd: "with `launchctl setenv`",
+      // `launchctl setenv` would last only until the next restart.
+      launchd: `under EnvironmentVariables in ${servicePath(id, host)}, after each installation`,
       windows: "with `setx`",
     }[id.manager];
     host.warn(`Not copied into the service: ${omitted.join(", ")}. Set what it needs ${how}.`);

@@ -14,6 +14,7 @@ export type SystemErrorKind =
   | "hiccup"
   | "no_flush"
   | "no_locks"
+  | "privacy"
   | "quota"
   | "stale_file"
   | "unwritable_disk";
@@ -83,6 +84,7 @@ const LINUX: Platform = {
     no_flush: [22, 38, 95],
     // ENOLCK on NFS without a lock service, ENOSYS on Lustre, EOPNOTSUPP, and ENOTSUPP on Cray DVS.
     no_locks: [37, 38, 95, 524],
+    privacy: [],
     // EDQUOT.
     quota: [122],
     // ESTALE: another computer has removed an open file from a network disk.
@@ -107,6 +109,8 @@ const MACOS: Platform = {
     no_flush: [22, 25, 45, 102],
     // ENOTSUP, ENOLCK, ENOSYS and EOPNOTSUPP.
     no_locks: [45, 77, 78, 102],
+    // EPERM: the user has not allowed this program into a folder such as Documents.
+    privacy: [1],
     quota: [69],
     stale_file: [70],
     // ENOENT, EIO, EACCES, ENODEV, EROFS, EHOSTDOWN and ESTALE.
@@ -147,6 +151,7 @@ const WINDOWS: Platform = {
     // Invalid function and not supported.
     no_flush: [1, 50],
     no_locks: [1, 50],
+    privacy: [],
     quota: [1295],
     stale_file: [],
     // File or path not found, access denied, write-protected, empty drive, read fault, unknown

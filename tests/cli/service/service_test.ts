@@ -193,6 +193,7 @@ test("launchd does not throttle a service, and a Windows task has a log", async 
   const print = async (manager: string) =>
     (await run(`install signal --print --manager ${manager} --port 9001`)).out;
   match(await print("launchd"), /<key>ProcessType<\/key><string>Interactive</);
+  match(await print("launchd"), /<key>MaterializeDatalessFiles<\/key><true\/>/);
   match(
     await print("windows"),
     /service-host --log-file \S+signal\.log -- --status-file \S+ signal --port 9001</,
@@ -256,6 +257,8 @@ test("a worker is pinned to its room, and no secret is in the file", async ({ ho
   ok(out.includes(`--folder=${join(Deno.cwd(), "state")}`), out + err);
   match(out, /--leave-jobs --room-id abcdefgh2345$[^]*CUDA_VISIBLE_DEVICES=$[^]*KillMode=process/m);
   match(err, /Not copied into the service: WANDB_API_KEY.*\.config\/sleap-rtc\/worker\.env/);
+  const mac = await run("install worker --manager launchd --print -- --runner demo");
+  match(mac.err, /WANDB_API_KEY.*under EnvironmentVariables in .*\.plist/);
   env["SLEAP_RTC_INVITE"] = encodeInvite(INVITE);
   match((await run("install worker -- --runner demo")).err, /Error: .*cannot use SLEAP_RTC_INVITE/);
   const up = (await run("install up --manager systemd --drain-timeout 600 --print")).out;
