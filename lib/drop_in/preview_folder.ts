@@ -1,9 +1,10 @@
 /** Writes a training's `viz` folder, where SLEAP's GUI looks for each epoch's preview images. */
 
-import { mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
+import { isMetadataFile } from "../base/system_file.ts";
 import { renamePathSync } from "../os/platform/renaming.ts";
 
 /** Synchronous, so that an image is complete before its epoch is announced. */
@@ -42,7 +43,7 @@ export class PreviewFolder implements Disposable {
     try {
       for (const path of this.#written) rmSync(path, { force: true });
       for (const folder of [this.#folder, dirname(this.#folder)]) {
-        if (readdirSync(folder).length === 0) rmdirSync(folder);
+        if (readdirSync(folder).every(isMetadataFile)) rmSync(folder, { recursive: true });
       }
     } catch (error) {
       // SLEAP removes the folder itself after Cancel.

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { FAR_PAST, HOUR_MS, msBetween } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import { diskAmount, freeBytes } from "../os/disk_space.ts";
-import { infoIfPresent, namesIn } from "../os/folder_content.ts";
+import { allNamesIn, infoIfPresent, namesIn } from "../os/folder_content.ts";
 
 /** The share of the disk up to which inputs are taken. */
 export const INPUTS_SHARE = 0.25;
@@ -145,6 +145,6 @@ async function ownBytesIn(path: string): Promise<number> {
   const info = await infoIfPresent(path);
   if (!info?.isDirectory) return info?.isFile ? info.size / (info.nlink || 1) : 0;
   let bytes = 0;
-  for (const name of await namesIn(path)) bytes += await ownBytesIn(join(path, name));
+  for (const name of await allNamesIn(path)) bytes += await ownBytesIn(join(path, name));
   return bytes;
 }

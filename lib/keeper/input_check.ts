@@ -3,6 +3,7 @@
 import { lstatSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
+import { isMetadataFile } from "../base/system_file.ts";
 import { type Clock, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../base/time.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
@@ -126,7 +127,7 @@ async function sizeOf(path: string): Promise<number | undefined> {
 
 async function hasEntries(folder: string): Promise<boolean> {
   try {
-    for await (const _entry of Deno.readDir(folder)) return true;
+    for await (const { name } of Deno.readDir(folder)) if (!isMetadataFile(name)) return true;
     return false;
   } catch (error) {
     if (isAbsent(error)) return false;

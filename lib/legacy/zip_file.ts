@@ -2,6 +2,7 @@
 
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { isSystemFile } from "../base/system_file.ts";
 import { withSlashes } from "../os/platform/paths.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 
@@ -28,10 +29,11 @@ async function* membersOf(entries: readonly ZipEntry[]): AsyncGenerator<ZipMembe
   }
 }
 
-/** The regular files below `folder`, with paths that use `/`. */
+/** The regular files below `folder`, except system files, with paths that use `/`. */
 export async function filesIn(folder: string): Promise<{ path: string; local: string }[]> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   return entries.filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name)).sort()
-    .map((local) => ({ path: withSlashes(relative(folder, local)), local }));
+    .map((local) => ({ path: withSlashes(relative(folder, local)), local }))
+    .filter(({ path }) => !path.split("/").some(isSystemFile));
 }

@@ -1,6 +1,7 @@
 /** Reads, lists, measures and removes files and folders that may not exist. */
 
 import { join } from "node:path";
+import { isMetadataFile } from "../base/system_file.ts";
 import { removePath } from "./platform/removing.ts";
 
 /** Returns the result of `access`, or `undefined` if its file or folder does not exist. */
@@ -23,11 +24,13 @@ export function unlessMissingSync<T>(access: () => T): T | undefined {
   }
 }
 
-/** Lists up to `max` names in `folder`. Empty if it does not exist. */
+/** Lists up to `max` names in `folder`, without metadata such as `.DS_Store`. Empty if it does not exist. */
 export async function namesIn(folder: string, max = Infinity): Promise<string[]> {
   const names: string[] = [];
   try {
-    for await (const { name } of Deno.readDir(folder)) if (names.push(name) >= max) break;
+    for await (const { name } of Deno.readDir(folder)) {
+      if (!isMetadataFile(name) && names.push(name) >= max) break;
+    }
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
@@ -36,7 +39,13 @@ export async function namesIn(folder: string, max = Infinity): Promise<string[]>
 
 /** Like {@linkcode namesIn}, at a fraction of the cost for a large folder on a local disk. */
 export function namesInSync(folder: string): string[] {
-  return unlessMissingSync(() => Array.from(Deno.readDirSync(folder), ({ name }) => name)) ?? [];
+  const entries = unlessMissingSync(() => Array.from(Deno.readDirSync(folder))) ?? [];
+  return entries.map(({ name }) => name).filter((name) => !isMetadataFile(name));
+}
+
+/** Like {@linkcode namesIn}, with the metadata, which takes up space too. */
+export async function allNamesIn(folder: string): Promise<string[]> {
+  return await unlessMissing(Array.fromAsync(Deno.readDir(folder), ({ name }) => name)) ?? [];
 }
 
 /** Removes a file or folder, if it exists, without following links. */
@@ -83,7 +92,7 @@ export async function bytesIn(path: string): Promise<number> {
   const info = await infoIfPresent(path);
   if (!info?.isDirectory) return info?.isFile ? info.size : 0;
   let bytes = 0;
-  for (const name of await namesIn(path)) bytes += await bytesIn(join(path, name));
+  for (const name of await allNamesIn(path)) bytes += await bytesIn(join(path, name));
   return bytes;
 }
 

@@ -8,6 +8,7 @@ import type { InputFile } from "../sleap/labels/input_bundle.ts";
 import { transferName } from "../sleap/labels/transfer_name.ts";
 import { command as runner } from "../sleap/runner/command.ts";
 import { checkedSpec, type PreparedJob } from "./input_option.ts";
+import { withoutSystemFiles } from "./system_arguments.ts";
 
 /** A program and its files. Plain JSON. */
 export interface CommandOptions {
@@ -28,7 +29,7 @@ export function prepareCommand(
   flags: CommandOptions,
   settings: readonly PathMap[] = [],
 ): Promise<PreparedJob> {
-  const [first, ...others] = inputsOf(flags.files);
+  const [first, ...others] = inputsOf(withoutSystemFiles(flags.files));
   if (first === undefined) throw new UsageError("Name at least one file for the program.");
   const maps = [...flags.maps, ...settings];
   const spec = checkedSpec({

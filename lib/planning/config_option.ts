@@ -308,8 +308,6 @@ async function configsAmong(bundle: InputBundle): Promise<InputFile[]> {
   const files: InputFile[] = [];
   for (const file of bundle.withEndings([".yaml", ".yml", ".json"])) {
     const isSmall = (await Deno.stat(file.local)).size <= CONFIG_BYTES_MAX;
-    // macOS leaves a binary `._config.yaml` beside each file on a share.
-    if (basename(file.path).startsWith("._")) continue;
     if (isSmall && !isOfModel(file)) files.push(file);
   }
   return files;

@@ -7,7 +7,7 @@ import { UsageError } from "../base/usage_error.ts";
 import { videoPattern } from "../base/video_type.ts";
 import { type HangGuard, UnresponsiveDisk } from "../os/hang_guard.ts";
 import { INVALID_BYTE } from "../os/misnamed_file.ts";
-import { isStorageFolder } from "../base/storage_folder.ts";
+import { isSystemFile } from "../base/system_file.ts";
 import { isReadableVideo } from "../sleap/labels/conversion_advice.ts";
 import { isRenderedVideo, marksModelFolder } from "../sleap/runner/result_files.ts";
 
@@ -40,7 +40,7 @@ export interface FolderLevel {
 }
 
 /**
- * What a folder holds at all depths, without hidden files, the folders of a storage system and the
+ * What a folder holds at all depths, without hidden files, system files and the
  * files of trained models.
  */
 export interface FolderContents {
@@ -88,9 +88,8 @@ export async function readFolderContents(
     visited.add(listing.real);
     const files: string[] = [];
     const folders: string[] = [];
-    // macOS leaves `._trial1.mp4` next to each video on a share.
     for (const entry of listing.entries) {
-      if (entry.name.startsWith(".") || isStorageFolder(entry.name)) continue;
+      if (entry.name.startsWith(".") || isSystemFile(entry.name)) continue;
       const inner = join(path, entry.name);
       const isVideo = FOLDER_VIDEO.test(entry.name);
       const isInvalid = entry.name.includes(INVALID_BYTE) &&

@@ -7,7 +7,7 @@ import { isVisibleSync } from "../os/disk/existence.ts";
 import { isMisnamed } from "../os/misnamed_file.ts";
 import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { fromStartFolder } from "../os/start_folder.ts";
-import { isStorageFolder } from "../base/storage_folder.ts";
+import { isStorageFolder, isSystemFile } from "../base/system_file.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
 import { findModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
@@ -22,6 +22,7 @@ import {
   readFolderInput,
 } from "./folder_input.ts";
 import { asUsageError } from "./input_option.ts";
+import { withoutSystemFiles } from "./system_arguments.ts";
 
 /** The name of a file that lists inputs. */
 export const LIST_FILE = /\.(txt|csv|tsv|lst|list)$/i;
@@ -80,6 +81,7 @@ export async function separateModels(
   for (const path of given.files) {
     const parent = dirname(pathKey(path));
     const mayBeFromGlob = given.files.length > 1 && parents.has(parent);
+    if (mayBeFromGlob && isSystemFile(basename(path))) continue;
     if (await asUsageError(path, () => isModelFolder(path, modelFiles, mayBeFromGlob))) {
       models.push(path);
     } else if (mayBeFromGlob && /[\\/]models$/.test(parent) && !FOLDER_VIDEO.test(path)) {
@@ -88,7 +90,7 @@ export async function separateModels(
       );
     } else files.push(path);
   }
-  if (files.length > 0) return { files, models };
+  if (files.length > 0) return { files, models: withoutSystemFiles(models) };
   throw new UsageError("All arguments are model folders. Also name the video or labels to track.");
 }
 
@@ -141,6 +143,7 @@ export async function namedFiles(
       );
       continue;
     }
+    if (!isOne && isSystemFile(basename(argument))) continue;
     // A single job reports its missing input itself, and a batch each misnamed one.
     if (!isOne && !isVisibleSync(argument) && !isMisnamed(argument)) {
       throw badInput(`${argument} does not exist. Check the path.`);
@@ -152,7 +155,7 @@ export async function namedFiles(
         (note) => notes.push(note),
       )
       : undefined;
-    for (const path of new Set(listed ?? [argument])) {
+    for (const path of new Set(withoutSystemFiles(listed ?? [argument]))) {
       const folder = isFolder(path) ? await readFolderInput(path, options) : undefined;
       const videos = folder?.videos;
       notes.push(...folder?.notes ?? []);
@@ -170,7 +173,7 @@ export async function namedFiles(
   }
   if (files.size === 0) {
     throw badInput(
-      "All arguments are provenance records, rendered videos or folders of the storage system. " +
+      "All arguments are provenance records, rendered videos or system files. " +
         "Name videos or labels.",
     );
   }
@@ -207,12 +210,12 @@ export function notAFolder(path: string): UsageError {
   return badInput(`--watch needs a folder, which ${path} is not.`);
 }
 
-/** Skips hidden files: macOS leaves `._trial1.mp4` next to each video on a share. */
+/** Skips hidden files and system files. */
 function filesIn(folder: string): string[] {
   try {
     return readdirSync(folder, { withFileTypes: true })
-      .filter((entry) => !entry.isDirectory() && !entry.name.startsWith("."))
-      .map(({ name }) => name);
+      .filter((entry) => !entry.isDirectory()).map(({ name }) => name)
+      .filter((name) => !name.startsWith(".") && !isSystemFile(name));
   } catch (cause) {
     throw new UsageError(`Cannot read the folder ${folder}`, { cause, kind: "bad_input" });
   }

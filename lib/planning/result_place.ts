@@ -4,6 +4,7 @@
 
 import { access, constants } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
+import { isSystemFile } from "../base/system_file.ts";
 import type { SplitInfo } from "../remote/run/provenance.ts";
 import { type ResultLayout, withSeparateModels } from "../remote/run/result_layout.ts";
 import { diskAmount, freeBytes } from "../os/disk_space.ts";
@@ -119,7 +120,7 @@ export async function projectFolderOf(file: string): Promise<string> {
 /** Whether a folder has a SLEAP labels file, other than a package or predictions. */
 export async function hasProject(folder: string): Promise<boolean> {
   for await (const { name, isFile } of Deno.readDir(folder)) {
-    if (isFile && /(?<!\.pkg|\.predictions)\.slp$/i.test(name)) return true;
+    if (isFile && !isSystemFile(name) && /(?<!\.pkg|\.predictions)\.slp$/i.test(name)) return true;
   }
   return false;
 }

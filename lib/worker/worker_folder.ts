@@ -8,6 +8,7 @@ import { Failure } from "../base/failure.ts";
 import type { PeerId } from "../base/id.ts";
 import { type Log, SILENT_LOG } from "../base/log.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
+import { removeIfEmpty } from "../os/file_removal.ts";
 import { CLAIM_FILE, type ClaimWait, FolderClaim, type Rival } from "../os/folder_claim.ts";
 import { infoIfPresent, namesIn, removeTree, unlessMissing } from "../os/folder_content.ts";
 import { tryLockFile } from "../os/platform/file_lock.ts";
@@ -111,7 +112,7 @@ export async function adoptOldFolder(path: string, peerId: PeerId, log: Log): Pr
   if ((await namesIn(old)).length > 0) {
     return log.write("warning", `Some files stay in ${old} because ${path} has newer ones.`);
   }
-  await Deno.remove(old);
+  await removeIfEmpty(old);
   // Scripts may still name the old folder.
   linkFolder(path, old);
   log.write("info", `Moved this worker's jobs and cache from ${old} to ${path}`);
@@ -124,7 +125,7 @@ async function moveEntries(from: string, to: string): Promise<void> {
     if (!await infoIfPresent(target)) await move(source, target);
     else if (["jobs", "cache"].includes(name)) {
       await moveEntries(source, target);
-      if ((await namesIn(source)).length === 0) await Deno.remove(source);
+      await removeIfEmpty(source);
     }
   }
 }

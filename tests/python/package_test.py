@@ -76,6 +76,10 @@ class PackageTest(unittest.TestCase):
         with self.assertRaisesRegex(SleapRtcError, "Nobody is there"):
             list(room.map(["a.mp4", "b.mp4"]))
 
+    def test_map_refuses_the_companion_files_of_macos(self):
+        with self.assertRaisesRegex(ValueError, r"\._a\.mp4 is a system file"):
+            Room(program=saying("")).map(["day/._a.mp4", "day/a.mp4"])
+
     def test_a_job_that_was_cancelled_elsewhere_is_a_cancelled_future(self):
         error = '{"event":"error","error":"job_cancelled","message":"Gone","exit_code":1}'
         job = Room(program=saying(error, exit_code=1)).train("labels.slp")

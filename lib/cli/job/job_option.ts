@@ -9,6 +9,7 @@ import type { LocalJobs } from "../../client/local_jobs.ts";
 import type { JobId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { firstOccupant } from "../../os/folder_occupant.ts";
 import { secondsValue } from "../option/duration_value.ts";
 import { nameValue } from "../option/name_value.ts";
 import { roomLayer } from "../option/room_option.ts";
@@ -90,9 +91,10 @@ export function reattachMsOf({ reattach }: { readonly reattach: number }): numbe
  */
 export async function requireNewFolder(folder: string): Promise<void> {
   try {
-    for await (const entry of Deno.readDir(folder)) {
+    const name = await firstOccupant(folder);
+    if (name !== undefined) {
       throw new UsageError(
-        `The results folder ${folder} is not empty (it contains ${entry.name}). ` +
+        `The results folder ${folder} is not empty (it contains ${name}). ` +
           "Choose a new or empty folder with --output.",
       );
     }

@@ -4,13 +4,13 @@ import { basename, dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { type Log, SILENT_LOG } from "../../base/log.ts";
+import { removeIfEmpty } from "../../os/file_removal.ts";
 import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
 import { ResultFolder, type SavedResults } from "../../remote/run/result_folder.ts";
 import { hasFilesAt, moveIfAbsent } from "../../remote/run/safe_move.ts";
-import { namesIn, removeTree } from "../../os/folder_content.ts";
+import { removeTree } from "../../os/folder_content.ts";
 import { requireMounted } from "../../os/mount_point.ts";
 import { flushNames } from "../../os/platform/flushing.ts";
-import { removePath } from "../../os/platform/removing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
 import type { VideoPlace } from "../local/video_place.ts";
@@ -45,7 +45,7 @@ export class VideoFolder extends ResultFolder {
     // The task was downloaded by itself, into a folder of its own.
     const moved = await this.#placeFiles(results, this.path);
     await removeTree(join(this.path, PROVENANCE_NAME));
-    if ((await namesIn(this.path)).length === 0) await removePath(this.path);
+    await removeIfEmpty(this.path);
     return moved;
   }
 

@@ -4,6 +4,7 @@ import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
+import { isSystemFile } from "../../base/system_file.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
 import { modelTypes } from "../../remote/run/provenance.ts";
 import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
@@ -170,7 +171,7 @@ export class LocalModels {
     for (const folder of projects) {
       const models = join(folder, "models");
       for (const name of await pathKind(models) === "folder" ? await namesIn(models) : []) {
-        if (!name.startsWith(".")) roots.add(join(models, name));
+        if (!name.startsWith(".") && !isSystemFile(name)) roots.add(join(models, name));
       }
       // Job records expire, but provenance records stay with the results.
       for (const name of await namesIn(folder)) {

@@ -5,11 +5,13 @@
 
 import { realpath } from "node:fs/promises";
 import { isAbsolute, join, relative, resolve } from "node:path";
+import { isMetadataFile, isSystemFile } from "../../base/system_file.ts";
 import { addMs } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { isHiccup, outlastHiccup } from "../../os/disk/hiccup.ts";
 import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
+import { isPrivacyDenial } from "../../os/platform/privacy.ts";
 import { type SharedPlace, sharedPlaceSchema } from "../../protocol/job/manifest.ts";
 import { decode } from "../../protocol/decoding/decode.ts";
 import type { MountSetting } from "../../settings/setting.ts";
@@ -86,11 +88,12 @@ export class MountTable {
     try {
       if (root === undefined) return "no longer exists";
       return await this.#guard.run(`The mount ${label}`, async () => {
-        for await (const _entry of Deno.readDir(root)) return null;
+        for await (const { name } of Deno.readDir(root)) if (!isMetadataFile(name)) return null;
         return "is empty; its disk may not be mounted";
       });
     } catch (error) {
       if (error instanceof UnresponsiveDisk) return "is not responding";
+      if (isPrivacyDenial(error)) return "cannot be read; the worker may need Full Disk Access";
       // The message omits the mount's path, which is private to the worker.
       return error instanceof Deno.errors.NotFound ? "no longer exists" : "cannot be read";
     }
@@ -197,10 +200,10 @@ async function resolved(path: string): Promise<string | undefined> {
   }
 }
 
-/** Lists a folder's entries, or none if it is unreadable. */
+/** Lists a folder's entries without system files, or none if it is unreadable. */
 async function entriesOf(folder: string): Promise<Deno.DirEntry[]> {
   try {
-    return await Array.fromAsync(Deno.readDir(folder));
+    return (await Array.fromAsync(Deno.readDir(folder))).filter(({ name }) => !isSystemFile(name));
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return [];
     if (error instanceof Deno.errors.PermissionDenied) return [];

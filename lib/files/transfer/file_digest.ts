@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { isSha256, type Sha256 } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
+import { isMetadataFile } from "../../base/system_file.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { readParts } from "../../os/file_bytes.ts";
 import {
@@ -108,6 +109,7 @@ export async function describeFolder(
 async function pathsUnder(folder: string, prefix: string): Promise<string[]> {
   const paths: string[] = [];
   for await (const entry of Deno.readDir(join(folder, prefix))) {
+    if (isMetadataFile(entry.name)) continue;
     const path = prefix === "" ? entry.name : `${prefix}/${entry.name}`;
     if (entry.isDirectory) paths.push(...await pathsUnder(folder, path));
     else if (entry.isFile) paths.push(path);

@@ -1,6 +1,7 @@
 /** Expands `*`, `?` and `~` in a path, on systems whose shells leave that to the program. */
 
 import { homedir } from "node:os";
+import { isSystemFile } from "../../base/system_file.ts";
 import { isSystemError, PLATFORM, type Platform } from "./platform.ts";
 
 const WILDCARD = /[*?]/;
@@ -32,7 +33,8 @@ const SYSTEM_DISK: WildcardDisk = {
 
 /**
  * The paths that `typed` stands for, in order; none if it has wildcards that match nothing. As in a Unix
- * shell, wildcards skip names that begin with a dot. Case is ignored, and brackets are ordinary characters.
+ * shell, wildcards skip names that begin with a dot. They also skip system files. Case is ignored, and
+ * brackets are ordinary characters.
  */
 export function expandPath(typed: string, platform = PLATFORM, disk = SYSTEM_DISK): string[] {
   if (platform.shellExpands) return [typed];
@@ -59,6 +61,7 @@ function namesMatching(part: string, names: readonly string[] | undefined): stri
     .replaceAll("?", ".").replace(/\*+/g, ".*");
   const matcher = new RegExp(`^${part.startsWith(".") ? "" : "(?!\\.)"}${source}$`, "isu");
   return names.filter((name) => matcher.test(name.normalize()))
+    .filter((name) => part.startsWith(".") || !WILDCARD.test(part) || !isSystemFile(name))
     .sort(new Intl.Collator("en").compare);
 }
 

@@ -92,6 +92,13 @@ class Room:
         paths = [text_of(video) for video in videos]
         if isinstance(videos, str) or any(map(os.path.isdir, paths)):
             raise ValueError('Pass a list of video files, such as Path("day1").glob("*.mp4")')
+        for path in paths:
+            # Leaving it out would pair the results with the wrong videos.
+            if os.path.basename(path).startswith("._"):
+                raise ValueError(
+                    f"{path} is a system file of macOS, not a video. "
+                    'Leave such files out, as with Path("day1").glob("[!.]*.mp4")'
+                )
         if len(paths) < 2:
             jobs = [self.track(path, model=model, **options) for path in paths]
             return (job.result() for job in jobs)

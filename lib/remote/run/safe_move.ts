@@ -3,8 +3,10 @@
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Failure } from "../../base/failure.ts";
+import { isSystemFile } from "../../base/system_file.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
-import { infoIfPresent } from "../../os/folder_content.ts";
+import { allNamesIn, infoIfPresent, unlessMissing } from "../../os/folder_content.ts";
+import { firstOccupant } from "../../os/folder_occupant.ts";
 import { flushNames, flushTree } from "../../os/platform/flushing.ts";
 import { tryHardLink } from "../../os/platform/links.ts";
 import { removePath } from "../../os/platform/removing.ts";
@@ -59,7 +61,10 @@ export async function saveWithoutOverwriting(
 
 async function moveFolder(from: string, to: string): Promise<boolean> {
   try {
-    if (await requireEmpty(to)) await removePath(to);
+    if (await requireEmpty(to)) {
+      if (!await moveSystemFiles(to, from)) return false;
+      await removePath(to);
+    }
     await renamePath(from, to);
     return true;
   } catch (error) {
@@ -67,6 +72,26 @@ async function moveFolder(from: string, to: string): Promise<boolean> {
     if (error instanceof Failure || await hasSomething(to)) return false;
     throw error;
   }
+}
+
+/**
+ * Takes the system files of a folder into the one that replaces it, since a recycle bin may hold the
+ * user's data. Returns false, with all of them in place, if the system does not let go of one.
+ */
+async function moveSystemFiles(from: string, to: string): Promise<boolean> {
+  const moved: string[] = [];
+  // macOS moves `._NAME` together with its file.
+  const move = (name: string, source: string, target: string) =>
+    unlessMissing(renamePath(join(source, name), join(target, name)));
+  for (const name of (await allNamesIn(from)).filter(isSystemFile)) {
+    const [attempt] = await Promise.allSettled([move(name, from, to)]);
+    if (attempt.status === "rejected") {
+      for (const one of moved) await move(one, to, from);
+      return false;
+    }
+    moved.push(name);
+  }
+  return true;
 }
 
 /** A rename silently overwrites, but a new link fails if its name is taken. */
@@ -141,15 +166,14 @@ export async function hasFilesAt(
 }
 
 /**
- * Returns whether an empty folder exists at `path`.
+ * Returns whether a folder exists at `path` that is empty, apart from system files.
  *
  * @throws {Failure} If anything else is there.
  */
 export async function requireEmpty(path: string): Promise<boolean> {
   try {
     const { isDirectory } = await Deno.lstat(path);
-    const [first] = isDirectory ? await Array.fromAsync(Deno.readDir(path)) : ["something else"];
-    if (first === undefined) return true;
+    if (isDirectory && await firstOccupant(path) === undefined) return true;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;

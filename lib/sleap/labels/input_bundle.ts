@@ -8,7 +8,7 @@ import { basename, extname, join, resolve } from "node:path";
 import { videoExtensions } from "../../base/video_type.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isWithin } from "../../os/platform/paths.ts";
-import { isStorageFolder } from "../../base/storage_folder.ts";
+import { isSystemFile } from "../../base/system_file.ts";
 import { nameKey } from "../../protocol/name/file_name.ts";
 import { unpackZip } from "./archive/unpacking.ts";
 import { isHdf5, isZip, SIGNATURE_BYTES } from "./training_package/signature.ts";
@@ -166,7 +166,7 @@ async function filesBelow(folder: string, given: string): Promise<InputFile[]> {
   const files: InputFile[] = [];
   const visit = async (prefix: string, depth: number): Promise<void> => {
     for await (const entry of Deno.readDir(join(folder, prefix))) {
-      if (isStorageFolder(entry.name)) continue;
+      if (isSystemFile(entry.name)) continue;
       const path = `${prefix}${entry.name}`;
       if (entry.isDirectory && depth < DEPTH_MAX) await visit(`${path}/`, depth + 1);
       if (!entry.isFile && !(entry.isSymlink && await isLinkedConfig(folder, path))) continue;
@@ -207,7 +207,8 @@ async function readImageFolder(
   local: string,
 ): Promise<{ folder: InputFile; images: InputFile[] } | undefined> {
   const entries = await Array.fromAsync(Deno.readDir(local));
-  const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
+  const files = entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name)
+    .filter((name) => !isSystemFile(name));
   // Python sorts by code point, which is the order of UTF-8 bytes.
   const names = files.filter((name) => IS_IMAGE.test(name)).map((name) => Buffer.from(name))
     .toSorted(Buffer.compare).map(String);

@@ -4,7 +4,7 @@ import { basename, join, resolve } from "node:path";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { isMisnamed } from "../../os/misnamed_file.ts";
-import { isStorageFolder } from "../../base/storage_folder.ts";
+import { isSystemFile } from "../../base/system_file.ts";
 import { areSameStage, bodyPartCountIn, EXPORTED, modelTypeIn } from "../config/model_pipeline.ts";
 import { readSavedTraining } from "../config/saved_training.ts";
 import { writerVersion } from "../config/writer_version.ts";
@@ -158,7 +158,7 @@ export async function findModels(
         );
       }
       const entry = join(path, name);
-      if (isStorageFolder(name) || !isNeeded(name) && isMisnamed(entry)) continue;
+      if (isSystemFile(name) || !isNeeded(name) && isMisnamed(entry)) continue;
       const kind = isSymlink ? await pathKind(entry) : isDirectory ? "folder" : "file";
       if (kind === "folder" && depth < DEPTH_MAX && !name.startsWith(".")) folders.push(entry);
       if (kind === "folder" || !isNeeded(name)) continue;

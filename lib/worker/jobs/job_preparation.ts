@@ -6,6 +6,7 @@
 import { statfs } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
 import type { PeerId } from "../../base/id.ts";
+import { isMetadataFile } from "../../base/system_file.ts";
 import type { PathPair } from "../../text/path_translation.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { videoPattern } from "../../base/video_type.ts";
@@ -356,6 +357,7 @@ async function hdf5Among(videos: readonly string[]): Promise<string[]> {
 
 function pathsBelow(folder: string, prefix = ""): string[] {
   return [...Deno.readDirSync(join(folder, prefix))].flatMap((entry) => {
+    if (isMetadataFile(entry.name)) return [];
     if (entry.isDirectory) return pathsBelow(folder, `${prefix}${entry.name}/`);
     return entry.isFile || entry.isSymlink ? `${prefix}${entry.name}` : [];
   });

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import { isMetadataFile } from "../../base/system_file.ts";
 import { type Clock, type Instant, SECOND_MS } from "../../base/time.ts";
 import type { ReportedOutput } from "../../files/core/job_record.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
@@ -532,7 +533,9 @@ export class JobRun {
 
   async #discardUnfinished({ mayBeUnfinished }: RunnerJob): Promise<void> {
     for (const entry of await Array.fromAsync(Deno.readDir(this.#folder.output))) {
-      if (entry.isDirectory || !mayBeUnfinished?.(entry.name)) continue;
+      if (entry.isDirectory || isMetadataFile(entry.name) || !mayBeUnfinished?.(entry.name)) {
+        continue;
+      }
       await Deno.remove(join(this.#folder.output, entry.name));
       this.#options.handlers.remarked(
         `${entry.name} is discarded, because the job was stopped before it was complete`,

@@ -7,6 +7,7 @@ import { constants } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { z } from "zod";
+import { isMetadataFile } from "../../base/system_file.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
 import { padPathFor, type PathPair, pathTranslator } from "../../text/path_translation.ts";
 import { originalPath } from "../../files/core/origin.ts";
@@ -98,7 +99,7 @@ export async function rewriteResultPaths(
   };
   const labels: string[] = [];
   const entries = await readdir(folder.output, { recursive: true, withFileTypes: true });
-  for (const entry of entries.filter((each) => each.isFile())) {
+  for (const entry of entries.filter((each) => each.isFile() && !isMetadataFile(each.name))) {
     const path = join(entry.parentPath, entry.name);
     if (/\.ya?ml$/i.test(entry.name)) await editConfig(path, edit);
     if (/\.slp$/i.test(entry.name) && await isLabels(path)) labels.push(path);

@@ -11,6 +11,7 @@
  */
 
 import { basename, dirname, join, relative } from "node:path";
+import { isMetadataFile } from "../../base/system_file.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { RunFolder, type RunPlan } from "../../files/jobs/run_folder.ts";
 import { setCloseOnExec } from "../../os/close_on_exec.ts";
@@ -92,6 +93,7 @@ async function linkTree(
   if (isDirectory) {
     Deno.mkdirSync(target, { recursive: true });
     for (const entry of Deno.readDirSync(source)) {
+      if (isMetadataFile(entry.name)) continue;
       await linkTree(join(source, entry.name), join(target, entry.name), entry);
     }
     return;

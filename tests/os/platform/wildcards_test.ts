@@ -11,7 +11,7 @@ import { expandPath, type WildcardDisk } from "../../../lib/os/platform/wildcard
 const FOLDERS: Record<string, string[]> = {
   "c:\\work": ["day1", "day2", "models", "a.slp", "b.slp", "-x.avi"],
   "c:\\work\\day1": ["b.MP4", "a.mp4", "._a.mp4", "a.mp4.txt", "t[1].avi", "t1.avi"],
-  "c:\\work\\day2": ["c.mp4"],
+  "c:\\work\\day2": ["c.mp4", "Thumbs.db", "desktop.ini"],
   "c:\\work\\models": ["centroid", "centered"],
   "c:\\work\\models\\centroid": ["config.yaml"],
   "c:\\work\\models\\centered": [],

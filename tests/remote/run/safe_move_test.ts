@@ -1,7 +1,9 @@
 /** Tests that the tables and provenance records that a download writes never replace a file. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
+import { requireNewFolder } from "../../../lib/cli/job/job_option.ts";
 import {
   readProvenance,
   requestFactsSchema,
@@ -104,4 +106,27 @@ Deno.test("simultaneous writers of one name each save their text, and leave noth
     );
     deepEqual(paths.map((path) => Deno.readTextFileSync(path)), texts);
     equal((await namesIn(folder)).length, texts.length);
+  }));
+
+Deno.test("results take the place of a folder with only system files, which are kept", () =>
+  withFolder(async (folder) => {
+    const staged = join(folder, "staged");
+    const results = join(folder, "results");
+    await Deno.mkdir(staged);
+    await Deno.mkdir(join(results, ".Trashes"), { recursive: true });
+    for (
+      const path of [
+        "staged/a.slp",
+        "results/.DS_Store",
+        "results/Thumbs.db",
+        "results/.Trashes/old",
+      ]
+    ) {
+      await Deno.writeTextFile(join(folder, path), "x");
+    }
+    await requireNewFolder(results);
+    equal(await moveIfAbsent(staged, results), true);
+    deepEqual(readdirSync(results).toSorted(), [".DS_Store", ".Trashes", "Thumbs.db", "a.slp"]);
+    deepEqual(readdirSync(join(results, ".Trashes")), ["old"]);
+    await rejects(requireNewFolder(results), /not empty \(it contains a\.slp\)/);
   }));

@@ -1,6 +1,6 @@
 /** Decides which folders belong to a study, and which others may be searched for its files. */
 
-import { isStorageFolder } from "../../../base/storage_folder.ts";
+import { isStorageFolder, isSystemFile } from "../../../base/system_file.ts";
 import { MODEL_LOG_NAME } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
 import { TABLES_RECORD, TABLES_WORK } from "./study_records.ts";
@@ -68,7 +68,9 @@ export const neighboursOf = remembered(function* (inventory, folder: string): De
 /** Links are left out, because they may lead to a share that has nothing to do with the study. */
 export const withSubfolders = remembered(function* (inventory, folder: string): Decision<string[]> {
   const { files, folders } = yield* visibleIn(inventory, folder);
-  const names = [...folders].filter((name) => !files.has(name) && !name.startsWith(".")).sort();
+  const names = [...folders].filter((name) =>
+    !files.has(name) && !name.startsWith(".") && !isSystemFile(name)
+  ).sort();
   if (names.length > SUBFOLDERS_MAX) return [folder];
   return [folder, ...names.map((name) => inventory.paths.join(folder, name))];
 });

@@ -3,6 +3,7 @@
 import { dirname, join } from "node:path";
 // This entry point has no WebAssembly or worker files, which a bundle would have to carry.
 import * as zip from "@zip.js/zip.js/lib/zip-core-native.js";
+import { isSystemFile } from "../../../base/system_file.ts";
 import { isWithin } from "../../../os/platform/paths.ts";
 import {
   checkDistinctNames,
@@ -74,7 +75,8 @@ class FileReader extends zip.Reader<Deno.FsFile> {
 }
 
 /**
- * Extracts the archive at `path` into the empty folder `folder`. Nested archives stay packed.
+ * Extracts the archive at `path` into the empty folder `folder`. Nested archives stay packed, and
+ * system files are left out.
  *
  * @throws {ArchiveRefused} If it is damaged, unsafe or too large.
  * @throws {Error} If it cannot be read, or the folder cannot be written.
@@ -103,6 +105,8 @@ export async function unpackZip(path: string, folder: string): Promise<void> {
 async function listEntries(reader: zip.ZipReader<Deno.FsFile>): Promise<zip.Entry[]> {
   const entries: zip.Entry[] = [];
   for await (const entry of reader.getEntriesGenerator()) {
+    // The Finder adds one for each file, and some have names that other systems do not allow.
+    if (entry.filename.split(/[\\/]/).some(isSystemFile)) continue;
     if (entries.push(entry) > ENTRIES_MAX) {
       throw new ArchiveRefused("too_large", `The ZIP file has more than ${ENTRIES_MAX} entries`);
     }

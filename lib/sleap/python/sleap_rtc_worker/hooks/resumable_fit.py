@@ -67,7 +67,7 @@ def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> No
                     discard(target / name)
 
         def pack(self, name: str) -> None:
-            files = [*self.folder.glob("*.ckpt"), *self.folder.glob("training_log.csv")]
+            files = [*self.folder.glob("[!.]*.ckpt"), *self.folder.glob("training_log.csv")]
             with zipfile.ZipFile(target / "part", "w") as archive:
                 for file in [*files, *target.glob("state")]:
                     archive.write(file, file.name)

@@ -23,7 +23,8 @@ def is_compiled(source: Path) -> bool:
 
 def main() -> None:
     mode = py_compile.PycInvalidationMode.CHECKED_HASH
-    for source in Path(__file__).parents[1].rglob("*.py"):
+    # On some disks, macOS puts a binary `._NAME.py` beside each module.
+    for source in Path(__file__).parents[1].rglob("[!.]*.py"):
         if not is_compiled(source):
             py_compile.compile(str(source), doraise=True, invalidation_mode=mode)
 

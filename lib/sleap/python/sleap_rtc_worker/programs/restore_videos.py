@@ -27,7 +27,7 @@ def main(text: str) -> None:
     describe_every_video()
     exit_code = 0
     for path in sorted(Path(order.folder).rglob("*.slp")):
-        if not path.is_file() or path.name.endswith(".pkg.slp"):
+        if not path.is_file() or path.name.startswith("._") or path.name.endswith(".pkg.slp"):
             continue
         temporary = path.with_suffix(".restored.slp")
         admit_stage(str(path), LABELS_COST)
