@@ -12,7 +12,6 @@ import { writeFully } from "./file_bytes.ts";
 import { flushFile } from "./platform/flushing.ts";
 import { ancestorsOf } from "./platform/paths.ts";
 import { isSystemError, PLATFORM } from "./platform/platform.ts";
-import { isPrivacyDenial, privacyAdvice } from "./platform/privacy.ts";
 
 /**
  * Space that inputs must leave for the trainer's output. Higher: small disks refuse jobs sooner.
@@ -105,15 +104,8 @@ export async function explainDiskError(
     const message = `${problem}; free some space and ${advice}`;
     return new DiskFailure(context.kind, message, { cause: error });
   }
-  const reason = errorMessage(error);
-  if (isPrivacyDenial(error) && !(error instanceof DiskFailure)) {
-    return new DiskFailure(
-      context.kind,
-      `Cannot write to ${place}: ${reason}. ${privacyAdvice()}`,
-      { cause: error },
-    );
-  }
   if (!isUnwritableDisk(error)) return error;
+  const reason = errorMessage(error);
   const message = `Cannot write to ${place}: ${reason}; check the disk and ${advice}`;
   return new DiskFailure(context.kind, message, { cause: error });
 }
