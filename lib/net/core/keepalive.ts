@@ -16,7 +16,7 @@ export type KeepaliveInput =
   }
   /** A whole message or piece of a file has arrived. */
   | { readonly type: "heard"; readonly receivedBytes: number }
-  /** The server has lost the worker. */
+  /** The worker's socket to the server has closed, or was replaced. */
   | { readonly type: "worker_left" };
 
 export type KeepaliveEffect =
@@ -30,6 +30,8 @@ export class Keepalive {
   #silenceMs = 0;
   /** Whether something besides the silence suggests that the link is dead. */
   #isSuspect = false;
+  /** Whether the last sign of life was a part of a frame. The next may then take seconds. */
+  #isTrickling = false;
 
   constructor(addresses: string, receivedBytes: number) {
     this.#addresses = addresses;
@@ -45,7 +47,7 @@ export class Keepalive {
   step(input: KeepaliveInput): KeepaliveEffect[] {
     const wasStalled = this.isStalled;
     if (input.type === "worker_left") this.#isSuspect = true;
-    else if (input.type === "heard") this.#hear(input.receivedBytes);
+    else if (input.type === "heard") this.#hear(input.receivedBytes, { isWhole: true });
     else this.#tick(input.receivedBytes, input.addresses);
     const { isStalled } = this;
     const effects: KeepaliveEffect[] = isStalled === wasStalled
@@ -53,7 +55,8 @@ export class Keepalive {
       : [{ type: "stalled", isStalled }];
     if (input.type !== "tick") return effects;
     const { suspectSilenceMs, linkSilenceMs } = LIVENESS_TIMING;
-    const isDead = this.#silenceMs > (this.#isSuspect ? suspectSilenceMs : linkSilenceMs);
+    const limitMs = this.#isSuspect && !this.#isTrickling ? suspectSilenceMs : linkSilenceMs;
+    const isDead = this.#silenceMs > limitMs;
     effects.push(isDead ? { type: "close", silenceMs: this.#silenceMs } : { type: "ping" });
     return effects;
   }
@@ -61,14 +64,15 @@ export class Keepalive {
   #tick(receivedBytes: number, addresses: string): void {
     // On a slow line, one frame takes longer than the limit, and answers queue behind it (invariant
     // 4 in docs/design/liveness.md).
-    if (receivedBytes !== this.#receivedBytes) this.#hear(receivedBytes);
+    if (receivedBytes !== this.#receivedBytes) this.#hear(receivedBytes, { isWhole: false });
     // A change of the network can break a connection without any error.
     if (addresses !== this.#addresses) this.#isSuspect = true;
     this.#addresses = addresses;
     this.#silenceMs += LIVENESS_TIMING.keepaliveMs;
   }
 
-  #hear(receivedBytes: number): void {
+  #hear(receivedBytes: number, { isWhole }: { isWhole: boolean }): void {
+    this.#isTrickling = !isWhole;
     this.#receivedBytes = receivedBytes;
     this.#silenceMs = 0;
     this.#isSuspect = false;

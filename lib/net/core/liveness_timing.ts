@@ -32,7 +32,7 @@ export interface LivenessTiming {
   readonly keepaliveMs: number;
   /** Silence after which a client closes a link. Lower: a stalled worker loses its clients. */
   readonly linkSilenceMs: number;
-  /** The same if the server has lost that worker too, or the client's address has changed. */
+  /** The same if that worker's socket to the server has broken too, or the client's address has changed. */
   readonly suspectSilenceMs: number;
   /** Silence after which a link is shown as stalled, and no longer proves that a worker is alive. */
   readonly linkStallMs: number;

@@ -52,8 +52,14 @@ export class LinkWatch implements Disposable {
   #step(input: KeepaliveInput): void {
     for (const effect of this.#keepalive.step(input)) {
       if (effect.type === "ping") sendToPeer(this.#link, { type: "job_alive" });
-      else if (effect.type === "stalled") this.#stalled(effect.isStalled);
+      else if (effect.type === "stalled") this.#reportStall(effect.isStalled);
       else this.#link.close(`The worker did not respond for ${effect.silenceMs} ms`);
     }
+  }
+
+  /** Only the server tells that a worker is gone, or back at another address. */
+  #reportStall(isStalled: boolean): void {
+    if (isStalled) this.#session.register();
+    this.#stalled(isStalled);
   }
 }

@@ -465,7 +465,7 @@ export class Session {
     return () => this.#links.delete(linkId);
   }
 
-  /** Subscribes to peers leaving the server. Returns a function that unsubscribes. */
+  /** Subscribes to peers that leave the server, or replace their socket to it. Returns a function that unsubscribes. */
   onLeft(listener: (peerId: PeerId) => void): () => void {
     this.#leaveListeners.add(listener);
     return () => this.#leaveListeners.delete(listener);
@@ -512,12 +512,13 @@ export class Session {
         this.membership.learn(message.removals);
         return;
       case "peer_joined":
+        // A known worker has reconnected. Whatever broke its socket has probably broken its links too.
+        if (this.#workers.has(message.peer.peer_id)) this.#reportLeft(message.peer.peer_id);
         return this.#notePeer(message.peer);
       case "peer_left":
         this.#near.delete(message.peer_id);
         this.#workers.delete(message.peer_id);
-        for (const listener of this.#leaveListeners) listener(message.peer_id);
-        return;
+        return this.#reportLeft(message.peer_id);
       case "error":
         if (message.link_id !== undefined) {
           this.#links.get(message.link_id)?.undeliverable(message.message);
@@ -528,6 +529,10 @@ export class Session {
       default:
         return;
     }
+  }
+
+  #reportLeft(peerId: PeerId): void {
+    for (const listener of this.#leaveListeners) listener(peerId);
   }
 
   #notePeer(

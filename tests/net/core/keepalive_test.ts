@@ -23,11 +23,10 @@ Deno.test("keepalive: a silent link is closed after ten seconds, or three if it 
   equal(closedAt(left), 4);
 });
 
-Deno.test("keepalive: a part of a frame is a sign of life, and clears a suspicion", () => {
+Deno.test("keepalive: a part of a frame is a sign of life, even if the link is suspect", () => {
   const records = (tick: number) => ({ receivedBytes: Math.ceil(tick / 5) * 16_384 });
-  const left = new Keepalive("a", 0);
-  left.step({ type: "worker_left" });
-  equal(closedAt(left, records), undefined);
+  const roaming = (tick: number) => ({ ...records(tick), addresses: String(tick) });
+  equal(closedAt(new Keepalive("a", 0), roaming), undefined);
   equal(closedAt(new Keepalive("a", 0), (tick) => records(Math.min(tick, 20))), 26);
 });
 

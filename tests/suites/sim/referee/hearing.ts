@@ -19,6 +19,7 @@ export function hearsWell(world: World, life: WorkerLife, peerId: string): boole
     end.peerId === life.peerId && end.state === "open"
   );
   if (there === undefined || back?.linkId !== there.linkId) return false;
+  if (there.path?.isForgotten) return false;
   const fineSince = Math.max(
     life.unsettledAt,
     other.unsettledAt,
