@@ -7,6 +7,7 @@ import type { WorkerView } from "../protocol/worker/worker.ts";
 import { LinkedSession } from "../remote/room/linked_session.ts";
 import { namedWorker } from "../remote/room/named_worker.ts";
 import type { Finding } from "./finding.ts";
+import { checkLargePackets } from "./packet_check.ts";
 import { checkPaths } from "./path_check.ts";
 import type { ProbeLinkOptions } from "./probe_link.ts";
 import { checkServer } from "./server_check.ts";
@@ -33,7 +34,9 @@ export async function* diagnose(
   } catch (error) {
     options.signal.throwIfAborted();
     if (!(error instanceof Failure)) throw error;
-    return yield joinFailure(error, options.room.server);
+    const isSilent = error.kind === "server_unreachable";
+    const lost = isSilent ? await checkLargePackets(options) : undefined;
+    return yield lost ?? joinFailure(error, options.room.server);
   }
   await using _linked = linked;
   const { session } = linked;
@@ -41,7 +44,15 @@ export async function* diagnose(
   const message = `Joined room ${room} as ${clientName(session.peerId)}`;
   yield { part: "room", result: "ok", message };
   yield await checkUdp([...options.iceServers, ...session.iceServers]);
-  const { workers } = (await session.discover({})).list;
+  let workers: readonly WorkerView[];
+  try {
+    workers = (await session.discover({})).list.workers;
+  } catch (error) {
+    const isSilent = error instanceof Failure && error.kind === "server_unreachable";
+    const lost = isSilent ? await checkLargePackets(options) : undefined;
+    if (lost === undefined) throw error;
+    return yield lost;
+  }
   const present = workers.filter(({ status }) => status !== "left");
   const view = selectWorker(wanted, present);
   if (view === undefined) {

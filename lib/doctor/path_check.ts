@@ -9,6 +9,8 @@ import type { DiskReport } from "../protocol/link/disk_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { LinkedSession } from "../remote/room/linked_session.ts";
 import type { Finding, Part } from "./finding.ts";
+import { checkLargePackets, MTU_ADVICE } from "./packet_check.ts";
+import { LargePacketsLost } from "./path_speed.ts";
 import { ProbeLink, type ProbeLinkOptions } from "./probe_link.ts";
 import { disksOf } from "./worker_check.ts";
 
@@ -28,10 +30,11 @@ export async function* checkPaths(
     disks = await tried.disks();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const next = "check that any proxy passes WebSockets for /relay as well as /ws, and " +
-      "that the server runs the same version and has not reached its relay limit";
-    const message = `The connection through the server failed: ${error.message}`;
-    relayFault = { part: "relay", result: "warning", message, next };
+    const lost = await checkLargePackets(options);
+    if (lost !== undefined) return yield lost;
+    relayFault = error instanceof LargePacketsLost
+      ? packetsLost("relay", `${name} through the server`)
+      : relayFailed(error);
   }
   try {
     await using tried = await ProbeLink.open("webrtc", worker, linked, options);
@@ -41,9 +44,22 @@ export async function* checkPaths(
     disks ??= await tried.disks();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    yield relayFault === undefined ? webrtcBlocked(name) : workerUnreachable(name, error);
+    if (error instanceof LargePacketsLost) yield packetsLost("webrtc", `${name} over WebRTC`);
+    else yield relayFault === undefined ? webrtcBlocked(name) : workerUnreachable(name, error);
   }
   if (disks !== undefined) yield* disksOf(name, disks);
+}
+
+function relayFailed({ message: cause }: Failure): Finding {
+  const next = "check that any proxy passes WebSockets for /relay as well as /ws, and " +
+    "that the server runs the same version and has not reached its relay limit";
+  const message = `The connection through the server failed: ${cause}`;
+  return { part: "relay", result: "warning", message, next };
+}
+
+function packetsLost(part: Part, route: string): Finding {
+  const message = `Small packets reach ${route}, but large packets are lost`;
+  return { part, result: "warning", message, next: MTU_ADVICE };
 }
 
 function webrtcBlocked(name: string): Finding {
@@ -74,9 +90,15 @@ async function checkPort(name: string, tried: ProbeLink): Promise<Finding> {
   if (path === undefined) {
     return warning(`Cannot reach port ${port.port} on ${name} (${port.addresses.join(", ")})`);
   }
-  return await tried.moveTo(path)
-    ? await measurePath("direct", `Connected to ${name} directly over TCP`, tried)
-    : warning(`Port ${port.port} on ${name} is open, but the connection failed`);
+  if (!await tried.moveTo(path)) {
+    return warning(`Port ${port.port} on ${name} is open, but the connection failed`);
+  }
+  try {
+    return await measurePath("direct", `Connected to ${name} directly over TCP`, tried);
+  } catch (error) {
+    if (!(error instanceof LargePacketsLost)) throw error;
+    return packetsLost("direct", `port ${port.port} on ${name}`);
+  }
 }
 
 async function measurePath(part: Part, message: string, tried: ProbeLink): Promise<Finding> {

@@ -1,6 +1,7 @@
 /** Measures a link's round-trip time and upload throughput. */
 
 import { randomBytes } from "node:crypto";
+import { Failure } from "../base/failure.ts";
 import { msBetween, SECOND_MS } from "../base/time.ts";
 import { systemClock } from "../os/clock.ts";
 import type { WorkerClient } from "../remote/room/worker_client.ts";
@@ -8,7 +9,7 @@ import type { WorkerClient } from "../remote/room/worker_client.ts";
 /** Number of round trips to measure. The fastest one is reported. */
 const RTT_SAMPLES = 5;
 /** Size of the first burst, which then doubles. Higher: very slow links time out. */
-const FIRST_BYTES = 64 * 1024;
+const FIRST_BYTES = 8 * 1024;
 /** Maximum burst size. Higher: fast links are measured more precisely, but for longer. */
 const BYTES_MAX = 32 * 1024 * 1024;
 /** Duration of the throughput test. Higher: more precise, but slower. */
@@ -17,6 +18,9 @@ const SENDING_MS = SECOND_MS;
 const SAMPLE_MIN_MS = 100;
 /** Limit of the send buffer, as in a file transfer. */
 const BUFFERED_BYTES = 1024 * 1024;
+
+/** The worker has answered small requests, and has fallen silent at the first large packets. */
+export class LargePacketsLost extends Failure {}
 
 export interface PathSpeed {
   readonly rttMs: number;
@@ -27,7 +31,8 @@ export interface PathSpeed {
  * Measures `link` with requests, and with data that belongs to no transfer and that workers
  * discard.
  *
- * @throws {Failure} If the worker does not reply in time.
+ * @throws {LargePacketsLost} If the worker replies only until the first burst.
+ * @throws {Failure} If it does not reply in time otherwise.
  */
 export async function measureSpeed(link: WorkerClient, sendingMs = SENDING_MS): Promise<PathSpeed> {
   let rttMs = Infinity;
@@ -38,7 +43,12 @@ export async function measureSpeed(link: WorkerClient, sendingMs = SENDING_MS): 
   let best = 0;
   for (let bytes = FIRST_BYTES;; bytes *= 2) {
     // Frames arrive in order, so the reply confirms that all bytes have arrived.
-    const tookMs = Math.max(1, await answeredAfterMs(link, bytes) - rttMs);
+    const answeredMs = await answeredAfterMs(link, bytes).catch((cause: unknown) => {
+      const isSilent = cause instanceof Failure && cause.kind === "worker_lost" && link.isOpen;
+      if (!isSilent || bytes > FIRST_BYTES) throw cause;
+      throw new LargePacketsLost(cause.kind, cause.message, { cause });
+    });
+    const tookMs = Math.max(1, answeredMs - rttMs);
     const rate = bytes / tookMs * SECOND_MS;
     // A busy machine delays some bursts, so keep the fastest.
     if (tookMs >= SAMPLE_MIN_MS) best = Math.max(best, rate);

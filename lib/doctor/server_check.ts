@@ -18,6 +18,7 @@ import { decodeJson } from "../protocol/decoding/decode.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import type { Finding } from "./finding.ts";
+import { MTU_ADVICE } from "./packet_check.ts";
 
 /** Timeout for connecting and receiving the response. */
 const ANSWER_MS = 5 * SECOND_MS;
@@ -53,7 +54,7 @@ export async function* checkServer(
       fault === undefined
         ? `Connected to ${server}${by}, but received no response`
         : `Cannot connect to ${server}: ${fault.reason}`,
-      fault?.next ?? "check whether the server is frozen or a proxy is blocking the request",
+      fault?.next ?? silenceAdvice(server),
     );
   }
   const health = decodeJson(answer, healthSchema);
@@ -78,6 +79,13 @@ export async function* checkServer(
     message: `This computer's clock is ${skewText(aheadMs)}`,
     next: "correct the clock or turn on automatic time; invites and sign-ins depend on it",
   };
+}
+
+/** A TLS handshake needs large packets, so their loss looks like a frozen server. */
+function silenceAdvice(server: string): string {
+  const advice = "check whether the server is frozen or a proxy is blocking the request";
+  if (!server.startsWith("https:")) return advice;
+  return `${advice}; if it works from other networks, this one may lose large packets: ${MTU_ADVICE}`;
 }
 
 /** Returns why a TCP connection fails, or `undefined` if it succeeds. */
