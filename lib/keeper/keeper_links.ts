@@ -2,6 +2,7 @@
 
 import type { JobId, PeerId } from "../base/id.ts";
 import { LIVENESS_TIMING } from "../net/core/liveness_timing.ts";
+import { lineOf } from "../remote/room/own_line.ts";
 import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import { withinOr } from "../os/deadline.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
@@ -104,7 +105,8 @@ export class KeeperLinks {
   async list(): Promise<WorkerList | undefined> {
     const link = [...this.#connections.values()].find(({ link }) => link !== undefined)?.link;
     const asking = link?.discover({}).catch(() => undefined);
-    return asking && await withinOr(asking, LIVENESS_TIMING.listMs, undefined);
+    const limitMs = lineOf(this.#reach.options.identity).allowedMs(LIVENESS_TIMING.listMs);
+    return asking && await withinOr(asking, limitMs, undefined);
   }
 
   /** Closes the links, after the signal was aborted. */

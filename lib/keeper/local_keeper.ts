@@ -42,6 +42,8 @@ import { InputCheck } from "./input_check.ts";
 import type { JobCopy } from "./job_copy.ts";
 import { Keeper } from "./keeper.ts";
 import { KeeperLinks } from "./keeper_links.ts";
+import { LIVENESS_TIMING } from "../net/core/liveness_timing.ts";
+import { lineOf } from "../remote/room/own_line.ts";
 import { SessionPool } from "./session_pool.ts";
 import { headerOf } from "./task_order.ts";
 import { type TaskHeader, TaskStore } from "./task_store.ts";
@@ -448,7 +450,9 @@ export class LocalKeeper implements AsyncDisposable {
       }
       const isDue = this.#waiters.size > 0 || !this.scheduler.presence.isWatching ||
         msBetween(this.#lookedAt, systemClock.now()) >= CALM_LOOK_MS;
-      if (isDue && this.#jobs.size > 0) {
+      const isSparing = lineOf(this.#options.identity).isSlow &&
+        msBetween(this.#lookedAt, systemClock.now()) < LIVENESS_TIMING.slowListGapMs;
+      if (isDue && !isSparing && this.#jobs.size > 0) {
         this.#looking ??= this.#refreshWorkers().finally(() => this.#looking = undefined);
       }
       this.#keeper.push({ type: "tick" });

@@ -590,7 +590,7 @@ export class RunningOperation {
     };
     using offer = this.#offerSignal(to, announce);
     try {
-      const record = await sessions.withLink(
+      const record = await sessions[hasInputs ? "withUploadLink" : "withLink"](
         to,
         offer.signal,
         (link) =>

@@ -6,6 +6,7 @@
 import type { PeerId } from "../base/id.ts";
 import { SECOND_MS } from "../base/time.ts";
 import { onAbort } from "../os/deadline.ts";
+import { lineOf } from "../remote/room/own_line.ts";
 import { Session } from "../remote/room/session.ts";
 import { WorkerClient, type WorkerReach } from "../remote/room/worker_client.ts";
 import type { WorkerLinkOptions } from "../remote/room/worker_link.ts";
@@ -80,6 +81,14 @@ export class SessionPool {
       }
     }, worker);
   }
+
+  /** Like {@linkcode withLink}. On a slow line, it waits for the earlier uploads to that worker. */
+  withUploadLink: SessionPool["withLink"] = (worker, signal, work) =>
+    lineOf(this.#options.identity).inTurn(
+      worker,
+      signal,
+      () => this.withLink(worker, signal, work),
+    );
 
   /** Closes all sessions. None may be lent out. */
   async close(): Promise<void> {

@@ -9,8 +9,11 @@ import { startFault, type Task, taskState } from "../../keeper/core/task_record.
 import { systemClock } from "../../os/clock.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
+import { lineOf } from "../../remote/room/own_line.ts";
+import type { LinkedEvent } from "../../remote/run/event.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { blockedTask } from "./core/blocked_task.ts";
+import { isCrowdedOut } from "./crowded_line.ts";
 import {
   type FollowedTask,
   type FollowSettings,
@@ -48,6 +51,11 @@ export class JobFollower implements AsyncDisposable {
   readonly #due = new Set<Entry>();
   readonly #working = new Map<Entry, Promise<void>>();
   readonly #listening: Disposable;
+  /**
+   * The first attempt to follow a task, whose connection shows whether the line is slow. Until then the
+   * line counts as slow, because on one that is, eight simultaneous handshakes all fail.
+   */
+  #trial: { readonly startedAt: Instant } | "due" | "over" = "due";
   #hasTrainings = false;
   #hasReportedEviction = false;
   /** What the job waits for while nothing is running, since when, and whether the user was told. */
@@ -70,7 +78,11 @@ export class JobFollower implements AsyncDisposable {
 
   /** Adds a task that the keeper knows, or is about to. */
   add(task: WatchedTask): TaskDriver {
-    const follower = new TaskDriver(task, this.#context, this.#settings);
+    const watch: FollowedTask["watch"] = (event, info) => {
+      if (event.type === "linked") this.#endTrial(event);
+      task.watch(event, info);
+    };
+    const follower = new TaskDriver({ ...task, watch }, this.#context, this.#settings);
     const watching = this.#context.keeper.watch(task.id, follower.watch);
     this.#open.set(task.id, { task, follower, watching });
     this.#review(task.id);
@@ -162,16 +174,38 @@ export class JobFollower implements AsyncDisposable {
     // Running trainings are exempt from the limit: each has a progress row, and a job has few.
     const isExempt = kindTraits(task.info.kind).trains && taskState(task) === "running";
     if (this.#working.size >= FOLLOWED_MAX && !isExempt) return;
+    if (!isExempt && this.#isCrowdedOut(task)) return;
     // A download decides which result of a task is authoritative, so dependencies come first.
     if (task.info.after.some((one) => this.#open.has(one))) return;
     const attempt = follower.advance();
     if (attempt === undefined && follower.outcome === undefined) return follower.reportQueue();
+    if (attempt !== undefined && this.#trial === "due") {
+      this.#trial = { startedAt: systemClock.now() };
+    }
     const working = this.#work(entry, attempt).catch((error: unknown) => this.#ended.abort(error))
       .finally(() => {
         this.#working.delete(entry);
+        if (attempt !== undefined) this.#trial = "over";
         this.#context.keeper.wake();
       });
     this.#working.set(entry, working);
+  }
+
+  #endTrial({ path }: LinkedEvent): void {
+    const { keeper, options } = this.#context;
+    const trial = this.#trial;
+    if (typeof trial === "string") return;
+    this.#trial = "over";
+    const tookMs = msBetween(trial.startedAt, systemClock.now());
+    if (path !== "machine") lineOf(options.identity).noteDial(tookMs);
+    keeper.wake();
+  }
+
+  #isCrowdedOut(task: Task): boolean {
+    const { keeper, options } = this.#context;
+    if (this.#trial === "over" && !lineOf(options.identity).isSlow) return false;
+    const ids = [...this.#working.keys()].map(({ task }) => task.id);
+    return isCrowdedOut(task, ids.flatMap((id) => keeper.scheduler.get(id) ?? []));
   }
 
   async #work({ task, follower }: Entry, attempt: Promise<void> | undefined): Promise<void> {

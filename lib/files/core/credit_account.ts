@@ -6,7 +6,7 @@
 import { FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import { WINDOW_BYTES } from "./credit_window.ts";
 
-/** Bytes between two credits. Higher: a slow link looks dead. Lower: more messages. */
+/** Bytes between two credits. Higher: the sender's window opens later. Lower: more messages. */
 const CREDIT_EVERY_BYTES = 256 * 1024;
 /**
  * Minimum delay between credits, unless a quarter of the window is due. Otherwise a fast link would
@@ -20,6 +20,27 @@ export class CreditAccount {
   #heldBytes = 0;
   #creditedBytes = 0;
   #creditedAt: Instant = FAR_PAST;
+  #reportedBytes = 0;
+
+  /** The arrived bytes that the sender has been told of. */
+  get reportedBytes(): number {
+    return this.#reportedBytes;
+  }
+
+  /**
+   * When the sender must be told of further arrivals. At first its window is small, and doubles with
+   * each report, so a delay would slow every transfer.
+   */
+  get reportDue(): "now" | "soon" | "never" {
+    const unreportedBytes = this.#arrivedBytes - this.#reportedBytes;
+    if (unreportedBytes === 0) return "never";
+    return 4 * unreportedBytes >= this.#arrivedBytes ? "now" : "soon";
+  }
+
+  /** Records that the sender is told of all arrivals. */
+  report(): void {
+    this.#reportedBytes = this.#arrivedBytes;
+  }
 
   /**
    * Counts received bytes.

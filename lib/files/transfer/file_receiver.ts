@@ -21,12 +21,15 @@ import { type Block, BlockAssembly } from "./block_assembly.ts";
 import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
+import type { Line, LinePlace } from "./line.ts";
 import type { PartFile } from "./part_file.ts";
 import { ReceivedFiles } from "./received_files.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** The interval between keep-alive messages while local files are read. */
 const BEAT_EVERY_MS = SECOND_MS;
+/** The longest delay of a report that data has arrived. Lower: more messages. */
+const REPORT_MS = 25;
 const QUOTA_RELIEVED = "The worker has reached its disk quota, and has freed space for the upload";
 
 export interface ReceiveOptions extends FileDestinationOptions {
@@ -49,6 +52,8 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly onWarning?: (warning: string) => void;
   /** Whether only {@linkcode FileReceiver.confirmAfter} tells the sender that the files arrived. */
   readonly confirmsLater?: boolean;
+  /** The line on which the transfer takes turns with others. */
+  readonly line?: Line;
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }
@@ -68,6 +73,8 @@ export class FileReceiver {
   readonly #kept = Promise.withResolvers<void>();
   readonly #assembly: BlockAssembly;
   readonly #account = new CreditAccount();
+  readonly #place: LinePlace | undefined;
+  #reportTimer: ReturnType<typeof setTimeout> | undefined;
   #work: Promise<void>;
   /** The block whose checksum must arrive next. */
   #awaitingDigest: Block | undefined;
@@ -92,8 +99,13 @@ export class FileReceiver {
     });
     const source = options.chunkSource ?? options.cache;
     this.#reuse = new ChunkReuse(options.manifest, this.#state, source);
+    this.#place = options.line?.place("down", () => this.#credit(true));
     this.#watch = new StallWatch(
-      () => this.#credit(true),
+      link,
+      () => {
+        if (this.#place?.isHeld) this.#watch.progress();
+        this.#credit(true);
+      },
       (reason) => endStalled(link, this, reason),
       options.checkIntervalMs,
     );
@@ -128,14 +140,16 @@ export class FileReceiver {
     this.#watch.progress();
     try {
       this.#account.arrive(bytes.length);
+      this.#place?.moved(bytes.length);
       if (this.#awaitingDigest !== undefined) {
         throw new Error(
           `Received data instead of the digest of block ${this.#awaitingDigest.block}`,
         );
       }
       const block = this.#assembly.take(index, offset, bytes);
-      if (block === undefined) return this.#credit(false);
-      this.#account.hold(block.bytes.length);
+      if (block !== undefined) this.#account.hold(block.bytes.length);
+      this.#reportArrival();
+      if (block === undefined) return;
       if (block.file.bytes > BLOCK_BYTES) this.#awaitingDigest = block;
       else this.#enqueueBlock(block, block.file.sha256);
     } catch (error) {
@@ -253,7 +267,12 @@ export class FileReceiver {
 
   #requestNext(): void {
     const runs = [...this.#state.nextRequests()];
-    sendToPeer(this.#link, { type: "transfer_want", ...this.#transfer, runs });
+    sendToPeer(this.#link, {
+      type: "transfer_want",
+      ...this.#transfer,
+      runs,
+      reports_arrival: true,
+    });
   }
 
   #progress(): void {
@@ -269,6 +288,17 @@ export class FileReceiver {
     this.#credit(true);
   }
 
+  /** A transfer that is held reports nothing, which stops its sender. */
+  #reportArrival(): void {
+    if (this.#place?.isHeld) return;
+    this.#credit(this.#account.reportDue === "now");
+    if (this.#account.reportDue === "never") return;
+    this.#reportTimer ??= setTimeout(() => {
+      this.#reportTimer = undefined;
+      if (this.#account.reportDue !== "never") this.#credit(true);
+    }, REPORT_MS);
+  }
+
   #credit(isDue: boolean): void {
     if (!this.#isEnded) this.#sendCredit(isDue);
   }
@@ -276,7 +306,9 @@ export class FileReceiver {
   #sendCredit(isDue: boolean): void {
     const received_bytes = this.#account.credit(isDue, systemClock.now());
     if (received_bytes === undefined) return;
-    sendToPeer(this.#link, { type: "transfer_credit", ...this.#transfer, received_bytes });
+    if (!this.#place?.isHeld) this.#account.report();
+    const counts = { received_bytes, arrived_bytes: this.#account.reportedBytes };
+    sendToPeer(this.#link, { type: "transfer_credit", ...this.#transfer, ...counts });
   }
 
   #finishIfComplete(): void {
@@ -337,6 +369,8 @@ export class FileReceiver {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#watch[Symbol.dispose]();
+    this.#place?.[Symbol.dispose]();
+    clearTimeout(this.#reportTimer);
     this.#work.then(() => {
       this.#files.release(this.#options.unfinished);
       this.#closed.resolve();

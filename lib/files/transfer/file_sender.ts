@@ -1,12 +1,13 @@
 /**
  * Sends the blocks that a receiver requests over a link, in the requested order and with their
- * checksums, no faster than the receiver writes them.
+ * checksums, no faster than the line carries them and the receiver writes them.
  */
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
-import type { PeerLink } from "../../net/link/peer_link.ts";
+import { type PeerLink, PROMPT_FRAME_BYTES } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
+import { systemClock } from "../../os/clock.ts";
 import { readParts } from "../../os/file_bytes.ts";
 import { isDiskFault } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -18,12 +19,17 @@ import type {
 import { BLOCK_BYTES, blockCount, bytesOfBlock } from "../core/block.ts";
 import { CreditWindow } from "../core/credit_window.ts";
 import { BLOCK_TRIES_MAX } from "../core/receive_state.ts";
+import { SendPace } from "../core/send_pace.ts";
 import { listChunks } from "./chunk_list.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
+import type { Line, LinePlace } from "./line.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** Bytes that the link may buffer. Higher: more memory. Lower: the link idles between pieces. */
 const BUFFERED_BYTES = 1024 * 1024;
+
+/** The window that each link's last transfer has reached, so that a batch need not find it for each file. */
+const windows = new WeakMap<PeerLink, number>();
 
 export interface SendOptions {
   readonly jobId: JobId;
@@ -40,6 +46,8 @@ export interface SendOptions {
    * already had.
    */
   readonly progress?: (bytes: number, bytesMax: number, bytesHad: number) => void;
+  /** The line on which the transfer takes turns with others. */
+  readonly line?: Line;
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }
@@ -52,6 +60,8 @@ export class FileSender {
   readonly #link: PeerLink;
   readonly #options: SendOptions;
   readonly #window = new CreditWindow();
+  readonly #pace: SendPace;
+  readonly #place: LinePlace | undefined;
   readonly #watch: StallWatch;
   readonly #outcome = Promise.withResolvers<void>();
   readonly #blocksMax: number;
@@ -63,6 +73,10 @@ export class FileSender {
   #blocksWanted = 0;
   #bytesWanted = 0;
   #areChunksWanted = false;
+  /** Whether the receiver reports arrivals. Earlier releases give a credit only every 256 KiB or 5 s. */
+  #isPaced = false;
+  /** Whether a held transfer should send one piece, so that its receiver sees no stall. */
+  #isPieceDue = false;
   #onWindowOpen: (() => void) | undefined;
   #sending: Promise<void> = Promise.resolve();
   #isEnded = false;
@@ -74,8 +88,14 @@ export class FileSender {
     this.#blocksMax = manifest.files.reduce((sum, { bytes }) => sum + blockCount(bytes), 0) *
       BLOCK_TRIES_MAX;
     this.#bytesMax = manifest.files.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#pace = new SendPace(windows.get(link));
+    this.#place = options.line?.place("up", () => this.#onWindowOpen?.());
     this.#watch = new StallWatch(
-      () => {},
+      link,
+      () => {
+        this.#isPieceDue = true;
+        this.#onWindowOpen?.();
+      },
       (reason) => endStalled(link, this, reason),
       options.checkIntervalMs,
     );
@@ -111,11 +131,13 @@ export class FileSender {
     this.#watch.progress();
     switch (message.type) {
       case "transfer_want":
+        this.#isPaced = message.reports_arrival === true;
         return this.#onRequest(message.runs);
       case "transfer_chunks_want":
         return this.#onChunksRequest(message.indexes);
       case "transfer_credit":
         this.#window.received(message.received_bytes);
+        this.#onArrival(message.arrived_bytes ?? message.received_bytes);
         // Before the first request, a credit is only a keep-alive.
         if (this.#bytesWanted > 0) this.#progress();
         return this.#onWindowOpen?.();
@@ -170,6 +192,11 @@ export class FileSender {
     this.#runs.push(...runs);
     if (!isIdle || runs.length === 0) return;
     this.#enqueue(() => this.#send());
+  }
+
+  #onArrival(arrivedBytes: number): void {
+    const bytes = this.#pace.arrived(arrivedBytes, systemClock.now());
+    if (bytes > 0) this.#place?.moved(bytes);
   }
 
   #progress(): void {
@@ -247,21 +274,28 @@ export class FileSender {
   async #sendPiece(index: number, offset: number, bytes: Uint8Array): Promise<void> {
     // Send small pieces: werift was a tenth slower when given a MiB at once.
     for (let at = 0; at < bytes.length;) {
-      const part = bytes.subarray(at, at + this.#link.pieceBytes);
-      await this.#waitForCapacity(part.length);
+      await this.#link.drainedTo(BUFFERED_BYTES);
       if (this.#isEnded) return;
+      const part = bytes.subarray(at, at + this.#allowedBytes());
+      if (part.length === 0 || part.length > this.#window.openBytes) {
+        await new Promise<void>((resolve) => this.#onWindowOpen = resolve);
+        continue;
+      }
       this.#link.sendData(index, offset + at, part);
       this.#window.sent(part.length);
+      this.#pace.sent(part.length, systemClock.now());
+      this.#isPieceDue = false;
       at += part.length;
     }
   }
 
-  /** Waits until the link and the receiver have room for `bytes`. */
-  async #waitForCapacity(bytes: number): Promise<void> {
-    await this.#link.drainedTo(BUFFERED_BYTES);
-    while (this.#window.openBytes < bytes && !this.#isEnded) {
-      await new Promise<void>((resolve) => this.#onWindowOpen = resolve);
-    }
+  /** Returns the size of the piece that the line has room for, or 0. */
+  #allowedBytes(): number {
+    if (this.#place?.isHeld && !this.#isPieceDue) return 0;
+    const bytes = this.#isPaced
+      ? this.#pace.allowedBytes(systemClock.now())
+      : Math.max(PROMPT_FRAME_BYTES, this.#pace.pieceBytes);
+    return Math.min(bytes, this.#link.pieceBytes);
   }
 
   #fail(error: unknown): void {
@@ -276,6 +310,8 @@ export class FileSender {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#watch[Symbol.dispose]();
+    this.#place?.[Symbol.dispose]();
+    windows.set(this.#link, this.#pace.windowBytes);
     this.#onWindowOpen?.();
     settleOutcome();
   }

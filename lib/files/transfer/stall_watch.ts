@@ -1,17 +1,17 @@
 /** Detects a transfer that has stopped making progress. */
 
 import { SECOND_MS } from "../../base/time.ts";
+import { LIVENESS_TIMING } from "../../net/core/liveness_timing.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { stayAwake } from "../../os/wake_lock.ts";
 
-/** The interval between checks. */
-const CHECK_INTERVAL_MS = 5 * SECOND_MS;
 /**
- * Consecutive checks without progress that count as a stall: 15 s. Higher: a dead link is noticed
- * later. Lower: a slow disk looks like one. Counting checks instead of time ignores a laptop's
- * sleep.
+ * Consecutive checks without progress that count as a stall. Counting checks instead of time ignores a
+ * laptop's sleep.
  */
 const IDLE_CHECKS_MAX = 3;
+/** The interval between checks. */
+const CHECK_INTERVAL_MS = LIVENESS_TIMING.transferStallMs / IDLE_CHECKS_MAX;
 
 /**
  * Closes the link of a stalled transfer. The link's owner then ends the transfer, and may retry over a
@@ -30,18 +30,22 @@ export function endStalled(
 export class StallWatch implements Disposable {
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #awake = stayAwake();
+  readonly #parts: Disposable;
   #idleChecks = 0;
   #isSuspended = false;
 
   /**
+   * @param link A part of a frame on it counts as progress. A ping, which arrives whole, does not.
    * @param onCheck Called at each check.
    * @param onStall Called with a message if the transfer has stalled.
    */
   constructor(
+    link: Pick<PeerLink, "onPart">,
     onCheck: () => void,
     onStall: (reason: string) => void,
     checkIntervalMs: number = CHECK_INTERVAL_MS,
   ) {
+    this.#parts = link.onPart(() => this.progress());
     this.#timer = setInterval(() => {
       onCheck();
       if (!this.#isSuspended) this.#idleChecks++;
@@ -67,6 +71,7 @@ export class StallWatch implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
+    this.#parts[Symbol.dispose]();
     this.#awake?.[Symbol.dispose]();
   }
 }

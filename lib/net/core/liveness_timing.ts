@@ -7,7 +7,7 @@ import type { Backoff } from "../../base/backoff.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { MESH_TIMING } from "../../mesh/step/timing.ts";
 
-/** Durations in milliseconds, and one rate. */
+/** Durations in milliseconds, a rate and a factor. */
 export interface LivenessTiming {
   /**
    * Silence after which an idle worker pings the server. Higher: a dead socket is found later.
@@ -56,6 +56,10 @@ export interface LivenessTiming {
   readonly failoverMs: number;
   /** The rate in bytes a second that keeps every link open (invariant 4). */
   readonly slowestBytesPerSecond: number;
+  /** How many times longer a client waits for a dial or a list on a line that it knows to be slow. */
+  readonly slowLineFactor: number;
+  /** Between two lists of the room on such a line. Lower: they take much of it. */
+  readonly slowListGapMs: number;
 }
 
 /** The largest unit that TLS delivers, and so the smallest that is sure to be noticed (RFC 8446). */
@@ -85,6 +89,8 @@ export const LIVENESS_TIMING: LivenessTiming = validateLiveness({
   transferStallMs: 15_000,
   failoverMs: 30_000,
   slowestBytesPerSecond: 4_000,
+  slowLineFactor: 3,
+  slowListGapMs: 5_000,
 });
 
 /**
@@ -96,6 +102,11 @@ export function registeredWithinMs(timing: LivenessTiming): number {
   const { idleQuietMs, pingMs, registerMs, reconnect } = timing;
   return Math.max(idleQuietMs + pingMs + reconnect.baseMs, registerMs + reconnect.capMs) +
     SECOND_MS;
+}
+
+/** Returns the whole seconds that the slowest line needs for that many bytes, in milliseconds. */
+export function slowestLineMs(bytes: number): number {
+  return Math.floor(bytes / LIVENESS_TIMING.slowestBytesPerSecond) * SECOND_MS;
 }
 
 /**
@@ -111,6 +122,7 @@ export function validateLiveness(timing: LivenessTiming): LivenessTiming {
     "the time to register": registeredWithinMs(timing),
     "the mesh's failure detection": deathMs,
     "one TLS record on the slowest line": recordMs,
+    "a list on a slow line": timing.slowLineFactor * timing.listMs,
     "a list from a second worker": 2 * timing.listMs,
   };
   const order = [
@@ -120,6 +132,7 @@ export function validateLiveness(timing: LivenessTiming): LivenessTiming {
     ["keepaliveMs", "linkStallMs", "an idle link would look stalled"],
     ["suspectSilenceMs", "linkSilenceMs", "a suspicion would not shorten the wait"],
     ["one TLS record on the slowest line", "linkSilenceMs", "a slow link would count as dead"],
+    ["a list on a slow line", "viewGapMs", "a slow line would look like our own outage"],
     ["linkSilenceMs", "transferStallMs", "a dead link would be reported as a stalled transfer"],
     ["a list from a second worker", "viewGapMs", "a dead worker would look like our own outage"],
     ["the mesh's failure detection", "noticeMs", "a dead worker would count as still listed"],

@@ -18,7 +18,7 @@ import { NoiseError } from "./noise.ts";
 import { isSealedFrame, SEALED_OVERHEAD_BYTES } from "./sealed_frames.ts";
 
 /**
- * The handshake timeout. Higher: a silent stranger stays longer; lower: peers starved of CPU fail.
+ * The timeout for the key exchange, and again for the hellos. Higher: a silent stranger stays longer; lower: peers starved of CPU fail.
  */
 const HELLO_TIMEOUT_MS = 5 * SECOND_MS;
 
@@ -34,6 +34,8 @@ export interface PathHandlers {
    * @throws {FrameError} If it is malformed. The path then closes and tells the peer why.
    */
   received(frame: Uint8Array): void;
+  /** As in `LinkHandlers`, once the peer is authenticated. */
+  receiving?(bytes: number): void;
   /** The first open timeout has expired. Returns a further one, or `undefined` to close the path. */
   overdue?(reason: string): number | undefined;
   /**
@@ -78,6 +80,9 @@ export class Path {
         signal: (signal) => options.handlers.signal(signal),
         opened: () => this.#startHandshake(),
         received: (frame) => this.#receive(frame),
+        receiving: (bytes) => {
+          if (this.#phase.name === "open") options.handlers.receiving?.(bytes);
+        },
         closed: (reason) => this.#end(reason),
       },
     });
@@ -214,9 +219,13 @@ export class Path {
     const place = { linkId, role, certificates, frameBytesMax };
     const handshake = new Handshake({ self, expectedPeerId, ...place });
     this.#phase = { name: "greeting", handshake };
+    this.#awaitHandshake();
+    for (const frame of handshake.begin()) this.#link.send(frame);
+  }
+
+  #awaitHandshake(): void {
     this.#cancelDeadline();
     this.#cancelDeadline = this.#deadline(HELLO_TIMEOUT_MS, "complete the handshake");
-    for (const frame of handshake.begin()) this.#link.send(frame);
   }
 
   #receive(bytes: Uint8Array): void {
@@ -234,8 +243,11 @@ export class Path {
 
   #onHandshakeFrame(handshake: Handshake, bytes: Uint8Array): void {
     if (isBye(bytes)) return this.#onBye(bytes);
+    const hadKeys = handshake.sealed !== undefined;
     const { frames, peer } = handshake.read(bytes);
     for (const frame of frames) this.#link.send(frame);
+    // Only a member gets this far, and on a slow line the hellos take the longest.
+    if (!hadKeys) this.#awaitHandshake();
     if (peer === undefined) return;
     this.#cancelDeadline();
     this.#phase = { name: "open", ...peer };

@@ -59,6 +59,7 @@ export interface PathSetHandlers {
   opened(hello: Hello): void;
   /** As in `PathHandlers`. */
   received(frame: Uint8Array): void;
+  receiving?(bytes: number): void;
   closed(reason: string): void;
   /** The link has switched to another transport, which {@linkcode PathSet.facts} now describes. */
   moved(): void;
@@ -280,6 +281,7 @@ export class PathSet {
         signal,
         authenticated: (hello) => this.#onAuthenticated(path, hello),
         received: (frame) => this.#receive(path, frame),
+        receiving: (bytes) => this.#options.handlers.receiving?.(bytes),
         overdue: (reason) => this.#onOverdue(path, reason),
         closed: (reason, isDeliberate) => this.#closed(path, reason, isDeliberate),
       },

@@ -24,6 +24,12 @@ import type { LinkStalls } from "./stall_history.ts";
 /** The timeout for a path to open. Higher: dead attempts linger; lower: slow paths fail. */
 const OPEN_TIMEOUT_MS = 10 * SECOND_MS;
 
+/**
+ * The largest frame of a message, and of data for a peer that does not report its arrival. WebRTC and
+ * earlier releases notice only whole frames, and the slowest line delivers this one in two seconds.
+ */
+export const PROMPT_FRAME_BYTES = 8 * 1024;
+
 /** A peer link's events. Calls never overlap, and none follows `closed`. */
 export interface PeerLinkHandlers {
   /** A description or candidate to deliver to the peer. */
@@ -81,6 +87,9 @@ export class PeerLink {
   #hello: Hello | undefined;
   #paced: PacedQueue | undefined;
   #receivedBytes = 0;
+  /** The bytes of the frame that is arriving. */
+  #partBytes = 0;
+  readonly #partListeners = new Set<() => void>();
   #isInvited = false;
   #isClosed = false;
 
@@ -104,6 +113,10 @@ export class PeerLink {
           handlers.opened(hello);
         },
         received: (frame) => this.#receive(frame),
+        receiving: (bytes) => {
+          this.#partBytes += bytes;
+          this.#reportPart();
+        },
         closed: (reason) => {
           this.#isClosed = true;
           this.#paced?.close();
@@ -130,14 +143,20 @@ export class PeerLink {
     return this.#paths.bufferedBytes + (this.#paced?.heldLength ?? 0);
   }
 
-  /** Bytes received so far, on any path. */
+  /** Bytes received so far, on any path, including those of an incomplete frame. */
   get receivedBytes(): number {
-    return this.#receivedBytes;
+    return this.#receivedBytes + this.#partBytes;
   }
 
   /** The payload of one data frame. Sending multiples of it avoids partly filled frames. */
   get pieceBytes(): number {
     return dataBytesIn(this.#paths.frameBytesMax);
+  }
+
+  /** Calls `listener` whenever a part of a frame or of a message arrives, until it is disposed of. */
+  onPart(listener: () => void): Disposable {
+    this.#partListeners.add(listener);
+    return { [Symbol.dispose]: () => void this.#partListeners.delete(listener) };
   }
 
   /**
@@ -176,7 +195,7 @@ export class PeerLink {
    * @throws {RangeError} If the message is larger than `LINK_MESSAGE_BYTES_MAX`.
    */
   sendMessage(text: string): void {
-    this.#sendAll(encodeMessage(text, this.#paths.frameBytesMax));
+    this.#sendAll(encodeMessage(text, Math.min(PROMPT_FRAME_BYTES, this.#paths.frameBytesMax)));
   }
 
   /**
@@ -226,11 +245,12 @@ export class PeerLink {
 
   #receive(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#receivedBytes += bytes.length;
+    this.#receivedBytes += Math.max(bytes.length, this.#partBytes);
+    this.#partBytes = 0;
     const frame = this.#reader.read(bytes);
     switch (frame?.kind) {
       case undefined:
-        return;
+        return this.#reportPart();
       case "message":
         return this.#handlers.message(frame.text);
       case "data":
@@ -238,6 +258,10 @@ export class PeerLink {
       default:
         frame satisfies never;
     }
+  }
+
+  #reportPart(): void {
+    if (!this.#isClosed) this.#partListeners.forEach((listener) => listener());
   }
 
   #sendOrClose(text: string): void {

@@ -11,7 +11,12 @@ import type { RoomAccess } from "../../settings/config.ts";
 import type { Link, LinkBackend, LinkInfo, LinkOptions } from "../link/lifecycle/link.ts";
 import { LinkLifecycle } from "../link/lifecycle/link_lifecycle.ts";
 import { FrameBuffers } from "./frame_buffers.ts";
-import { openServerSocket, type ServerSocket, type SocketOptions } from "./server_socket.ts";
+import {
+  onPartOfMessage,
+  openServerSocket,
+  type ServerSocket,
+  type SocketOptions,
+} from "./server_socket.ts";
 
 /** Maximum frame size. Higher: the server refuses it; lower: more overhead. */
 const FRAME_BYTES_MAX = 64 * 1024;
@@ -47,6 +52,7 @@ class RelayedLink implements Link {
       if (!isBinary) this.#life.opened();
       else if (Buffer.isBuffer(data)) this.#life.received(data);
     });
+    onPartOfMessage(socket, (bytes) => this.#life.receiving(bytes));
     socket.on("close", (code, reason) => {
       this.#life.end(reason.toString() || `The server closed the connection: ${failure || code}`);
     });

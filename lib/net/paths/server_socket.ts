@@ -51,6 +51,21 @@ export function openServerSocket(options: SocketOptions): ServerSocket {
   return socket;
 }
 
+/** Calls `listener` with the size of each piece that the socket receives without completing a message. */
+export function onPartOfMessage(socket: ServerSocket, listener: (bytes: number) => void): void {
+  let isComplete = false;
+  socket.on("message", () => isComplete = true);
+  socket.once("upgrade", ({ socket: stream }) => {
+    // Only now does `ws` read the stream. An earlier listener would take its first bytes away.
+    socket.once("open", () => {
+      stream.on("data", ({ length }: Uint8Array) => {
+        if (!isComplete) listener(length);
+        isComplete = false;
+      });
+    });
+  });
+}
+
 /**
  * Masking stops a web page from choosing bytes that a proxy would mistake for a request (RFC 6455,
  * section 10.3). Relayed frames are ciphertext, which nobody can choose, and masking them took a

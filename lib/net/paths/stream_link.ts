@@ -161,13 +161,24 @@ class StreamLink implements Link {
           );
         }
         const frame = new Uint8Array(bytes);
-        if (await readFully(connection, frame) < bytes) break;
+        if (!await this.#fill(frame, connection)) break;
         this.#life.received(frame);
       }
       this.#life.end("The peer closed the connection");
     } catch (error) {
       this.#life.end(`The connection was lost: ${errorMessage(error)}`);
     }
+  }
+
+  /** Reads a frame, and reports its parts on the way. Returns false if the stream ends first. */
+  async #fill(frame: Uint8Array, connection: Pick<Deno.Conn, "read">): Promise<boolean> {
+    for (let filled = 0; filled < frame.length;) {
+      const read = await connection.read(frame.subarray(filled));
+      if (read === null) return false;
+      filled += read;
+      if (filled < frame.length) this.#life.receiving(read);
+    }
+    return true;
   }
 
   /** Flushes pending writes, then closes the connection. */

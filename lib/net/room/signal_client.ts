@@ -20,7 +20,7 @@ import {
 } from "../../protocol/signal/signal_message.ts";
 import { Reconnection, type ReconnectionInput } from "../core/reconnection.ts";
 import { addressFingerprint } from "../link/webrtc/host_address.ts";
-import { openServerSocket, type ServerSocket } from "../paths/server_socket.ts";
+import { onPartOfMessage, openServerSocket, type ServerSocket } from "../paths/server_socket.ts";
 import {
   type ConnectionProblem,
   explainConnectionError,
@@ -185,6 +185,9 @@ export class SignalClient {
     socket.onmessage = (event) => {
       if (this.#socket === socket && !this.#stopped) this.#receive(socket, event.data);
     };
+    onPartOfMessage(socket, () => {
+      if (this.#socket === socket) this.#step({ type: "heard" });
+    });
     let failure: { readonly message: string; readonly error: unknown } | undefined;
     let wasOpen = false;
     socket.onopen = () => void (wasOpen = true);

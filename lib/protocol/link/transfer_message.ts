@@ -94,6 +94,8 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     type: z.literal("transfer_want"),
     ...transfer,
     runs: z.array(blockRunSchema).max(WANTED_RUNS_MAX),
+    /** Set if the receiver's credits have `arrived_bytes`, and follow each arrival promptly. */
+    reports_arrival: z.boolean().optional(),
   }),
   /**
    * From the sender: ends a block with its digest, so that corruption is found before the file is
@@ -111,7 +113,13 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
   /**
    * From the receiver: acknowledges data. This opens the sender's window and serves as a keepalive.
    */
-  z.object({ type: z.literal("transfer_credit"), ...transfer, received_bytes: z.int().min(0) }),
+  z.object({
+    type: z.literal("transfer_credit"),
+    ...transfer,
+    received_bytes: z.int().min(0),
+    /** Includes the bytes that wait to be written. The sender paces itself by it. */
+    arrived_bytes: z.int().min(0).optional(),
+  }),
   /**
    * From the sender: ends an `early` transfer with the digest of its only file. The answer is
    * `transfer_done`.

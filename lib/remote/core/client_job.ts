@@ -18,6 +18,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import { addMs, type Instant, msBetween } from "../../base/time.ts";
+import { slowestLineMs } from "../../net/core/liveness_timing.ts";
 import { isNotStarted } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobEvent, JobFromClient } from "../../protocol/link/job_message.ts";
@@ -344,7 +345,9 @@ export class ClientJob {
     const { jobId: job_id, newRequestId } = this.#options;
     const request: ClientRequest = { ...asked, request_id: newRequestId(), job_id };
     this.#send(request);
-    this.#wait({ name: "asking", request, until: addMs(now, ANSWER_MS) });
+    // The manifest of many files takes longer than the reply.
+    const sendingMs = slowestLineMs(JSON.stringify(request).length);
+    this.#wait({ name: "asking", request, until: addMs(now, sendingMs + ANSWER_MS) });
   }
 
   #wait(activity: Extract<ClientActivity, { until: Instant }>): void {

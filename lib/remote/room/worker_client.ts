@@ -7,6 +7,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { isVerdict, type VerdictEvent } from "../../files/core/job_record.ts";
 import { FileReceiver, type ReceiveOptions } from "../../files/transfer/file_receiver.ts";
 import { FileSender, type SendOptions } from "../../files/transfer/file_sender.ts";
+import type { Line } from "../../files/transfer/line.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
@@ -27,6 +28,8 @@ import { type Capability, isCapable } from "../../protocol/worker/capability.ts"
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import { ANSWER_MS, OFFER_MS } from "../core/client_timing.ts";
 import type { JobRefusedAnswer } from "../core/job_requests.ts";
+import { lineOf } from "./own_line.ts";
+import { startReplyDeadline } from "./reply_deadline.ts";
 import type { Session } from "./session.ts";
 import { WorkerLink, type WorkerLinkHandlers, type WorkerLinkOptions } from "./worker_link.ts";
 
@@ -99,6 +102,7 @@ export class WorkerClient implements AsyncDisposable {
   /** The last reported progress of the watched run. */
   progress: RunProgress | undefined;
   readonly #session: Session;
+  readonly #line: Line;
   readonly #lost = Promise.withResolvers<Failure>();
   readonly #subscribers = new Set<Subscriber>();
   #failure: Failure | undefined;
@@ -106,8 +110,9 @@ export class WorkerClient implements AsyncDisposable {
   #receiver: FileReceiver | undefined;
   #sender: FileSender | undefined;
 
-  private constructor(worker: PeerId, session: Session) {
+  private constructor(worker: PeerId, session: Session, line: Line) {
     this.worker = worker;
+    this.#line = line;
     this.#session = session;
   }
 
@@ -125,7 +130,9 @@ export class WorkerClient implements AsyncDisposable {
     const parked = WorkerClient.#parked.get(session);
     const isParked = parked?.client.worker === worker && parked.client.isOpen;
     if (isParked) parked.keep();
-    const client = isParked ? parked.client : new WorkerClient(worker, session);
+    const client = isParked
+      ? parked.client
+      : new WorkerClient(worker, session, lineOf(options.identity));
     const close = () => client.close("The operation has ended");
     client.subscribe(subscriber);
     client.subscribe({ lost: () => options.signal.removeEventListener("abort", close) });
@@ -272,6 +279,7 @@ export class WorkerClient implements AsyncDisposable {
     if (this.#failure !== undefined) throw this.#failure;
     return this.#sender = new FileSender(this.link, {
       ...options,
+      line: this.#line,
       progress: (bytes, bytesMax, bytesHad) => {
         this.expect(bytesMax - bytes);
         options.progress?.(bytes, bytesMax, bytesHad);
@@ -281,7 +289,7 @@ export class WorkerClient implements AsyncDisposable {
 
   /** Starts to receive the files that the worker has offered. It fails if the worker is lost. */
   download(options: ReceiveOptions): FileReceiver {
-    const receiver = this.#receiver = new FileReceiver(this.link, options);
+    const receiver = this.#receiver = new FileReceiver(this.link, { ...options, line: this.#line });
     if (this.#failure !== undefined) receiver.end(this.#failure);
     return receiver;
   }
@@ -508,8 +516,8 @@ export class WorkerClient implements AsyncDisposable {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const late = () =>
       reject(new Failure("worker_lost", `${this.worker} did not answer in ${limitMs} ms`));
-    const timer = limitMs === Infinity ? undefined : setTimeout(late, limitMs);
-    const answered = () => clearTimeout(timer);
+    const requestBytes = request === undefined ? 0 : JSON.stringify(request).length;
+    const answered = startReplyDeadline(this.link, { limitMs, requestBytes }, late);
     const subscription = this.subscribe({
       message: (message) => {
         try {

@@ -22,6 +22,7 @@ import type { DirectPortMessage } from "../../protocol/link/path_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import { LinkWatch } from "./link_watch.ts";
+import { lineOf } from "./own_line.ts";
 import type { Session } from "./session.ts";
 
 /** Timeout for each step of connecting to a known port, before falling back to WebRTC. */
@@ -206,7 +207,8 @@ export class WorkerLink {
     if (handlers.portOffered !== undefined) return undefined;
     const port = session.reachedPort(worker);
     const how = { ...options, limitMs: REDIAL_MS, isNear: false, id: newLinkId() };
-    const limit = AbortSignal.any([options.signal, AbortSignal.timeout(REDIAL_MS)]);
+    const callMs = lineOf(options.identity).allowedMs(REDIAL_MS);
+    const limit = AbortSignal.any([options.signal, AbortSignal.timeout(callMs)]);
     try {
       const path = port === undefined
         ? await session.callFirst(worker, how.id, options.signal)
@@ -245,6 +247,8 @@ export class WorkerLink {
   ): Promise<WorkerLink> {
     const { id, iceServers, limitMs, isNear, signal: abortSignal } = options;
     const dialled = Promise.withResolvers<WorkerLink>();
+    const line = lineOf(options.identity);
+    const startedAt = systemClock.now();
     let open: WorkerLink | undefined;
     const mayRelay = backend.name !== "tls" && (options.isRelayed ?? true);
     const link = new PeerLink(backend, {
@@ -254,7 +258,7 @@ export class WorkerLink {
       iceServers: [...iceServers, ...session.iceServers],
       self: session.self,
       expectedPeerId: worker,
-      openTimeoutMs: limitMs,
+      openTimeoutMs: line.allowedMs(limitMs),
       allowanceAt,
       relayAfterMs: options.relayAfterMs,
       stalls: mayRelay ? stallHistoryOf(options.identity).forLink(worker) : undefined,
@@ -265,6 +269,7 @@ export class WorkerLink {
         },
         opened: () => {
           abortSignal.removeEventListener("abort", abort);
+          if (!session.isNear(worker)) line.noteDial(msBetween(startedAt, systemClock.now()));
           open = new WorkerLink(worker, link, { session, options, handlers });
           dialled.resolve(open);
         },

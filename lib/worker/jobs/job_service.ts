@@ -39,6 +39,7 @@ import type { Gpu } from "../gpu/gpu.ts";
 import type { GpuOutage } from "../gpu/gpu_outage.ts";
 import type { Sandbox } from "../trainer/sandbox.ts";
 import { ClientSessions } from "./client_sessions.ts";
+import { pingOnParts } from "./delayed_pings.ts";
 import { JobExamination, type JobExaminationOptions } from "./job_examination.ts";
 import {
   type EndedRun,
@@ -262,6 +263,7 @@ export class JobService {
     this.#sessions.begin(client, link);
     const shown = pass && { pass: shownPass(pass) };
     this.#push({ type: "client_came", client, linkId: link.id, ...shown });
+    pingOnParts(link, this.#options.clock, () => this.onMessage(client, { type: "job_alive" }));
   }
 
   /** Handles a closed client link. Its job continues, and its transfers can be resumed. */

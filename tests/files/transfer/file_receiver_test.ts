@@ -60,7 +60,8 @@ for (const [what, attack, message] of hostile) {
       attack(ends);
       await rejects(receiver.done, message);
       await receiver.closed;
-      deepEqual(ends.client.types, ["transfer_want", "transfer_failed"]);
+      const types = ends.client.types.filter((type) => type !== "transfer_credit");
+      deepEqual(types, ["transfer_want", "transfer_failed"]);
       ends.client.link.close("The test is over");
     }));
 }

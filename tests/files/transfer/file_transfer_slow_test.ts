@@ -163,12 +163,20 @@ Deno.test("transfer: two thousand small files need one request and no per-file r
     );
     await write(from, Object.fromEntries(files));
     const manifest = await describeFolder(from);
+    const startedAt = performance.now();
     const transfer = await begin(manifest, { from, to });
     deepEqual(await outcome(transfer), ["done", "done"]);
+    // Arrivals are reported every 25 ms, and about 25 times more while the sender's window grows.
+    const reportsMax = 30 + (performance.now() - startedAt) / 25;
     deepEqual(await describeFolder(join(to, "files")), manifest);
     const asked = transfer.ends.client.types.filter((type) => type === "transfer_want");
     equal(asked.length, 1);
-    ok(transfer.ends.client.types.length < 20, `${transfer.ends.client.types.length} answers`);
+    const { types } = transfer.ends.client;
+    deepEqual(types.filter((type) => type !== "transfer_credit"), [
+      "transfer_want",
+      "transfer_done",
+    ]);
+    ok(types.length < reportsMax, `${types.length} answers`);
     deepEqual(transfer.ends.worker.types, ["transfer_offer"]);
   }));
 

@@ -63,6 +63,20 @@ Deno.test("both sides open after the hello, and no deadline is left", async () =
   equal(a.timers.pending.size + b.timers.pending.size, 0);
 });
 
+Deno.test("the hellos get a deadline of their own after the key exchange", async () => {
+  const backend = new MemoryBackend();
+  const a = new Side(backend, ada);
+  const b = new Side(backend, bob, { role: "answerer" });
+  const deadlines: unknown[] = [];
+  backend.change = (frame) => {
+    deadlines.push(...b.timers.pending.values().filter(({ delayMs }) => delayMs === 5_000));
+    return frame;
+  };
+  await settled();
+  deepEqual(a.events, [`opened ${bob.peerId}`]);
+  equal(new Set(deadlines).size, 2);
+});
+
 Deno.test("messages of any length arrive in order", async () => {
   const [a, b] = await pair();
   a.link.sendMessage("short");

@@ -257,3 +257,14 @@ Deno.test("client job: an unsupported request names the worker to update", () =>
 Deno.test("client job: a link that opens after the job has ended is closed", () => {
   equal(sceneAfter(RUN, ["started", "given up"]).after("linked"), "close");
 });
+
+Deno.test("client job: a reservation of many files gets the time that a slow line needs for it", () => {
+  const files = INPUTS.files.slice(0, 1).flatMap((file) =>
+    Array.from({ length: 1_000 }, (_, index) => ({ ...file, path: `${index}.mp4` }))
+  );
+  const scene = sceneAfter({ type: "run", spec: SPEC, inputs: { files } }, ASKED);
+  const askedAt = scene.now;
+  scene.after("time");
+  const sendingMs = JSON.stringify(files).length / 4;
+  equal(Math.abs(msBetween(askedAt, scene.now) - 10_000 - sendingMs) < 1_000, true);
+});

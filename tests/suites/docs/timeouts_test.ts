@@ -8,7 +8,7 @@ Deno.test("docs: the design shows every timeout of servers and links, with its v
     new URL("../../../docs/design/liveness.md", import.meta.url),
   );
   const shown = [...page.matchAll(/^\| `(\w+)` +\| (.+?) +\|/gm)].map((row) => row.slice(1));
-  const { slowestBytesPerSecond: _rate, ...timeouts } = LIVENESS_TIMING;
+  const { slowestBytesPerSecond: _rate, slowLineFactor: _factor, ...timeouts } = LIVENESS_TIMING;
   const real = Object.entries(timeouts).map(([name, value]) => {
     const isRange = typeof value === "object" && "capMs" in value;
     const durationsMs = isRange ? [value.floorMs ?? 0, value.capMs] : [value].flat();

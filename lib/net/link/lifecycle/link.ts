@@ -41,6 +41,8 @@ export interface LinkHandlers {
    * A whole frame has arrived, in order. The receiver owns its buffer, which holds nothing else.
    */
   received(frame: Uint8Array): void;
+  /** That many further bytes of an incomplete frame have arrived. WebRTC does not report them. */
+  receiving?(bytes: number): void;
   /** The link has closed. Called exactly once. */
   closed(reason: string): void;
 }

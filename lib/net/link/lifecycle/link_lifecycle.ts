@@ -86,6 +86,11 @@ export class LinkLifecycle {
     this.#post(() => this.#handlers.received(own));
   }
 
+  /** Reports further bytes of an incomplete frame. */
+  receiving(bytes: number): void {
+    if (this.#phase === "open") this.#post(() => this.#handlers.receiving?.(bytes));
+  }
+
   /**
    * Validates and counts a frame that is about to be sent.
    *

@@ -17,6 +17,7 @@
 
 import type { JobId, PeerId } from "../../../base/id.ts";
 import { addMs, type Instant, msBetween } from "../../../base/time.ts";
+import { LIVENESS_TIMING } from "../../../net/core/liveness_timing.ts";
 import type { Manifest } from "../../../protocol/job/manifest.ts";
 import type { EndRequest } from "../../../protocol/job/run.ts";
 import { decodeLine } from "../../../protocol/job/stage_outcome.ts";
@@ -31,7 +32,7 @@ import { busyHint, soleEpochsMax, verdictFields } from "./slot_messages.ts";
 import type { Leased, Running, SlotState } from "./slot_state.ts";
 
 /** A lease's idle timeout. Higher: a vanished client blocks the slot for longer. */
-export const LEASE_MS = 15_000;
+export const LEASE_MS: number = LIVENESS_TIMING.transferStallMs;
 
 export class JobSlot {
   #state: SlotState = { name: "free" };

@@ -72,6 +72,15 @@ export class Topology implements Site, AsyncDisposable {
     await run("ip", ["-n", laptop, "route", "replace", "default", "via", "10.77.0.1"]);
   }
 
+  /** Limits both directions of the laptop's line with a token bucket, given as `tc-tbf` takes it. */
+  async limitLaptop(bucket: string): Promise<void> {
+    const ends = [[this.#namespaceOf(LAPTOP_PLACE), "eth0"], [`${this.#prefix}-net`, "laptop"]];
+    for (const [namespace = "", device = ""] of ends) {
+      const queue = ["qdisc", "add", "dev", device, "root", "tbf", ...bucket.split(" ")];
+      await run("tc", ["-n", namespace, ...queue]);
+    }
+  }
+
   /** Blocks inbound TCP connections to the lab, as a cluster's firewall does. */
   async firewallLab(): Promise<void> {
     const chain = "type filter hook input priority 0; iifname eth0 tcp flags == syn drop;";
