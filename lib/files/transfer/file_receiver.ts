@@ -21,7 +21,7 @@ import { type Block, BlockAssembly } from "./block_assembly.ts";
 import { ChunkReuse, type ChunkSource } from "./chunk_reuse.ts";
 import type { FileDestinationOptions } from "./file_destination.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
-import type { Line, LinePlace } from "./line.ts";
+import type { LinePlace, NetworkLine } from "./line.ts";
 import type { PartFile } from "./part_file.ts";
 import { ReceivedFiles } from "./received_files.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
@@ -53,7 +53,7 @@ export interface ReceiveOptions extends FileDestinationOptions {
   /** Whether only {@linkcode FileReceiver.confirmAfter} tells the sender that the files arrived. */
   readonly confirmsLater?: boolean;
   /** The line on which the transfer takes turns with others. */
-  readonly line?: Line;
+  readonly line?: NetworkLine;
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }

@@ -22,7 +22,7 @@ import { BLOCK_TRIES_MAX } from "../core/receive_state.ts";
 import { SendPace } from "../core/send_pace.ts";
 import { listChunks } from "./chunk_list.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
-import type { Line, LinePlace } from "./line.ts";
+import type { LinePlace, NetworkLine } from "./line.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** Bytes that the link may buffer. Higher: more memory. Lower: the link idles between pieces. */
@@ -47,7 +47,7 @@ export interface SendOptions {
    */
   readonly progress?: (bytes: number, bytesMax: number, bytesHad: number) => void;
   /** The line on which the transfer takes turns with others. */
-  readonly line?: Line;
+  readonly line?: NetworkLine;
   /** The interval between stall checks. */
   readonly checkIntervalMs?: number;
 }

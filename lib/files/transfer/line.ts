@@ -37,7 +37,7 @@ interface Lane {
   timer?: ReturnType<typeof setInterval> | undefined;
 }
 
-export class Line {
+export class NetworkLine {
   readonly #lanes: Readonly<Record<Direction, Lane>> = {
     up: { share: new LineShare() },
     down: { share: new LineShare() },

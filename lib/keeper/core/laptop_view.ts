@@ -17,7 +17,7 @@ import type { WorkerView } from "../../protocol/worker/worker.ts";
 const MISSES_MAX = 8 * WORKERS_MAX;
 
 /** One list of the room. */
-export interface Look {
+export interface RoomLook {
   readonly workers: readonly WorkerView[];
   /** Set if it is the server's own copy, which has every worker whose socket is still open. */
   readonly isServerCopy: boolean;
@@ -59,7 +59,7 @@ export class LaptopView {
   }
 
   /** Takes a new list. Returns the workers as this laptop should see them. */
-  see(look: Look, now: Instant): readonly WorkerView[] {
+  see(look: RoomLook, now: Instant): readonly WorkerView[] {
     const isSlow = msBetween(look.startedAt, now) > LIVENESS_TIMING.viewGapMs;
     if (this.#isOut || isSlow) this.#returnedAt = now;
     this.#isOut = false;

@@ -18,7 +18,8 @@ import { NoiseError } from "./noise.ts";
 import { isSealedFrame, SEALED_OVERHEAD_BYTES } from "./sealed_frames.ts";
 
 /**
- * The timeout for the key exchange, and again for the hellos. Higher: a silent stranger stays longer; lower: peers starved of CPU fail.
+ * The timeout for the key exchange, and again for the hellos. Higher: a silent stranger stays
+ * longer; lower: peers starved of CPU fail.
  */
 const HELLO_TIMEOUT_MS = 5 * SECOND_MS;
 

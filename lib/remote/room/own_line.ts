@@ -1,12 +1,12 @@
-/** Keeps one `Line` for each installation, because all the sessions of a batch share it. */
+/** Keeps one `NetworkLine` for each installation, because all the sessions of a batch share it. */
 
-import { Line } from "../../files/transfer/line.ts";
+import { NetworkLine } from "../../files/transfer/line.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 
-const lines = new WeakMap<PeerIdentity, Line>();
+const lines = new WeakMap<PeerIdentity, NetworkLine>();
 
-export function lineOf(identity: PeerIdentity): Line {
-  const line = lines.get(identity) ?? new Line();
+export function lineOf(identity: PeerIdentity): NetworkLine {
+  const line = lines.get(identity) ?? new NetworkLine();
   lines.set(identity, line);
   return line;
 }

@@ -7,7 +7,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { isVerdict, type VerdictEvent } from "../../files/core/job_record.ts";
 import { FileReceiver, type ReceiveOptions } from "../../files/transfer/file_receiver.ts";
 import { FileSender, type SendOptions } from "../../files/transfer/file_sender.ts";
-import type { Line } from "../../files/transfer/line.ts";
+import type { NetworkLine } from "../../files/transfer/line.ts";
 import type { BackendName, LinkBackend } from "../../net/link/lifecycle/link.ts";
 import type { PeerLink } from "../../net/link/peer_link.ts";
 import { sendToPeer } from "../../net/room/link_sending.ts";
@@ -102,7 +102,7 @@ export class WorkerClient implements AsyncDisposable {
   /** The last reported progress of the watched run. */
   progress: RunProgress | undefined;
   readonly #session: Session;
-  readonly #line: Line;
+  readonly #line: NetworkLine;
   readonly #lost = Promise.withResolvers<Failure>();
   readonly #subscribers = new Set<Subscriber>();
   #failure: Failure | undefined;
@@ -110,7 +110,7 @@ export class WorkerClient implements AsyncDisposable {
   #receiver: FileReceiver | undefined;
   #sender: FileSender | undefined;
 
-  private constructor(worker: PeerId, session: Session, line: Line) {
+  private constructor(worker: PeerId, session: Session, line: NetworkLine) {
     this.worker = worker;
     this.#line = line;
     this.#session = session;

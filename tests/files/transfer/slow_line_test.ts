@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { MEASURE_MS } from "../../../lib/files/core/line_share.ts";
 import { describeFolder } from "../../../lib/files/transfer/file_digest.ts";
 import { FileSender } from "../../../lib/files/transfer/file_sender.ts";
-import { Line, type LinePlace } from "../../../lib/files/transfer/line.ts";
+import { type LinePlace, NetworkLine } from "../../../lib/files/transfer/line.ts";
 import { StallWatch } from "../../../lib/files/transfer/stall_watch.ts";
 import { peer } from "../../mesh/peers.ts";
 import { MemoryBackend, settled } from "../../net/link/memory_backend.ts";
@@ -83,7 +83,7 @@ for (const direction of ["up", "down"] as const) {
       using checks = holdTimers(CHECK_MS);
       const from = join(folder, "from");
       await write(from, { "a.bin": noise(FILE_BYTES) });
-      const line = new Line();
+      const line = new NetworkLine();
       const first: LinePlace = line.place(direction, () => {});
       const measure = () => {
         first.moved(20_000);
@@ -111,7 +111,7 @@ for (const direction of ["up", "down"] as const) {
 }
 
 Deno.test("slow line: after a slow dial, limits are longer and a worker's uploads take turns", async () => {
-  const line = new Line();
+  const line = new NetworkLine();
   const { signal } = new AbortController();
   const started: string[] = [];
   const end = Promise.withResolvers<void>();

@@ -2,7 +2,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { instant } from "../../../lib/base/time.ts";
-import { LaptopView, type Look } from "../../../lib/keeper/core/laptop_view.ts";
+import { LaptopView, type RoomLook } from "../../../lib/keeper/core/laptop_view.ts";
 import { worker } from "../../pool/core/members.ts";
 
 const A = { ...worker("a"), is_admin: true, last_heard_ms: 0 };
@@ -10,7 +10,7 @@ const B = { ...worker("b"), is_admin: false, last_heard_ms: 0 };
 const at = (seconds: number) => instant(seconds * 1_000);
 
 /** Gives the view a list, and returns the workers that it then has alive. */
-function see(view: LaptopView, seconds: number, look: Partial<Look> = {}) {
+function see(view: LaptopView, seconds: number, look: Partial<RoomLook> = {}) {
   const all = { workers: [A], isServerCopy: false, startedAt: at(seconds), ...look };
   return view.see({ heard: new Set(), ...all }, at(seconds))
     .filter(({ alive }) => alive).map(({ peer_id }) => peer_id);
@@ -24,7 +24,7 @@ function afterMiss(): LaptopView {
   return view;
 }
 
-function serverCopy(silentSeconds: number): Partial<Look> {
+function serverCopy(silentSeconds: number): Partial<RoomLook> {
   return { isServerCopy: true, workers: [{ ...A, last_heard_ms: silentSeconds * 1_000 }] };
 }
 

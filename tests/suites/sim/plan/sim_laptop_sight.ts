@@ -1,7 +1,7 @@
 /** Gets lists of the room as `LocalKeeper` does, and feeds them to the real `LaptopView`. */
 
 import { type Clock, SECOND_MS } from "../../../../lib/base/time.ts";
-import type { LaptopView, Look } from "../../../../lib/keeper/core/laptop_view.ts";
+import type { LaptopView, RoomLook } from "../../../../lib/keeper/core/laptop_view.ts";
 import { LIVENESS_TIMING } from "../../../../lib/net/core/liveness_timing.ts";
 import type { WorkerView } from "../../../../lib/protocol/worker/worker.ts";
 import type { Waiting } from "./sim_client_link.ts";
@@ -15,7 +15,7 @@ const REQUEST_MS = 10 * SECOND_MS;
 
 /** A list, and the worker that has sent it. The server's own copy has none. */
 interface Answer {
-  readonly workers: Look["workers"];
+  readonly workers: RoomLook["workers"];
   readonly source: Sight | undefined;
 }
 
