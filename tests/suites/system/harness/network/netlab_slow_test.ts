@@ -18,7 +18,7 @@ const OPEN_BOTH = `
 `;
 
 function countNamespaces(pid: number, kind = "(slp|way)"): number {
-  const own = new RegExp(`^${kind}${pid.toString(36)}(x\\d+|-.+)$`);
+  const own = new RegExp(`^${kind}${pid.toString(36)}-.+$`);
   return readdirSync("/run/netns").filter((name) => own.test(name)).length;
 }
 
