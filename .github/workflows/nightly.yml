@@ -23,6 +23,9 @@ jobs:
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          # Some lab days have a worker of an earlier release.
+          fetch-depth: 0
       - uses: ./.github/actions/run-ci
         with:
           command: .ci/full seeds ${{ matrix.generator }}

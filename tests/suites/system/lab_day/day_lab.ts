@@ -5,13 +5,21 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { Program } from "../../../../lib/demo/lab/program.ts";
 import { HANG_MS } from "../harness/condition.ts";
+import type { Netlab } from "../harness/network/netlab.ts";
 import { endsWith, type Stage } from "../harness/stage.ts";
+import { DayNetwork, OFFICE } from "./day_network.ts";
 import type { CommandRecord } from "./day_record.ts";
 import { WorkerClocks } from "./clocks.ts";
 import { Share } from "./disks.ts";
 import { Machine, WorkerMachine } from "./machines.ts";
 import { INPUT_BYTES_MAX, Project } from "./project.ts";
-import { mayStrand, type Person, type PlannedJob, type Schedule } from "./schedule.ts";
+import {
+  computerName,
+  mayStrand,
+  type Person,
+  type PlannedJob,
+  type Schedule,
+} from "./schedule.ts";
 import { installStandIn } from "./stand_in.ts";
 
 const JOB_ID = /^job-[a-z2-7]{12}/;
@@ -40,6 +48,8 @@ export class Command {
   readonly machine: Machine;
   readonly purpose: Purpose;
   readonly program: Program;
+  readonly startedAtMs = Date.now();
+  endedAtMs = Infinity;
   wasInterrupted = false;
   readonly #args: readonly string[];
   readonly #isAfterRepair: boolean;
@@ -55,6 +65,7 @@ export class Command {
     this.program.status.then(({ code, signal }) => {
       this.#code = signal === null ? code : null;
       this.#endedAt = lab.diary.length;
+      this.endedAtMs = Date.now();
     });
   }
 
@@ -98,6 +109,8 @@ export class DayLab {
   readonly share: Share;
   readonly project: Project;
   readonly clocks: WorkerClocks;
+  /** Absent if all machines share the loopback interface. */
+  readonly network: DayNetwork | undefined;
   readonly workers: WorkerMachine[] = [];
   readonly commands: Command[] = [];
   readonly posts: z.infer<typeof postSchema>[] = [];
@@ -112,19 +125,20 @@ export class DayLab {
   readonly #invites = new Map<string, string>();
   readonly #computers = new Map<string, Machine>();
 
-  constructor(stage: Stage, schedule: Schedule) {
+  constructor(stage: Stage, schedule: Schedule, net: Netlab | undefined) {
     this.stage = stage;
     this.schedule = schedule;
     this.share = new Share(join(stage.folder, "storage"), join(stage.folder, "mount"));
-    this.project = new Project(stage.folder, this.share.source);
+    this.project = new Project(stage.folder, this.share.source, schedule);
     this.clocks = new WorkerClocks(stage.folder);
+    this.network = net && new DayNetwork(net, this);
   }
 
-  /** Writes the inputs, invites everybody and starts the workers. */
-  async open(): Promise<void> {
+  /** Writes the inputs, invites everybody and starts the workers. The old ones run `oldProgram`. */
+  async open(oldProgram: string | undefined): Promise<void> {
     const { stage, schedule: { jobs, workers, newcomers, notifiers } } = this;
     this.note("open");
-    await this.project.create(jobs);
+    await this.project.create();
     const { sleapNn, settings } = await installStandIn(stage.folder);
     await Promise.all([
       this.#invite("gpus", "worker"),
@@ -145,7 +159,10 @@ export class DayLab {
         ...(notifiers.includes(name) && { SLEAP_RTC_WEBHOOK: webhook }),
       };
       const invite = this.#invites.get("gpus") ?? "";
-      this.workers.push(new WorkerMachine(stage.lab, { name, invite, args, env }));
+      const isOld = this.schedule.network?.oldWorkers.includes(name);
+      if (isOld && oldProgram === undefined) throw new Error(`${name} needs the old program`);
+      const bin = isOld ? oldProgram : undefined;
+      this.workers.push(new WorkerMachine(stage.lab, { name, invite, args, env, bin }));
     }
     await Promise.all(this.workers.slice(0, workers.length).map((worker) => worker.boot()));
     const started = this.workers.flatMap(({ name, programs }) =>
@@ -167,7 +184,7 @@ export class DayLab {
 
   /** Returns a person's computer. Its data folder and the results are on its disk. */
   computer(person: Person, kind: "laptop" | "desktop" = "laptop"): Machine {
-    const name = `${person}-${kind}`;
+    const name = computerName(person, kind);
     const invite = this.#invites.get(person) ?? "";
     const machine = this.#computers.get(name) ??
       new Machine(this.stage.lab, { name, invite, home: "disk/home" });
@@ -224,13 +241,14 @@ export class DayLab {
   }
 
   #serveWebhook(): string {
-    const address = { hostname: "127.0.0.1", port: 0, onListen() {} };
+    const hostname = this.network?.net.addressOf(OFFICE) ?? "127.0.0.1";
+    const address = { hostname, port: 0, onListen() {} };
     const server = this.stage.cleanup.use(Deno.serve(address, async (request) => {
       const post = postSchema.parse(await request.json());
       this.posts.push(post);
       this.note(`webhook ${post.job_id} ${post.status}`);
       return new Response();
     }));
-    return `http://127.0.0.1:${server.addr.port}/`;
+    return `http://${hostname}:${server.addr.port}/`;
   }
 }

@@ -1,6 +1,6 @@
 /** Everything that was observed during a day. The referee judges this alone. */
 
-import type { Schedule } from "./schedule.ts";
+import type { NetworkChange, Schedule } from "./schedule.ts";
 
 /** One command that a person ran. */
 export interface CommandRecord {
@@ -57,6 +57,35 @@ export interface JobRecord {
   readonly folders: readonly Readonly<Record<string, string>>[];
 }
 
+/** One process of the stand-in. Times are in seconds since 1970. */
+export interface RunRecord {
+  readonly input: string;
+  readonly part: string;
+  readonly worker: string;
+  readonly startSeconds: number;
+  /** Infinite if it still runs. */
+  readonly endSeconds: number;
+  /** Whether it has finished or failed by itself. */
+  readonly isComplete: boolean;
+}
+
+/** When things happened on a day with network faults, in seconds since 1970. */
+export interface NetworkRecord {
+  readonly changes: readonly { readonly atSeconds: number; readonly change: NetworkChange }[];
+  /** The steps of workers and laptops. */
+  readonly machineSteps: readonly { readonly atSeconds: number; readonly text: string }[];
+  /** In the order of their starts. */
+  readonly runs: readonly RunRecord[];
+  readonly registrations: readonly { readonly atSeconds: number; readonly worker: string }[];
+  /** One for each of the day's commands. */
+  readonly commands: readonly {
+    readonly host: string;
+    readonly startSeconds: number;
+    readonly endSeconds: number;
+    readonly events: readonly { readonly atSeconds: number; readonly event: string }[];
+  }[];
+}
+
 /** A whole day. */
 export interface DayRecord {
   readonly schedule: Schedule;
@@ -79,4 +108,5 @@ export interface DayRecord {
   readonly watched: Readonly<Record<string, string>>;
   /** Faults that were evident when they happened, such as a worker's crash. */
   readonly faults: readonly string[];
+  readonly network?: NetworkRecord | undefined;
 }

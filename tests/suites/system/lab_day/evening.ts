@@ -94,11 +94,13 @@ export async function playEvening(lab: DayLab): Promise<DayRecord> {
     stranded: lab.stranded,
     watched: watch === undefined ? {} : await readResults(lab.watchOutput(watch)),
     faults: [...lab.faults, ...workerFaults(lab)],
+    network: lab.network?.record(),
   };
 }
 
 async function repair(lab: DayLab): Promise<void> {
   lab.note("repair");
+  await lab.network?.awaitRecovery();
   await lab.share.restore();
   for (const computer of lab.computers) await computer.disk.free();
   for (const worker of lab.workers) await worker.free();

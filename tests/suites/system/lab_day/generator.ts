@@ -2,6 +2,7 @@
 
 import { below, type Random, SeededRandom, shuffle } from "../../../../lib/base/random.ts";
 import { choose, type Draft, insertBlocks } from "./draft.ts";
+import { addNetwork } from "./network_incidents.ts";
 import { addReboot, addRoutines } from "./routines.ts";
 import {
   type Action,
@@ -42,7 +43,7 @@ interface Incident {
 type Script = (cast: Cast) => Incident | undefined;
 
 /** Incidents that destroy nothing, so that no job may fail because of them. */
-const PASSING: Readonly<Record<string, Script>> = {
+const PASSING = {
   "power cut": ({ worker, maybe, wait }) => ({
     later: [[worker("power off"), wait(0, 20)], maybe(worker("boot"))],
   }),
@@ -106,7 +107,7 @@ const PASSING: Readonly<Record<string, Script>> = {
       ...maybe(laptop("clean")),
     ]],
   }),
-};
+} satisfies Record<string, Script>;
 
 /** A day has at most one of these, because two can destroy every copy of a job. */
 const DESTRUCTIVE: Readonly<Record<string, Script>> = {
@@ -146,24 +147,52 @@ const PLAIN_SEEDS = [3831, 2261, 1123, 232, 282, 302];
  */
 export const PINNED_SEEDS = [...PLAIN_SEEDS, 62223, 62201, 802, 521];
 
-/** Returns the day of a seed. Its routines have their own random stream, and a pinned day has no reboot. */
+/** The incidents that may join those of the network. A faulty machine excuses much, so few days have one. */
+const BESIDE_NETWORK = [
+  "power cut",
+  "crash",
+  "restart",
+  "closed laptop",
+  "second terminal",
+] as const;
+
+/** Returns the day of a seed. Every third has a faulty network, unless it is pinned. */
 export function generateDay(seed: number): Schedule {
-  const plain = drawIncidents(new SeededRandom(seed));
-  const random = new SeededRandom(~seed);
-  const usual = PLAIN_SEEDS.includes(seed) ? plain : addRoutines(plain, random);
-  const { workers, newcomers, notifiers, jobs, blocks, lateSteps } = PINNED_SEEDS.includes(seed)
-    ? usual
-    : addReboot(usual, random);
+  const isNetworkDay = seed % 3 === 0 && !PINNED_SEEDS.includes(seed);
+  const { blocks, isDestructive: _, ...day } = isNetworkDay
+    ? drawNetworkDay(seed)
+    : drawMachineDay(seed);
   const steps = blocks.flat().filter((step) => step.on !== "clock" || step.seconds > 0);
-  return { seed, workers, newcomers, notifiers, jobs, steps, lateSteps };
+  return { seed, ...day, steps };
 }
 
-function drawIncidents(random: Random): Draft {
+/** Its routines have their own random stream, and a pinned day has no reboot. */
+function drawMachineDay(seed: number): Draft {
+  const plain = drawIncidents(new SeededRandom(seed), (random) => ({
+    passing: shuffle(Object.values(PASSING), random).slice(0, 2 + below(2, random)),
+    destructive: random.next() < 0.6 ? [choose(Object.values(DESTRUCTIVE), random)] : [],
+  }));
+  const random = new SeededRandom(~seed);
+  const usual = PLAIN_SEEDS.includes(seed) ? plain : addRoutines(plain, random);
+  return PINNED_SEEDS.includes(seed) ? usual : addReboot(usual, random);
+}
+
+function drawNetworkDay(seed: number): Draft {
+  const plain = drawIncidents(new SeededRandom(seed), (random) => ({
+    passing: random.next() < 0.3 ? [PASSING[choose(BESIDE_NETWORK, random)]] : [],
+    destructive: [],
+  }));
+  return addNetwork(plain, new SeededRandom(~seed));
+}
+
+function drawIncidents(
+  random: Random,
+  drawScripts: (random: Random) => Record<"passing" | "destructive", readonly Script[]>,
+): Draft {
   const workers = ["w1", "w2", "w3"].slice(0, choose([1, 1, 2, 2, 2, 2, 3], random));
   const notifier = choose(workers, random);
   const jobs = drawJobs(random);
-  const passing = shuffle(Object.values(PASSING), random).slice(0, 2 + below(2, random));
-  const destructive = random.next() < 0.6 ? [choose(Object.values(DESTRUCTIVE), random)] : [];
+  const { passing, destructive } = drawScripts(random);
   const incidents = [...passing, ...destructive].flatMap((script) => {
     const planned = choose(jobs, random);
     const incident = script(castOf(planned, { workers, notifier }, random));

@@ -11,7 +11,10 @@ const DAYS_AT_ONCE = 3;
 
 Deno.test(needsRoot("lab day: no job gets stuck, and every result is right", "fuse"), async () => {
   // The last day is the longest.
-  const verdicts = await pLimit(DAYS_AT_ONCE).map(PINNED_SEEDS.toReversed(), playDay);
+  const verdicts = await pLimit(DAYS_AT_ONCE).map(
+    PINNED_SEEDS.toReversed(),
+    (seed) => playDay(seed),
+  );
   const failed = verdicts.filter(({ findings }) => findings.length);
   assert.equal(failed.length, 0, failed.flatMap(verdictLines).join("\n"));
 });

@@ -41,10 +41,14 @@ export class Machine {
     return processesOf(this.#folder).length > 0;
   }
 
-  /** Starts a command with `--json`. */
-  start(args: readonly string[], env: Readonly<Record<string, string>> = {}): Program {
+  /** Starts a command with `--json`. `bin` replaces the tested program. */
+  start(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+    bin?: string,
+  ): Program {
     const own = { SLEAP_RTC_HOME: this.home, SLEAP_RTC_INVITE: this.invite };
-    return this.#lab.start([...args, "--json"], { ...own, ...env });
+    return this.#lab.start([...args, "--json"], { ...own, ...env }, this.name, bin);
   }
 
   pause(): void {
@@ -90,18 +94,21 @@ export class WorkerMachine extends Machine {
   isRemoved = false;
   readonly #args: readonly string[];
   readonly #env: Readonly<Record<string, string>>;
+  readonly #bin: string | undefined;
   #running: Program | undefined;
 
-  constructor(lab: Lab, { name, invite, args, env }: {
+  constructor(lab: Lab, { name, invite, args, env, bin }: {
     readonly name: string;
     readonly invite: string;
     readonly args: readonly string[];
     readonly env: Readonly<Record<string, string>>;
+    readonly bin: string | undefined;
   }) {
     super(lab, { name, invite, home: "home" });
     this.folder = join(this.disk.path, "worker");
     this.#args = ["worker", "--name", name, "--folder", this.folder, ...args];
     this.#env = env;
+    this.#bin = bin;
   }
 
   /** Whether the worker has joined the room, and should answer. */
@@ -201,7 +208,7 @@ export class WorkerMachine extends Machine {
   }
 
   #launch(): Program {
-    const program = this.#running = this.start(this.#args, this.#env);
+    const program = this.#running = this.start(this.#args, this.#env, this.#bin);
     this.programs.push(program);
     program.status.then(() => {
       if (this.#running !== program) return;

@@ -1,19 +1,23 @@
-/** Plays the day of the seed in its argument, and prints the verdict. `days.ts` starts it. */
+/** Plays one day, and prints the verdict. `days.ts` starts it with the seed and any old program. */
 
 import { join } from "node:path";
 import { systemIo } from "../../../../lib/cli/terminal/io.ts";
 import { Stage } from "../harness/stage.ts";
 import { DayLab } from "./day_lab.ts";
+import { openNetlab } from "./day_network.ts";
 import { playEvening } from "./evening.ts";
 import { generateDay } from "./generator.ts";
 import { playSteps } from "./player.ts";
 import { judgeDay } from "./referee.ts";
 
-const stage = await Stage.open();
-const lab = new DayLab(stage, generateDay(Number(Deno.args[0])));
+const [seed, oldProgram] = Deno.args;
+const schedule = generateDay(Number(seed));
+const net = schedule.network && await openNetlab(schedule);
+const stage = await Stage.open(net && { site: net });
+const lab = new DayLab(stage, schedule, net);
 const findings: string[] = [];
 try {
-  await lab.open();
+  await lab.open(oldProgram);
   await playSteps(lab.schedule.steps, lab);
   findings.push(...judgeDay(await playEvening(lab)));
 } catch (error) {
@@ -29,13 +33,16 @@ async function saveLogs(): Promise<void> {
   const logs = join(stage.folder, "logs");
   await Deno.mkdir(logs);
   const programs = [
-    { name: "server", program: stage.lab.server },
+    ...(lab.network?.servers ?? [stage.lab.server]).map((program) => ({ name: "server", program })),
     ...lab.workers.flatMap(({ name, programs }) => programs.map((program) => ({ name, program }))),
     ...lab.commands.map(({ record, program }) => ({ name: record.text, program })),
   ];
   for (const { name, program: { pid, text } } of programs) {
     const file = join(logs, `${pid} ${name}.log`.replaceAll(" ", "_"));
     await Deno.writeTextFile(file, text.stderr + text.stdout);
+  }
+  if (lab.network !== undefined) {
+    await Deno.writeTextFile(join(logs, "network.json"), JSON.stringify(lab.network.record()));
   }
   const args = ["-a", join(stage.folder, "machines"), join(logs, "machines")];
   await new Deno.Command("cp", { args }).output();

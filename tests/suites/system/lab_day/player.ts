@@ -44,6 +44,9 @@ function play(step: Step, lab: DayLab): Promise<void> {
       return onModel(step.action, lab);
     case "share":
       return onShare(step.action, lab);
+    case "network":
+      if (lab.network === undefined) throw new Error("The schedule has no network to change");
+      return lab.network.play(step);
     case "clock":
       return delay(1_000 * step.seconds);
     default:

@@ -1,17 +1,19 @@
 /** The files of a day's jobs, the commands that submit them, and the results that arrive. */
 
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js";
 import { removeTree } from "../../../../lib/os/folder_content.ts";
-import { MODEL_NAME, type PlannedJob } from "./schedule.ts";
-import { modelTypesOf, predictionsTemplate, RATES, READY_WEIGHTS } from "./stand_in.ts";
+import { failoverSeconds, MODEL_NAME, type PlannedJob, type Schedule } from "./schedule.ts";
+import { BULK_NAME, modelTypesOf, predictionsTemplate, RATES, READY_WEIGHTS } from "./stand_in.ts";
 
 /** Every worker's `--inputs-max`. */
 export const INPUT_BYTES_MAX = 2_000_000;
 const VIDEO_BYTES = 50_000;
+/** The size of inputs and models on a faulty network. It exceeds the largest frame of any link. */
+const BULK_BYTES = 300_000;
 const LABELS = join(import.meta.dirname ?? ".", "../../../fixtures/flies.pkg.slp");
 
 /** The inputs of all jobs. */
@@ -20,10 +22,12 @@ export class Project {
   readonly versions: Record<string, string[]> = {};
   readonly #day: string;
   readonly #share: string;
+  readonly #schedule: Schedule;
 
-  constructor(day: string, share: string) {
+  constructor(day: string, share: string, schedule: Schedule) {
     this.#day = day;
     this.#share = share;
+    this.#schedule = schedule;
   }
 
   /** The folder of the ready-made model. */
@@ -32,7 +36,13 @@ export class Project {
   }
 
   /** Writes the inputs, and tells the stand-in which of them are held or broken. */
-  async create(jobs: readonly PlannedJob[]): Promise<void> {
+  async create(): Promise<void> {
+    const { jobs, network } = this.#schedule;
+    if (network !== undefined) {
+      const bulk = randomBytes(BULK_BYTES);
+      await Deno.writeFile(join(this.#day, BULK_NAME), bulk);
+      this.versions[BULK_NAME] = [sha256(bulk)];
+    }
     await this.#write("project/model/best.ckpt", READY_WEIGHTS);
     await this.#write(
       "project/model/training_config.yaml",
@@ -54,13 +64,14 @@ export class Project {
   async save(job: PlannedJob, input: string): Promise<void> {
     const versions = this.versions[input] ??= [];
     const isOversized = job.flaw?.type === "oversized" && job.flaw.input === input;
-    const size = (isOversized ? 2 * INPUT_BYTES_MAX : VIDEO_BYTES) + versions.length;
+    const usualBytes = this.#schedule.network === undefined ? VIDEO_BYTES : BULK_BYTES;
+    const size = (isOversized ? 2 * INPUT_BYTES_MAX : usualBytes) + versions.length;
     const start = input.endsWith(".slp") ? await Deno.readFile(LABELS) : new Uint8Array();
     const bytes = Buffer.concat([start, Buffer.from(input.padEnd(size))]);
     const path = this.#pathOf(job, input);
     await Deno.mkdir(dirname(path), { recursive: true });
     await Deno.writeFile(`${path}.part`, isZipped(job) ? await zip(input, bytes) : bytes);
-    const digest = createHash("sha256").update(bytes).digest("hex");
+    const digest = sha256(bytes);
     versions.push(digest);
     await this.#write(`inputs/${digest}`, input);
     await Deno.rename(`${path}.part`, path);
@@ -91,7 +102,7 @@ export class Project {
     } satisfies Record<PlannedJob["kind"], string[]>;
     return [
       ...commands[job.kind],
-      ...["--run-name", job.name, "--failover-after", "5"],
+      ...["--run-name", job.name, "--failover-after", String(failoverSeconds(this.#schedule))],
       ...job.isOnShare ? ["--mount", `lab=${this.#share}`] : [],
       ...job.heldIn === "tracking" ? ["--tracking"] : [],
       ...job.heldIn === "export" ? ["--export", "csv"] : [],
@@ -108,6 +119,10 @@ export class Project {
     await Deno.mkdir(dirname(join(this.#day, path)), { recursive: true });
     await Deno.writeTextFile(join(this.#day, path), text);
   }
+}
+
+function sha256(bytes: Uint8Array): string {
+  return createHash("sha256").update(bytes).digest("hex");
 }
 
 function isZipped({ heldIn }: PlannedJob): boolean {
@@ -133,15 +148,19 @@ export async function filesBelow(folder: string): Promise<string[]> {
   }
 }
 
-/** Returns the text of each file in a result folder. Intact predictions are reduced to their stamp. */
+/**
+ * Returns the text of each file in a result folder. Intact predictions are reduced to their stamp, and
+ * a model's large file to its digest.
+ */
 export async function readResults(folder: string): Promise<Record<string, string>> {
   const template = await predictionsTemplate();
   const texts: Record<string, string> = {};
   for (const path of await filesBelow(folder)) {
     const bytes = Buffer.from(await Deno.readFile(path));
     const isIntact = bytes.subarray(0, template.length).equals(template);
+    const text = basename(path) === BULK_NAME ? sha256(bytes) : bytes.toString();
     texts[relative(folder, path)] = !path.endsWith(".slp")
-      ? bytes.toString()
+      ? text
       : isIntact
       ? bytes.subarray(template.length).toString().trimEnd()
       : "(damaged)";

@@ -6,9 +6,12 @@
  *  3. Nothing has failed or was cancelled without a lasting cause.
  *  4. Exit codes, `jobs`, `why`, the webhook and the API agree.
  *  5. A watch delivers each video by itself, and a published model works until it is withdrawn.
+ *
+ * On a day with network faults, `network_referee.ts` counts the runs, and says which commands may give up.
  */
 
 import type { CommandRecord, DayRecord, JobRecord, TaskRecord } from "./day_record.ts";
+import { NetworkReferee } from "./network_referee.ts";
 import { checkResults, exportName, warningName } from "./result_check.ts";
 import { isBatchJob, isTrainingJob, type PlannedJob } from "./schedule.ts";
 import { modelPartsOf } from "./stand_in.ts";
@@ -47,7 +50,7 @@ export function judgeDay(day: DayRecord): string[] {
     ...day.schedule.jobs.filter(({ kind }) => kind === "watch").flatMap((plan) =>
       judgeWatch(plan, day).map((text) => `The watch ${text}`)
     ),
-    ...repeatedRuns(day),
+    ...day.network ? new NetworkReferee(day, day.network).findings() : repeatedRuns(day),
   ];
 }
 
@@ -342,8 +345,10 @@ function wasCancelledBefore(command: CommandRecord, { commands }: DayRecord): bo
   );
 }
 
-function followsOutage({ isAfterRepair, endedAt }: CommandRecord, { diary }: DayRecord): boolean {
-  return !isAfterRepair && diary.slice(0, endedAt).some((line) => OUTAGE.test(line));
+function followsOutage(command: CommandRecord, day: DayRecord): boolean {
+  if (command.isAfterRepair) return false;
+  return day.diary.slice(0, command.endedAt).some((line) => OUTAGE.test(line)) ||
+    (day.network !== undefined && new NetworkReferee(day, day.network).excuses(command));
 }
 
 /**

@@ -4,6 +4,7 @@ import { basename, dirname, join } from "node:path";
 import type { DayRecord, JobRecord } from "./day_record.ts";
 import { isBatchJob, isTrainingJob, type PlannedJob } from "./schedule.ts";
 import {
+  BULK_NAME,
   EPOCHS,
   modelPartsOf,
   READY_WEIGHTS,
@@ -50,12 +51,13 @@ export function checkResults(
   day: DayRecord,
 ): Delivery {
   const expected = expectedOf(plan, day);
+  const bulk = day.versions[BULK_NAME]?.[0];
   const delivered = new Set<string>();
   const faults: string[] = [];
   for (const folder of folders) {
     const seen = new Set<string>();
     for (const [path, text] of Object.entries(folder)) {
-      if (COMPANIONS.test(path)) continue;
+      if (COMPANIONS.test(path) || (basename(path) === BULK_NAME && text === bulk)) continue;
       const places = expected.filter((one) => one.path.test(path));
       const result = places.find(({ texts }) => texts?.includes(text) ?? true);
       if (places.length === 0 || seen.has(result?.name ?? "")) {
@@ -64,6 +66,10 @@ export function checkResults(
         faults.push(`has a wrong ${path}: ${JSON.stringify(text.slice(0, 200))}`);
       } else if (basename(path) === "best.ckpt" && !hasItsLog(folder, path)) {
         faults.push(`has a wrong log beside ${path}`);
+      } else if (
+        basename(path) === "best.ckpt" && folder[join(dirname(path), BULK_NAME)] !== bulk
+      ) {
+        faults.push(`has no intact ${BULK_NAME} beside ${path}`);
       } else {
         seen.add(result.name);
         delivered.add(result.name);

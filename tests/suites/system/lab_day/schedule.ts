@@ -106,10 +106,39 @@ export const STEP_ACTIONS = {
   model: ["publish", "withdraw"],
   /** The workers' mount. `probe` asks whether they still answer. */
   share: ["unmount", "hang", "probe", "restore"],
+  /** No host is told of any of these. {@linkcode NetworkChange} has their details. */
+  network: [
+    "block only",
+    "unplug",
+    "plug in",
+    "sever",
+    "limit rate",
+    "lift rate",
+    "change address",
+    "start firewall",
+    "remove firewall",
+    "cut the server's power",
+    "boot the server",
+  ],
 } as const;
 
 /** What can happen to one of these things. */
 export type Action<On extends keyof typeof STEP_ACTIONS> = typeof STEP_ACTIONS[On][number];
+
+/** One direction between two hosts. */
+export type Route = readonly [from: string, to: string];
+
+/** A step of the network. A host is a worker, a laptop or the server. `Netlab` explains each fault. */
+export type NetworkChange =
+  | { readonly action: "block only"; readonly routes: readonly Route[] }
+  | { readonly action: "sever"; readonly host: string; readonly other: string }
+  | { readonly action: "limit rate"; readonly host: string; readonly kbitPerSecond: number }
+  | { readonly action: "start firewall"; readonly host: string; readonly idleSeconds: number }
+  | {
+    readonly action: "unplug" | "plug in" | "lift rate" | "change address" | "remove firewall";
+    readonly host: string;
+  }
+  | { readonly action: "cut the server's power" | "boot the server" };
 
 /** One event of the day. */
 export type Step =
@@ -119,6 +148,7 @@ export type Step =
   | { readonly on: "watch"; readonly name: string; readonly action: Action<"watch"> }
   | { readonly on: "model"; readonly action: Action<"model"> }
   | { readonly on: "share"; readonly action: Action<"share"> }
+  | ({ readonly on: "network" } & NetworkChange)
   | { readonly on: "clock"; readonly seconds: number };
 
 /** A whole day. Whatever is still broken or held after the last step is repaired and released. */
@@ -134,6 +164,21 @@ export interface Schedule {
   readonly steps: readonly Step[];
   /** Played after the repair, when all earlier jobs have ended. */
   readonly lateSteps: readonly Step[];
+  /** Set if each machine has a network namespace. The old workers run {@linkcode OLD_RELEASE}. */
+  readonly network?: { readonly oldWorkers: readonly string[] };
+}
+
+/** The commit of 0.6.0. */
+export const OLD_RELEASE = "102af9e6";
+
+/** Returns the name of a person's computer. */
+export function computerName(person: Person, kind: "laptop" | "desktop" = "laptop"): string {
+  return `${person}-${kind}`;
+}
+
+/** Returns each job's `--failover-after`. On a faulty network it is the default, which outlasts a reconnection. */
+export function failoverSeconds({ network }: Schedule): number {
+  return network === undefined ? 5 : 30;
 }
 
 /** Returns whether a job has a task for each of several videos. */
@@ -157,14 +202,28 @@ export function mayStrand({ steps }: Schedule): boolean {
 export function stepText(step: Step): string {
   if (step.on === "clock") return `wait ${step.seconds} s`;
   if (step.on === "share" || step.on === "model") return `${step.on}: ${step.action}`;
+  if (step.on === "network") return `network: ${changeText(step)}`;
   return `${step.on} ${step.name}: ${step.action}`;
+}
+
+function changeText(change: NetworkChange): string {
+  if (change.action === "block only") {
+    const routes = change.routes.map((route) => route.join(" > ")).join(", ");
+    return routes === "" ? "open all routes" : `block only ${routes}`;
+  }
+  if (change.action === "sever") return `sever ${change.host} and ${change.other}`;
+  if (!("host" in change)) return change.action;
+  const text = `${change.host}: ${change.action}`;
+  if (change.action === "limit rate") return `${text} to ${change.kbitPerSecond} kbit/s`;
+  return change.action === "start firewall" ? `${text}, idle limit ${change.idleSeconds} s` : text;
 }
 
 /** Returns a schedule as lines. */
 export function scheduleLines(schedule: Schedule): string[] {
-  const { seed, workers, notifiers, jobs, steps, lateSteps } = schedule;
+  const { seed, workers, notifiers, jobs, steps, lateSteps, network } = schedule;
   return [
     `Seed ${seed}: workers ${workers.join(", ")}; webhook on ${notifiers.join(", then ")}`,
+    ...(network?.oldWorkers ?? []).map((name) => `  ${name} runs ${OLD_RELEASE}`),
     ...jobs.map((job) => `  ${jobText(job)}`),
     ...steps.map((step, index) => `  ${String(index + 1).padStart(2)}. ${stepText(step)}`),
     ...lateSteps.map((step) => `  After the repair: ${stepText(step)}`),

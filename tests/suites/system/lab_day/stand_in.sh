@@ -3,7 +3,10 @@
 # digests of the files that it was made from. stand_in.ts computes the same results.
 day=${0%/trainer/*}
 
-note() { echo "$(date +%s) trainer $1 $input $part" >>"$day/diary"; }
+note() {
+  echo "$(date +%s) trainer $1 $input $part" >>"$day/diary"
+  echo "$(date +%s.%3N) $$ $1 $input $part $PWD" >>"$day/trainers"
+}
 
 # Unlike the shell, `cat` says that a disk is full.
 save() { cat >"$1"; }
@@ -80,6 +83,7 @@ $epoch,0.$((900 - epoch)),0.$((950 - epoch))"
   done
   echo "$log" | save "$output/training_log.csv" || exit 1
   echo "$part $digest $epochs" | save "$output/best.ckpt" || exit 1
+  [ ! -e "$day/bulk.bin" ] || save "$output/bulk.bin" <"$day/bulk.bin" || exit 1
   printf 'model_config:\n  head_configs:\n    %s: {}\n' "$type" |
     save "$output/training_config.yaml" || exit 1
 }

@@ -10,6 +10,8 @@ export const EPOCHS = 4;
 export const RATES = ["0.1", "0.2"];
 /** The checkpoint of the model that predictions use unless they wait for a training. */
 export const READY_WEIGHTS = "ready-made";
+/** A large file, which the stand-in copies into each model if the day has one. */
+export const BULK_NAME = "bulk.bin";
 /** The space for a stamp, which the stand-in pads with spaces. */
 const STAMP_BYTES = 512;
 /** Where version 0 of HDF5's superblock has the file's size. */
