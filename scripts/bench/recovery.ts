@@ -101,14 +101,12 @@ async function* playRounds(
   const planned = subjects.flatMap(({ label, trial }) =>
     Array.from({ length: rounds }, (_, at) => ({ label, round: at + 1, trial: trial(at + 1) }))
   );
-  const playing = new Map(
-    planned.toSorted((a, b) => b.trial.expectedMs - a.trial.expectedMs)
-      .map((one) => [one, rooms(play, one.trial)]),
-  );
+  const playing = planned.toSorted((a, b) => b.trial.expectedMs - a.trial.expectedMs)
+    .map((one) => ({ ...one, index: planned.indexOf(one), outcome: rooms(play, one.trial) }));
   // If one room fails, the others must still end their processes.
-  const settled = Promise.allSettled(playing.values());
+  const settled = Promise.allSettled(playing.map(({ outcome }) => outcome));
   try {
-    for (const [{ label, round }, outcome] of [...playing].toReversed()) {
+    for (const { label, round, outcome } of playing.toSorted((a, b) => a.index - b.index)) {
       yield { label, round, outcome: await outcome };
     }
   } finally {
