@@ -86,22 +86,20 @@ export function addNetwork(plain: Draft, random: Random): Draft {
   const machines = [...workers, ...laptops];
   const held = draft.jobs.filter(({ held }) => held !== undefined);
   const blocks = [...draft.blocks];
-  const submittedAt = (name: string | undefined) =>
-    blocks.findIndex((block) => block.some((step) => step.on === "job" && step.name === name));
   for (const script of shuffle(Object.values(SCRIPTS), random).slice(0, 2 + below(2, random))) {
-    const { name } = choose(held, random);
+    const job = choose(held, random);
     const incident = script({
       hosts: [...machines, SERVER_PLACE],
       victim: choose([...machines, ...workers.slice(0, 1), ...laptops.slice(0, 1)], random),
       random,
       wait: (seconds) => ({ on: "clock", seconds: choose(seconds, random) }),
-      release: () => random.next() < 0.3 ? [{ on: "job", name, action: "release" }] : [],
+      release: () => random.next() < 0.3 ? [{ on: "job", name: job.name, action: "release" }] : [],
     });
-    insertBlocks(blocks, incident, submittedAt(name), random);
+    insertBlocks(blocks, incident, submittedAt(blocks, job), random);
   }
   // A job's backup is made just after its start.
   if (random.next() < 0.8) {
-    blocks.splice(submittedAt(draft.jobs[0]?.name) + 1, 0, [{ on: "clock", seconds: 5 }]);
+    blocks.splice(submittedAt(blocks, draft.jobs[0]) + 1, 0, [{ on: "clock", seconds: 5 }]);
   }
   const oldWorkers = random.next() < 0.25 ? [choose(workers, random)] : [];
   // A command that follows its job has more to ride out than one that has detached.
@@ -109,7 +107,31 @@ export function addNetwork(plain: Draft, random: Random): Draft {
     ...job,
     isDetached: job.isDetached && random.next() < 0.5,
   }));
-  return { ...draft, workers, jobs, blocks, network: { oldWorkers } };
+  const day = { ...draft, workers, jobs, blocks, network: { oldWorkers } };
+  return random.next() < 0.25 ? addLongSplit(day, laptops, random) : day;
+}
+
+/**
+ * Splits a lab of three workers under its first job, for longer than a job waits. Both sides can then
+ * start runs, which the other incidents bring about on less than one day in a hundred.
+ */
+function addLongSplit(draft: Draft, laptops: readonly string[], random: Random): Draft {
+  const workers = ["w1", "w2", "w3"];
+  const routes = routesBetweenSites({ hosts: [...workers, ...laptops, SERVER_PLACE], random });
+  const split: Block = [
+    { on: "clock", seconds: 5 },
+    network({ action: "block only", routes }),
+    { on: "clock", seconds: 75 },
+    network({ action: "block only", routes: [] }),
+  ];
+  const blocks = draft.blocks.toSpliced(submittedAt(draft.blocks, draft.jobs[0]) + 1, 0, split);
+  return { ...draft, workers, blocks };
+}
+
+function submittedAt(blocks: readonly Block[], job: PlannedJob | undefined): number {
+  return blocks.findIndex((block) =>
+    block.some((step) => step.on === "job" && step.name === job?.name)
+  );
 }
 
 function addTraining(draft: Draft, random: Random): Draft {
@@ -134,7 +156,7 @@ function addTraining(draft: Draft, random: Random): Draft {
  * The first two hosts are on different sites. Any other may be on both, as a laptop with a VPN is. The
  * route between the sites may fail in one direction only.
  */
-function routesBetweenSites({ hosts, random }: Cast): Route[] {
+function routesBetweenSites({ hosts, random }: Pick<Cast, "hosts" | "random">): Route[] {
   const sites = new Map(hosts.map((host) => {
     const bothChance = host.endsWith("laptop") ? 0.6 : 0.1;
     return [host, random.next() < bothChance ? "both" : choose(["a", "b"], random)];
