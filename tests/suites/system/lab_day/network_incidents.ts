@@ -13,7 +13,7 @@ import {
 } from "./schedule.ts";
 
 /** How long a fault lasts. */
-const FAULT_SECONDS = [2, 8, 16, 24, 45, 60, 90];
+const FAULT_SECONDS = [2, 8, 16, 29, 45, 60, 90];
 /** How long the jobs are left alone afterwards. */
 const AFTERMATH_SECONDS = [0, 10, 40];
 
