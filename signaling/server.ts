@@ -24,6 +24,7 @@ import { Metrics } from "./metrics/metrics.ts";
 import { connectionsWithin } from "./guard/open_files.ts";
 import { EVERY_ROOM, keepsRegistry, type RegistryRollout } from "./rooms/rollout.ts";
 import { LinkRelay } from "./relay/link_relay.ts";
+import { ContactLog } from "./guard/contact_log.ts";
 import { openStore, type StoreChoice } from "./store/open_store.ts";
 import { StunPort } from "./stun/stun_port.ts";
 import type { SocketId } from "./rooms/room_event.ts";
@@ -140,6 +141,8 @@ export async function startSignaling(
   opened.defer(() => stun?.close());
   opened.defer(() => userPresence.finished());
   opened.defer(() => housekeeping.stop(limits.stopMs));
+  const contacts = new ContactLog({ store, clock: CLOCK, log });
+  opened.defer(() => contacts.stop(limits.stopMs));
   const linkHelp = {
     ...(stun === undefined ? {} : { stun_port: stun.port }),
     ...(iceServers === undefined ? {} : { ice_servers: iceServers }),
@@ -152,6 +155,7 @@ export async function startSignaling(
     log,
     meter: metrics,
     userPresence,
+    contacts,
     cpuMs,
     limits,
     relay,
@@ -175,6 +179,7 @@ export async function startSignaling(
     rooms: hub,
     legacy: options.hasLegacyRooms ? legacyRoutes(legacy) : undefined,
     store,
+    contacts,
     identity,
     clock: CLOCK,
     randomBytes,

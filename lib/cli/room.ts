@@ -37,12 +37,12 @@ const parser = merge(
   object("Room", {
     action: argument(wordValue(ACTIONS, { metavar: "ACTION" }), {
       description:
-        message`list: show saved rooms. use: select one. leave: remove one from this computer. delete: end one for everyone. restore: create one again on a server that has lost it, or on the one given by --server. members: list the members. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
+        message`list: show saved rooms. use: select one. leave: remove one from this computer. delete: end one for everyone. restore: create one again on a server that has lost it, or on the one given by --server. members: list the invites and computers. kick: remove people or computers. rotate: replace all invites with a new one (current members keep access). forget: stop waiting for workers that are permanently offline`,
     }),
     names: multiple(
       argument(string({ metavar: "NAME" }), {
         description:
-          message`For use, leave, delete and restore: a room name or ID. For kick: the name on an invite, or a peer ID. For forget: an offline worker, as shown by sleap-rtc discover`,
+          message`For use, leave, delete and restore: a room name or ID. For kick: the name on an invite, or a computer's name or ID, as shown by sleap-rtc room members. For forget: an offline worker, as shown by sleap-rtc discover`,
       }),
       { max: NAMES_MAX },
     ),

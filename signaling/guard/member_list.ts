@@ -64,9 +64,11 @@ export function checkInvite(
 ): Entry | undefined {
   const known = list.passes.find(({ pass }) => pass.key === memberKey);
   if (known === undefined && memberKey !== roomKey) return undefined;
-  if (isBarred(machineKey, known?.pass, list)) return refused("was revoked");
   if (known === undefined) return { ok: true, list };
   const { pass, machines } = known;
+  if (isBarred(machineKey, pass, list)) {
+    return refused(isClosed(pass, list.removals) ? "was revoked" : "was revoked for this computer");
+  }
   if (role === "worker" && roleOf(pass) === "user") return { ok: false, reason: USER_CANNOT_WORK };
   if (machines.some(({ key }) => key === machineKey)) return { ok: true, pass, list };
   // A client's second key shares its computer's place, unless the invite has places to spare.

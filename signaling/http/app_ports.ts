@@ -11,6 +11,7 @@ import type { Identity } from "../identity/identity.ts";
 import type { Meter } from "../metrics/metric_event.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { LiveRooms } from "../socket/socket_hub.ts";
+import type { ContactLog } from "../guard/contact_log.ts";
 import type { Store } from "../store/store.ts";
 import type { AppEnv } from "./request.ts";
 
@@ -25,6 +26,7 @@ export interface AppPorts {
   /** Only on a server that has legacy rooms. */
   readonly legacy?: LegacyRoutes | undefined;
   readonly store: Store;
+  readonly contacts: Pick<ContactLog, "note" | "read">;
   readonly identity: Identity;
   readonly clock: Clock;
   readonly randomBytes: RandomBytes;

@@ -3,9 +3,11 @@
 import type { Hono } from "hono";
 import type { PeerId, RoomId } from "../../lib/base/id.ts";
 import { SECOND_MS } from "../../lib/base/time.ts";
+import { HOST_HEADER } from "../../lib/protocol/member/contact.ts";
 import { type MemberList, missingMembers } from "../../lib/protocol/member/member_list.ts";
 import { isPassOf } from "../../lib/protocol/member/pass.ts";
 import { isRemovalOf, isRevoked, type Removal } from "../../lib/protocol/member/removal.ts";
+import { labelOf } from "../../lib/protocol/name/identity.ts";
 import { type Authority, orServerBusy } from "../guard/authority.ts";
 import { HttpRefusal } from "../guard/http_refusal.ts";
 import { readMembers, withPass, withRemoval, writeMembers } from "../guard/member_list.ts";
@@ -25,7 +27,7 @@ const WRITES_MAX = 5;
 
 export function addMemberRoutes(
   app: Hono<AppEnv>,
-  { rooms, store, clock, log }: AppPorts,
+  { rooms, store, contacts, clock, log }: AppPorts,
   authority: Authority,
 ): void {
   const nowSeconds = () => Math.floor(clock.wallMs() / SECOND_MS);
@@ -40,9 +42,27 @@ export function addMemberRoutes(
 
   app.post("/members", async (c) => {
     const { room_id } = await decodeBody(c, membersSchema);
-    const room = await authority.requireMember(room_id, await requestCredentials(c, undefined));
+    const credentials = await requestCredentials(c, undefined);
+    const room = await authority.requireMember(room_id, credentials);
+    // A command that reaches a worker's port makes no other contact with the server.
+    const host = labelOf(c.req.header(HOST_HEADER) ?? "");
+    const asker = credentials.signedRequest && authority.inviteHolder(credentials);
+    if (asker?.machineKey !== undefined) {
+      contacts.note(room_id, {
+        key: asker.machineKey,
+        workers: [],
+        hosts: host === "" ? [] : [host],
+        ...(asker.memberKey === room.token_key && { is_owner: true }),
+      });
+    }
     const { passes, removals } = readMembers(room.members);
     return c.json({ passes, removals, present: await orServerBusy(rooms.presentIn(room_id)) });
+  });
+
+  app.post("/contacts", async (c) => {
+    const { room_id } = await decodeBody(c, membersSchema);
+    await authority.requireMember(room_id, await requestCredentials(c, undefined));
+    return c.json({ contacts: await orServerBusy(contacts.read(room_id)) });
   });
 
   app.post("/remove-members", async (c) => {

@@ -65,7 +65,7 @@ export const addPassSchema = z.strictObject({
   needs_roles: z.literal(true).optional(),
 });
 
-/** `POST /members`. */
+/** `POST /members` and `POST /contacts`. */
 export const membersSchema = z.strictObject({ room_id: roomIdSchema });
 
 /** `POST /merge-members`. */

@@ -1,6 +1,7 @@
 /** Describes each HTTP route, for the OpenAPI document and the metrics. */
 
 import type { z } from "zod";
+import { contactListSchema } from "../../lib/protocol/member/contact.ts";
 import { roomMembersSchema } from "../../lib/protocol/member/member_list.ts";
 import { workerListSchema } from "../../lib/protocol/worker/query.ts";
 import {
@@ -122,6 +123,15 @@ export const ROUTES: readonly Route[] = [
     credentials: "room",
     body: membersSchema,
     reply: roomMembersSchema,
+    refusals: BY_ROOM,
+  },
+  {
+    method: "post",
+    path: "/contacts",
+    summary: "Lists the names and last contacts of a room's computers",
+    credentials: "room",
+    body: membersSchema,
+    reply: contactListSchema,
     refusals: BY_ROOM,
   },
   {

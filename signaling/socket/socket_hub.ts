@@ -17,9 +17,11 @@ import type { Caller } from "../guard/caller.ts";
 import type { UserPresence } from "../identity/user_presence.ts";
 import type { LiveCounts } from "../metrics/metrics.ts";
 import { CLOSE_CODE, type Registration, type SocketId } from "../rooms/room_event.ts";
+import type { ContactLog } from "../guard/contact_log.ts";
 import { LocalRooms } from "./local_rooms.ts";
 import type { RoomDriver, RoomDriverPorts, RoomQueries } from "./room_driver.ts";
 import { type LegacySockets, Socket, type SocketHost, type Wire } from "./socket.ts";
+import { SocketContacts } from "./socket_contacts.ts";
 
 /** The operations on live rooms that HTTP routes use. */
 export interface LiveRooms extends RoomQueries {
@@ -39,6 +41,7 @@ export interface LiveRooms extends RoomQueries {
 export interface SocketHubPorts extends Omit<RoomDriverPorts, "sockets"> {
   /** Notified when a signed-in peer connects or disconnects. */
   readonly userPresence: Pick<UserPresence, "arrived" | "left">;
+  readonly contacts: Pick<ContactLog, "note">;
   readonly legacy?: LegacyAdapter;
   /** Returns the total CPU time of the server's process. */
   readonly cpuMs: () => number;
@@ -65,6 +68,7 @@ export class SocketHub implements LiveRooms {
   readonly #openings: Buckets;
   readonly #host: SocketHost;
   readonly #overload: Overload;
+  readonly #contacts: SocketContacts;
   readonly #served = new ServedRooms();
   /** The overload state that the log last reported. */
   #wasOverloaded = false;
@@ -84,6 +88,7 @@ export class SocketHub implements LiveRooms {
     this.#ports = ports;
     this.#openings = new Buckets(ports.limits.openings);
     this.#overload = new Overload(ports.limits);
+    this.#contacts = new SocketContacts(ports.contacts);
     this.#rooms = rooms;
     this.#host = {
       clock: ports.clock,
@@ -96,6 +101,7 @@ export class SocketHub implements LiveRooms {
       registered: (socket, room, registration) => {
         if (socket.username !== undefined) ports.userPresence.arrived(socket.username);
         if (registration.role === "worker") this.#served.workerJoined(socket.id, room.room_id);
+        this.#contacts.registered(socket.id, room, registration);
         const connectedAt = Math.floor(ports.clock.wallMs() / SECOND_MS);
         this.#rooms.step({ kind: "admitted", socket: socket.id, connectedAt, room, registration });
         this.setExpiry(room.room_id, room.expires_at);
@@ -134,6 +140,7 @@ export class SocketHub implements LiveRooms {
   tick(): void {
     const now = this.#ports.clock.now();
     this.#watchLoad(now);
+    this.#contacts.tick(now);
     for (const socket of [...this.#sockets.values()]) socket.tick(now);
     this.#ports.legacy?.tick(now);
     this.#shedSlowReaders();
@@ -200,6 +207,7 @@ export class SocketHub implements LiveRooms {
   /** Tells every peer when to reconnect, closes all sockets and refuses new ones. */
   drain(): void {
     this.#draining = true;
+    this.#contacts.drain();
     const retry_after_ms = this.#ports.limits.retryAfterMs;
     const sockets = [...this.#sockets.values()];
     for (const socket of sockets) socket.send({ type: "server_draining", retry_after_ms });
@@ -263,6 +271,7 @@ export class SocketHub implements LiveRooms {
   #forget(socket: Socket): void {
     this.#sockets.delete(socket.id);
     this.#served.closed(socket.id, this.#ports.clock.now());
+    this.#contacts.closed(socket.id);
     this.#ports.legacy?.closed(socket);
     const { address } = socket.caller;
     const left = (this.#socketsByAddress.get(address) ?? 1) - 1;

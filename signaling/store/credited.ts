@@ -80,6 +80,14 @@ export class CreditedStore implements Store {
     return this.#inner.replaceMembers(roomId, members, before);
   }
 
+  readContacts(roomId: RoomId): Promise<string | undefined> {
+    return this.#inner.readContacts(roomId);
+  }
+
+  replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
+    return this.#inner.replaceContacts(roomId, contacts, before);
+  }
+
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
     return this.#inner.replaceTokenHash(roomId, hash, key);
   }

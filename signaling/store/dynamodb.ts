@@ -226,6 +226,24 @@ export class DynamoStore implements Store {
     )) !== undefined;
   }
 
+  async readContacts(roomId: RoomId): Promise<string | undefined> {
+    const { Item } = await orUnavailable(this.#documents.send(
+      new GetCommand({ TableName: this.#table, Key: { [KEY]: roomId }, ConsistentRead: true }),
+    ));
+    return Item && z.string().default("").parse(Item["contacts"]);
+  }
+
+  async replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
+    const isFirst = before === "";
+    return await this.#update(roomId, {
+      UpdateExpression: "SET contacts = :contacts",
+      ConditionExpression: isFirst
+        ? `attribute_exists(${KEY}) AND attribute_not_exists(contacts)`
+        : "contacts = :before",
+      ExpressionAttributeValues: { ":contacts": contacts, ...(!isFirst && { ":before": before }) },
+    }) !== undefined;
+  }
+
   async replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
     await ifConditionHolds(this.#documents.send(
       new UpdateCommand({

@@ -102,6 +102,14 @@ export class GuardedStore implements Store {
     return this.#call(() => this.#inner.replaceMembers(roomId, members, before));
   }
 
+  readContacts(roomId: RoomId): Promise<string | undefined> {
+    return this.#call(() => this.#inner.readContacts(roomId));
+  }
+
+  replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
+    return this.#call(() => this.#inner.replaceContacts(roomId, contacts, before));
+  }
+
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
     return this.#call(() => this.#inner.replaceTokenHash(roomId, hash, key));
   }

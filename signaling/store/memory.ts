@@ -11,11 +11,15 @@ import {
 
 export class MemoryStore implements Store {
   readonly #rooms = new Map<RoomId, StoredRoom>();
+  readonly #contacts = new Map<RoomId, string>();
   #heartbeat: ServerHeartbeat | undefined;
 
   createRoom(room: StoredRoom, nowSeconds: number): Promise<boolean> {
     const free = this.#findUnexpired(room.room_id, nowSeconds) === undefined;
-    if (free) this.#rooms.set(room.room_id, { ...room });
+    if (free) {
+      this.#rooms.set(room.room_id, { ...room });
+      this.#contacts.set(room.room_id, "");
+    }
     return Promise.resolve(free);
   }
 
@@ -67,6 +71,16 @@ export class MemoryStore implements Store {
     return Promise.resolve(true);
   }
 
+  readContacts(roomId: RoomId): Promise<string | undefined> {
+    return Promise.resolve(this.#contacts.get(roomId));
+  }
+
+  replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
+    const isUnchanged = this.#contacts.get(roomId) === before;
+    if (isUnchanged) this.#contacts.set(roomId, contacts);
+    return Promise.resolve(isUnchanged);
+  }
+
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {
     const room = this.#rooms.get(roomId);
     if (room?.token_key === hash) this.#rooms.set(roomId, { ...room, token_key: key });
@@ -74,7 +88,7 @@ export class MemoryStore implements Store {
   }
 
   deleteRoom(roomId: RoomId): Promise<boolean> {
-    return Promise.resolve(this.#rooms.delete(roomId));
+    return Promise.resolve(this.#delete(roomId));
   }
 
   countRooms(nowSeconds: number, owner?: string): Promise<number> {
@@ -86,7 +100,7 @@ export class MemoryStore implements Store {
 
   sweepExpired(nowSeconds: number): Promise<number> {
     const expired = [...this.#rooms.values()].filter((room) => !isUnexpired(room, nowSeconds));
-    for (const room of expired) this.#rooms.delete(room.room_id);
+    for (const room of expired) this.#delete(room.room_id);
     return Promise.resolve(expired.length);
   }
 
@@ -96,7 +110,13 @@ export class MemoryStore implements Store {
 
   close(): Promise<void> {
     this.#rooms.clear();
+    this.#contacts.clear();
     return Promise.resolve();
+  }
+
+  #delete(roomId: RoomId): boolean {
+    this.#contacts.delete(roomId);
+    return this.#rooms.delete(roomId);
   }
 
   #findUnexpired(roomId: RoomId, nowSeconds: number): StoredRoom | undefined {

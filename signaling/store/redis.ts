@@ -17,8 +17,8 @@ import {
 } from "./store.ts";
 
 /**
- * Key prefix of each room's hash: `owner`, `expires_at`, `members`, the `rest` as JSON, and `ttl_seconds`
- * once it is renewed. Scripts must not decode the `rest`: Redis refuses valid JSON, such as a room's name
+ * Key prefix of each room's hash: `owner`, `expires_at`, `members`, the `rest` as JSON, `contacts`, and
+ * `ttl_seconds` once it is renewed. Scripts must not decode the `rest`: Redis refuses valid JSON, such as a room's name
  * that ends in half an emoji.
  */
 const ROOM = `${REDIS_PREFIX}room:`;
@@ -70,6 +70,11 @@ const KEEP_MEMBERS = `
 local id, members, before = unpack(ARGV)
 if field(id, 'members') ~= before then return 0 end
 call('HSET', '${ROOM}' .. id, 'members', members)
+return 1`;
+const KEEP_CONTACTS = `
+local id, contacts, before = unpack(ARGV)
+if not field(id, 'rest') or (field(id, 'contacts') or '') ~= before then return 0 end
+call('HSET', '${ROOM}' .. id, 'contacts', contacts)
 return 1`;
 const REPLACE_IN_REST = `
 local id, old, new = unpack(ARGV)
@@ -174,6 +179,16 @@ export class RedisStore implements Store {
 
   async replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean> {
     return await this.#run(KEEP_MEMBERS, roomId, members, before) === 1;
+  }
+
+  async readContacts(roomId: RoomId): Promise<string | undefined> {
+    const command = ["HMGET", `${ROOM}${roomId}`, "rest", "contacts"];
+    const [rest, contacts] = await this.#redis.ask(command, fieldsSchema);
+    return typeof rest === "string" ? contacts ?? "" : undefined;
+  }
+
+  async replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
+    return await this.#run(KEEP_CONTACTS, roomId, contacts, before) === 1;
   }
 
   async replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void> {

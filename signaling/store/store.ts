@@ -131,6 +131,13 @@ export interface Store {
    * @throws {MembersFull} If the store limits the size of a room.
    */
   replaceMembers(roomId: RoomId, members: string, before: string): Promise<boolean>;
+  /**
+   * Returns the room's contacts, as serialized by `ContactLog`, or `undefined` if it is not stored. They
+   * start as an empty string, and are deleted with the room. Earlier releases ignore them.
+   */
+  readContacts(roomId: RoomId): Promise<string | undefined>;
+  /** Compare-and-set, like {@linkcode Store.replaceMembers}. */
+  replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean>;
   /** Sets the room's `token_key` to `key` if it is still `hash`. */
   replaceTokenHash(roomId: RoomId, hash: string, key: string): Promise<void>;
   /** Deletes the room, and returns whether it existed. */

@@ -1,6 +1,6 @@
 /** Tests the commands of a room's owner against an in-process server. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
@@ -64,7 +64,7 @@ test("a person is listed until their invites are revoked", async (type, server) 
   equal(left.includes("ann"), false, left);
   match(left, /^2 invites revoked, with no members left$/m);
   const again = await type("room", "kick", "ann");
-  match(again.err, /named `ann`\. There are invites for: everyone$/m);
+  match(again.err, /named `ann`\. .* There are invites for: everyone$/m);
 });
 
 test("a user invite is shown as such, with its real expiry", async (type, server) => {
@@ -100,5 +100,36 @@ test(
         ) => ["machines_max", "machines_limit", "is_full"].map((key) => row[key])),
         [[null, 500, false], [1, 1, true]],
       );
+    }),
+);
+
+test(
+  "a laptop that is off is listed, and removed by its ID",
+  (type, server) =>
+    withFolder(async (folder) => {
+      await type("create-room", "--server", server);
+      const { out: invite } = await type("invite", "--for", "ann", "--role", "user");
+      const status = (computer: string) => {
+        const env = { SLEAP_RTC_HOME: join(folder, computer), SLEAP_RTC_INVITE: invite };
+        return enter(["status"], fakeIo({ env }));
+      };
+      const before = Math.floor(Date.now() / 1_000);
+      deepEqual([await status("laptop"), await status("desk")], [0, 0]);
+      const { computers } = JSON.parse((await type("room", "members", "--json")).out);
+      const [owner, { id, name, last_contact_at, ...laptop }] = computers;
+      deepEqual([computers.length, owner.role, owner.name], [3, "owner", name]);
+      deepEqual([laptop.invite, laptop.role], ["ann", "user"]);
+      ok(last_contact_at >= before && Deno.hostname().startsWith(name.slice(0, 1)));
+      match((await type("room", "members")).out, new RegExp(`  ${id} +ann +user `));
+
+      // All three have this machine's host name.
+      const ambiguous = await type("room", "kick", name);
+      equal(ambiguous.code, 2);
+      match(ambiguous.err, new RegExp(`ambiguous, so nobody was removed.*${id}`));
+      const { out } = await type("room", "kick", id);
+      match(out, new RegExp(`^1 computer lost access.*\\n  \\S+ \\(${id}\\)$`, "m"));
+      match(out, /^Closed to new computers.*\n {2}the user invite for ann, /m);
+      match(out, /^Still open to any new computer.*\n {2}the worker invite for everyone, /m);
+      deepEqual([await status("laptop") === 0, await status("desk")], [false, 0]);
     }),
 );

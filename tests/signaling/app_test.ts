@@ -185,6 +185,7 @@ Deno.test("app: every route's response matches its documented schema", async () 
     "/delete-peers-and-room": { room_id },
     "/extend-room": { room_id },
     "/members": { room_id },
+    "/contacts": { room_id },
     "/merge-members": { room_id, passes: [], removals: [] },
     "/restore-room": {
       room_id,

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { z } from "zod";
 import type { RoomId } from "../../lib/base/id.ts";
+import { SILENT_LOG } from "../../lib/base/log.ts";
 import { instant } from "../../lib/base/time.ts";
 import { roomIdSchema } from "../../lib/protocol/name/name.ts";
 import type { Filters, WorkerList } from "../../lib/protocol/worker/query.ts";
@@ -13,6 +14,7 @@ import type { Identity } from "../../signaling/identity/identity.ts";
 import { limitsWith, type SignalingLimits } from "../../signaling/guard/limits.ts";
 import { Metrics } from "../../signaling/metrics/metrics.ts";
 import type { AppEnv } from "../../signaling/http/request.ts";
+import { ContactLog } from "../../signaling/guard/contact_log.ts";
 import { MemoryStore } from "../../signaling/store/memory.ts";
 import type { Store } from "../../signaling/store/store.ts";
 import type { LiveRooms } from "../../signaling/socket/socket_hub.ts";
@@ -107,6 +109,7 @@ export class AppWorld {
     this.app = createApp({
       rooms: this.rooms,
       store: this.store,
+      contacts: new ContactLog({ store: this.store, clock, log: SILENT_LOG }),
       identity,
       clock,
       randomBytes,

@@ -11,6 +11,7 @@ import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { encodeInvite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { InviteFile } from "./invite_file.ts";
+import { kickFields, kickLines } from "./kick_report.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
@@ -31,15 +32,17 @@ export async function kick(flags: RoomActionFlags, io: Io): Promise<number> {
   }
   const room = await ownedRoomAccess(flags, io);
   const owner = roomOwner(room, io);
-  const { removals, peers, failure } = await owner
+  const { removals, peers, plan, failure } = await owner
     .revokeMembers(flags.names, (members) => findPresentMembers(members, room, flags, io));
   const notified = await notifyWorkersOfRemovals(removals, room, flags, io);
   const names = flags.names.map(cleanText).join(", ");
   if (failure !== undefined) throw partialRemovalError(names, failure, notified);
-  if (flags.json) io.out(jsonText({ removed: peers, ...notifiedFields(notified) }));
-  else {
+  if (flags.json) {
+    io.out(jsonText({ removed: peers, ...notifiedFields(notified), ...kickFields(plan) }));
+  } else {
     io.out(`Removed ${names} and closed ${count(peers.length, "connection")}.`);
     io.out(notifiedText(notified));
+    for (const line of kickLines(plan)) io.out(line);
     io.out("To rejoin, they need a new invite: `sleap-rtc invite --for NAME`");
   }
   return EXIT.ok;
@@ -77,6 +80,9 @@ export async function rotate(flags: RoomActionFlags, io: Io): Promise<number> {
       `Earlier invites no longer admit new computers. ${count(staying, "computer")} kept access.`,
     );
     io.err(notifiedText(notified));
+    io.err(
+      "The new invite has the worker role. For laptops, run `sleap-rtc invite --for NAME --role user`.",
+    );
     io.out(file === undefined ? text : `The new invite is in ${file.path}`);
   }
   return EXIT.ok;

@@ -1,11 +1,15 @@
-/** Implements `room members`: lists a room's invites and who is online. */
+/** Implements `room members`: lists a room's invites and computers. */
 
 import { SILENT_LOG } from "../../base/log.ts";
-import { fetchMembers } from "../../net/room/member_api.ts";
+import { fetchContacts, fetchMembers } from "../../net/room/member_api.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import type { ConnectedPeer, PresentMembers } from "../../remote/room/linked_clients.ts";
+import {
+  computersIn,
+  type ConnectedPeer,
+  type PresentMembers,
+} from "../../protocol/member/computer.ts";
 import { type InviteRole, termsOf } from "../../protocol/member/invite_role.ts";
 import { MACHINES_MAX } from "../../protocol/member/pass.ts";
 import { isBarred } from "../../protocol/member/place.ts";
@@ -17,18 +21,31 @@ import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
 import { tableLines } from "../view/table.ts";
+import { accessWarnings } from "./access_warnings.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
+import { computerLines, describeComputer, OWNER_NAME } from "./computer_list.ts";
 import { memberAccess } from "./owned_room.ts";
 import { findPresentMembers } from "./room_links.ts";
 
-/** Prints each invite with its connected computers, and returns the exit code. */
+/** Prints the invites and the computers, and returns the exit code. */
 export async function members(flags: RoomActionFlags, io: Io): Promise<number> {
   const room = await memberAccess(flags, io);
   const listed = await fetchMembers(room, io.interruption());
   new RoomMemory(room, installationFolder(io.env), SILENT_LOG).addMembers(listed);
+  const contacts = await fetchContacts(room, io.interruption());
   const found = await findPresentMembers(listed, room, flags, io);
-  if (flags.json) io.out(jsonText({ members: describeMembers(found) }));
-  else for (const line of memberLines(found, io)) io.out(line);
+  const computers = computersIn({ ...found, contacts: contacts ?? [] });
+  const invites = describeMembers(found);
+  if (flags.json) {
+    io.out(jsonText({ members: invites, computers: computers.map(describeComputer) }));
+  } else {
+    const table = computers.length === 0 ? [] : ["", ...computerLines(computers, io)];
+    for (const line of [...memberLines(invites, io), ...table]) io.out(line);
+  }
+  if (contacts === undefined) {
+    io.err("The server is too old to record names and last contacts. Update sleap-rtc there.");
+  }
+  for (const warning of accessWarnings(found, computers)) io.err(warning);
   return EXIT.ok;
 }
 
@@ -59,7 +76,7 @@ function describeMembers(list: PresentMembers): readonly MemberInfo[] {
   const invited = new Set<string | undefined>(passes.map(({ pass }) => pass.key));
   const owners = present.filter(({ member_key }) => !invited.has(member_key));
   const owner = {
-    name: "(the owner)",
+    name: OWNER_NAME,
     role: "owner" as const,
     machines: new Set(owners.map(({ peer_id }) => bindingIn(peer_id))).size,
     machines_max: null,
@@ -87,10 +104,9 @@ function describeMembers(list: PresentMembers): readonly MemberInfo[] {
 }
 
 /** Formats the members as a table, omitting revoked invites that have no members left. */
-function memberLines(found: PresentMembers, io: Io): readonly string[] {
+function memberLines(all: readonly MemberInfo[], io: Io): readonly string[] {
   const day = (seconds: number | null) =>
     seconds === null ? "-" : new Date(seconds * SECOND_MS).toISOString().slice(0, 10);
-  const all = describeMembers(found);
   const rows = all.filter(({ is_out, machines }) => !is_out || machines > 0);
   const revoked = all.length - rows.length;
   const footer = revoked === 0
@@ -109,7 +125,7 @@ function memberLines(found: PresentMembers, io: Io): readonly string[] {
       head: "VALID",
       droppedAt: 2,
       cell: ({ is_out, is_full, expires_at }) => {
-        if (is_out) return "no";
+        if (is_out) return "closed";
         if (is_full) return "full";
         return expires_at === null ? "yes" : `until ${day(expires_at)}`;
       },

@@ -1,6 +1,7 @@
 /** Sets up links to a room's workers for commands that do not involve a job. */
 
-import { addLinkedClients, type PresentMembers } from "../../remote/room/linked_clients.ts";
+import type { PresentMembers } from "../../protocol/member/computer.ts";
+import { addLinkedClients } from "../../remote/room/linked_clients.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import { installationFolder, loadConfig, type RoomAccess } from "../../settings/config.ts";

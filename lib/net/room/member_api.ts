@@ -7,6 +7,7 @@ import { z } from "zod";
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { utf8Length } from "../../base/utf8.ts";
+import { type Contact, contactListSchema, HOST_HEADER } from "../../protocol/member/contact.ts";
 import { termsOf } from "../../protocol/member/invite_role.ts";
 import {
   type MemberList,
@@ -16,6 +17,7 @@ import {
 import type { Pass } from "../../protocol/member/pass.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import { peerIdSchema } from "../../protocol/name/name.ts";
+import { hostLabel } from "../../protocol/name/peer_name.ts";
 import { post, read, type RoomCredentials } from "./server_api_call.ts";
 
 /** The server accepts 64 KiB in a request. An invite with the most machines needs 38 KB. */
@@ -58,8 +60,24 @@ export async function fetchMembers(
   const { server, roomId, token, machine, authority } = credentials;
   const body = { room_id: roomId };
   const path = "/members";
-  const answer = await post({ server, authority, path, body, token, machine, signal });
+  const headers = machine === undefined ? {} : { [HOST_HEADER]: hostLabel(Deno.hostname()) };
+  const answer = await post({ server, authority, path, body, token, machine, headers, signal });
   return read(answer, roomMembersSchema, server);
+}
+
+/**
+ * Fetches the names and last contacts of a room's machines. Returns `undefined` if the server is too old
+ * to record them.
+ *
+ * @throws {Failure} If the server does not answer, or refuses.
+ */
+export async function fetchContacts(
+  { server, roomId, token, machine, authority }: RoomCredentials,
+  signal: AbortSignal,
+): Promise<Contact[] | undefined> {
+  const body = { room_id: roomId };
+  const answer = await post({ server, authority, path: "/contacts", body, token, machine, signal });
+  return answer.status === 404 ? undefined : read(answer, contactListSchema, server).contacts;
 }
 
 /**

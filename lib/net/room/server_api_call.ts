@@ -46,6 +46,8 @@ export interface ApiRequest {
   readonly token?: string;
   /** This machine's key, which countersigns it. */
   readonly machine?: RoomKey | undefined;
+  /** Further headers, which the signature does not cover. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -71,7 +73,7 @@ export async function post(request: ApiRequest): Promise<ApiResponse> {
 }
 
 async function send(
-  { server, authority, path, body, bearer, token, machine, signal }: ApiRequest,
+  { server, authority, path, body, bearer, token, machine, headers, signal }: ApiRequest,
   atSeconds: number,
 ): Promise<ApiResponse> {
   const text = JSON.stringify(body);
@@ -88,6 +90,7 @@ async function send(
     const response = await requestServer({ server, authority }, {
       path,
       headers: {
+        ...headers,
         "content-type": "application/json",
         ...(authorization === undefined ? {} : { authorization }),
         ...(token === undefined ? {} : { [TOKEN_PROOF_HEADER]: tokenProof(token) }),

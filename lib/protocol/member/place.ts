@@ -4,7 +4,7 @@ import type { PublicKey } from "../name/identity.ts";
 import { termsOf } from "./invite_role.ts";
 import type { MemberList } from "./member_list.ts";
 import type { Pass } from "./pass.ts";
-import { isRevoked, type Place, type RevocablePass, unsealedSince } from "./removal.ts";
+import { isRevoked, type RevocablePass, unsealedSince } from "./removal.ts";
 
 /** Whether the machine is barred from `pass`. The owner's invite has no pass, and bars nobody. */
 export function isBarred(
@@ -51,14 +51,6 @@ export function admitsWithoutServer(
   if (pass.uses === null && (termsOf(pass).expires_at ?? Infinity) > nowSeconds) return true;
   return list.passes.some((known) =>
     known.pass.key === pass.key && known.machines.some(({ key }) => key === machineKey)
-  );
-}
-
-/** Returns the places of the machines that have joined and still have access. */
-export function placesIn(list: MemberList): Place[] {
-  return list.passes.flatMap(({ pass, machines }) =>
-    machines.filter(({ key }) => !isBarred(key, pass, list))
-      .map(({ key }) => ({ inviteKey: pass.key, machineKey: key }))
   );
 }
 

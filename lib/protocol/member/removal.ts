@@ -55,6 +55,14 @@ const SEAL_KEY = digestOf("seal");
 const LOWEST_DIGEST = "0".padStart(43, "-");
 const HIGHEST_DIGEST = "w".padStart(43, "z");
 
+/**
+ * Returns a ban: an entry for `staying` that bars the machine from every invite created up to the
+ * removal's time, whichever invite the removal names.
+ */
+export function banOf(machineKey: PublicKey): string {
+  return banDigest(bindingFor(machineKey));
+}
+
 /** Returns the removals that close every invite created up to `at`, except for `places`. */
 export function rotationTerms(places: readonly Place[], at: number): RemovalTerms[] {
   const kept = places.map((place) => placeDigest(place.inviteKey, bindingFor(place.machineKey)));
@@ -136,9 +144,13 @@ function isRevokedBy(
   const later = removals.filter(({ at }) => pass.made_at <= at);
   const closing = later.filter(({ key }) => key === null || key === pass.key);
   if (closing.some(({ staying }) => !staying.some(machine.hasKey))) return true;
+  if (later.length === 0) return false;
+  const binding = machine.binding();
+  const ban = banDigest(binding);
+  if (later.some(({ staying }) => staying.includes(ban))) return true;
   const seals = later.filter(({ key }) => key === SEAL_KEY);
   if (seals.length === 0) return false;
-  const place = placeDigest(pass.key, machine.binding());
+  const place = placeDigest(pass.key, binding);
   return seals.some((seal) => denies(seal, place));
 }
 
@@ -150,6 +162,10 @@ function denies({ staying }: Removal, place: string): boolean {
 
 function placeDigest(inviteKey: PublicKey, binding: string): string {
   return digestOf(`place\n${inviteKey}\n${binding}`);
+}
+
+function banDigest(binding: string): string {
+  return digestOf(`ban\n${binding}`);
 }
 
 function digestOf(text: string): string {

@@ -45,11 +45,21 @@ function labelIn(peer: NamedPeer): string {
   return peerId.slice(0, peerId.length - bindingIn(peerId).length);
 }
 
+/** The name that {@linkcode clientName} gives the commands of the host `hostname`. */
+export function hostLabel(hostname: string): string {
+  return labelOf(hostname.slice(0, 24));
+}
+
 /** The machine that a client's command runs on. */
 export function clientName(peerId: PeerId): string {
   const name = labelIn(peerId).replace(SESSION_MARK, "");
   // Clients never encode their names. One that does could print itself as `ann@laptop`.
   return decodeNames(name) === name ? name : `_${name}`;
+}
+
+/** Like {@linkcode clientName}, but `undefined` if the host name has left nothing but the session's mark. */
+export function hostIn(peerId: PeerId): string | undefined {
+  return SESSION_MARK.test(labelIn(peerId)) ? clientName(peerId) : undefined;
 }
 
 /** The submitter of a job, as verified by the worker that runs or queues it. */

@@ -3,28 +3,15 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import type { PresentMembers } from "../../protocol/member/computer.ts";
 import type { MemberList, RoomMembers } from "../../protocol/member/member_list.ts";
 import { ownsPeerId, type PublicKey } from "../../protocol/name/identity.ts";
-import type { Role } from "../../protocol/name/name.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { type LinkedOptions, LinkedSession } from "./linked_session.ts";
 import { WorkerClient } from "./worker_client.ts";
 
 /** How long the workers have to answer. Higher: an unreachable one delays a removal more. */
 const ANSWER_MS = 5 * SECOND_MS;
-
-/** A peer that is connected to the server or to a worker. */
-export interface ConnectedPeer {
-  readonly peer_id: PeerId;
-  readonly role: Role;
-  /** The key of its invite. For the owner's invite, it is absent or matches no pass. */
-  readonly member_key: PublicKey | undefined;
-  /** Only the server tells it. */
-  readonly machine_key?: PublicKey;
-}
-
-/** A member list with its connected peers. */
-export type PresentMembers = MemberList & { readonly present: readonly ConnectedPeer[] };
 
 /**
  * Adds the clients of each worker to the peers that the server lists. Warns of workers that do not

@@ -8,30 +8,33 @@ import type { PeerId } from "../../base/id.ts";
 import { WORKERS_MAX } from "../../base/limits.ts";
 import { SILENT_LOG } from "../../base/log.ts";
 import { unixSeconds } from "../../base/time.ts";
-import { addPass, fetchMembers, removeMembers, sendMembers } from "../../net/room/member_api.ts";
+import {
+  addPass,
+  fetchContacts,
+  fetchMembers,
+  removeMembers,
+  sendMembers,
+} from "../../net/room/member_api.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { systemClock } from "../../os/clock.ts";
+import type { PresentMembers, Roster } from "../../protocol/member/computer.ts";
 import { encodeTerms, type InviteTerms } from "../../protocol/member/invite_role.ts";
 import { missingMembers, type RoomMembers } from "../../protocol/member/member_list.ts";
+import { invitesFor } from "../../protocol/member/member_name.ts";
 import { type Pass, signPass } from "../../protocol/member/pass.ts";
 import { EVERYONE } from "../../protocol/member/person.ts";
-import { inviteTime, placesIn, removalTime } from "../../protocol/member/place.ts";
+import { inviteTime } from "../../protocol/member/place.ts";
 import {
   isPeerRevoked,
-  isRevoked,
   type Removal,
   type RemovalTerms,
-  rotationTerms,
   signRemoval,
 } from "../../protocol/member/removal.ts";
+import { type KickPlan, planKick, planRotation } from "../../protocol/member/removal_plan.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
-import { ownsPeerId } from "../../protocol/name/identity.ts";
-import { decodeNames } from "../../text/name_encoding.ts";
-import { workersNamed } from "../../protocol/name/peer_name.ts";
 import type { Invite } from "../../protocol/signal/invite.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import { newRoomSecret } from "../../settings/credentials.ts";
-import type { PresentMembers } from "./linked_clients.ts";
 import { restoreRoom } from "./room_api.ts";
 
 /** The name, use limit, role and expiry of an invite. */
@@ -95,19 +98,9 @@ export class RoomOwner {
    * @throws {Failure} If the server does not answer, or refuses.
    */
   async invite(invitation: Invitation): Promise<Invite> {
-    return await this.#invite(invitation, inviteTime(await this.members(), nowSeconds()));
-  }
-
-  /**
-   * Returns whether an unrevoked invite exists for `name`.
-   *
-   * @throws {Failure} If the server does not answer, or refuses.
-   */
-  async hasInvited(name: string): Promise<boolean> {
-    return invitesFor(name, await this.members()).length > 0;
-  }
-
-  async #invite(invitation: Invitation, made_at: number): Promise<Invite> {
+    await this.members();
+    // The memory also has the removals that only the workers have received.
+    const made_at = inviteTime(this.#memory.members, nowSeconds());
     const { server, roomId: room_id, secret } = this.#room;
     const token = newRoomSecret();
     const { name, uses } = invitation;
@@ -117,6 +110,15 @@ export class RoomOwner {
     await addPass(this.#room, pass, this.#signal);
     this.#memory.addMembers({ passes: [{ pass, machines: [] }], removals: [] });
     return { server, room_id, token, secret, room_key: this.#key.publicKey };
+  }
+
+  /**
+   * Returns whether an unrevoked invite exists for `name`.
+   *
+   * @throws {Failure} If the server does not answer, or refuses.
+   */
+  async hasInvited(name: string): Promise<boolean> {
+    return invitesFor(name, await this.members()).length > 0;
   }
 
   /**
@@ -152,30 +154,28 @@ export class RoomOwner {
   }
 
   /**
-   * Removes members by invite name, or single machines by peer name. Removing a machine also closes
-   * its invite to new machines. Otherwise it could rejoin with a new key.
+   * Removes people and single computers, as {@linkcode planKick} describes.
    *
    * @param addClients Adds the connected peers that the server does not know of.
    * @throws {Failure} If a name is unknown, or the server does not return the members.
+   * @throws {UsageError} If a name is ambiguous.
    */
   async revokeMembers(
     names: readonly string[],
     addClients?: (members: RoomMembers) => Promise<PresentMembers>,
-  ): Promise<RemovalOutcome> {
-    const registered = await this.members().catch((cause) => {
+  ): Promise<RemovalOutcome & { readonly plan: KickPlan }> {
+    const registered = await this.#roster().catch((cause) => {
       if (!(cause instanceof Failure)) throw cause;
       throw new Failure(cause.kind, `Nobody was removed. ${cause.message}`, { cause });
     });
-    const members = await addClients?.(registered) ?? registered;
-    // Resolve all names first, so that a typo changes nothing.
-    const info = names.flatMap((name) => removalsOf(name, members));
-    const at = removalTime(members, nowSeconds());
-    const outcome = await this.#remove(info.map((each) => ({ ...each, at })));
+    const members = { ...registered, ...await addClients?.(registered) };
+    const plan = planKick(names, members, nowSeconds());
+    const outcome = await this.#remove(plan.terms);
     const removed = members.present.filter(({ peer_id: client_id, member_key }) => {
       const pass = members.passes.find(({ pass }) => pass.key === member_key)?.pass;
       return isPeerRevoked({ client_id, pass }, outcome.removals);
     }).map(({ peer_id }) => peer_id);
-    return { ...outcome, peers: [...new Set([...outcome.peers, ...removed])] };
+    return { ...outcome, plan, peers: [...new Set([...outcome.peers, ...removed])] };
   }
 
   /**
@@ -185,19 +185,15 @@ export class RoomOwner {
    * @throws {Failure} If the server does not answer, or refuses.
    */
   async rotate(): Promise<Rotation> {
-    const members = await this.members();
-    const places = placesIn(members);
-    const sponsored = members.passes.flatMap((invite) =>
-      sponsoredKeys(invite, members).map((machineKey) => ({
-        inviteKey: invite.pass.key,
-        machineKey,
-      }))
-    );
-    const at = removalTime(members, nowSeconds());
-    const { removals, failure } = await this.#remove(rotationTerms([...places, ...sponsored], at));
+    const { terms, staying } = planRotation(await this.#roster(), nowSeconds());
+    const { removals, failure } = await this.#remove(terms);
     if (failure !== undefined) throw failure;
-    const invite = await this.invite(FOR_EVERYONE);
-    return { removals, invite, staying: new Set(places.map(({ machineKey }) => machineKey)).size };
+    return { removals, invite: await this.invite(FOR_EVERYONE), staying: staying.length };
+  }
+
+  async #roster(): Promise<RoomMembers & Pick<Roster, "contacts">> {
+    const members = await this.members();
+    return { ...members, contacts: await fetchContacts(this.#room, this.#signal) ?? [] };
   }
 
   async #remove(info: readonly RemovalTerms[]): Promise<RemovalOutcome> {
@@ -216,56 +212,6 @@ export class RoomOwner {
       return { removals, peers, failure };
     }
   }
-}
-
-/** Returns the invites for `name` that still admit any machine. */
-function invitesFor(name: string, { passes, removals }: PresentMembers): PresentMembers["passes"] {
-  return passes.filter(({ pass, machines }) =>
-    decodeNames(pass.name).normalize() === decodeNames(name).normalize() &&
-    [pass.key, ...machines.map(({ key }) => key)].some((key) => !isRevoked(key, pass, removals))
-  );
-}
-
-/** Returns the removals for `name`, which names either invites or a connected machine. */
-function removalsOf(
-  name: string,
-  members: PresentMembers,
-): readonly Pick<Removal, "key" | "staying">[] {
-  const { passes, removals, present } = members;
-  const invites = invitesFor(name, members);
-  if (invites.length > 0) return invites.map(({ pass }) => ({ key: pass.key, staying: [] }));
-  const peers = workersNamed(name, present.map(({ peer_id }) => peer_id));
-  const [machine] = present.filter(({ peer_id }) => peers.includes(peer_id));
-  if (machine === undefined) {
-    const names = new Set(passes.map(({ pass }) => pass.name));
-    const known = [...names].filter((each) => invitesFor(each, members).length > 0).join(", ");
-    throw new Failure(
-      "room_refused",
-      `No member is named \`${name}\`. There are invites for: ${known || "nobody"}`,
-    );
-  }
-  const invite = passes.find(({ pass }) => pass.key === machine.member_key);
-  if (invite === undefined) {
-    throw new Failure(
-      "room_refused",
-      `Cannot remove ${name} because it has the owner key and could rejoin. ` +
-        "Create a new room instead.",
-    );
-  }
-  const staying = [...invite.machines.map(({ key }) => key), ...sponsoredKeys(invite, members)]
-    .filter((key) => !ownsPeerId(key, machine.peer_id) && !isRevoked(key, invite.pass, removals));
-  return [{ key: invite.pass.key, staying }];
-}
-
-/** Returns the connected keys that use another's place of an invite, as a shared dashboard does. */
-function sponsoredKeys(
-  { pass, machines }: PresentMembers["passes"][number],
-  { present, removals }: PresentMembers,
-): string[] {
-  const keys = present.flatMap((one) => one.member_key === pass.key ? one.machine_key ?? [] : []);
-  return [...new Set(keys)].filter((key) =>
-    !machines.some((machine) => machine.key === key) && !isRevoked(key, pass, removals)
-  );
 }
 
 function nowSeconds(): number {

@@ -4,7 +4,7 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { MemberList } from "../../../lib/protocol/member/member_list.ts";
 import { type Pass, signPass } from "../../../lib/protocol/member/pass.ts";
-import { admitsWithoutServer, isBarred, placesIn } from "../../../lib/protocol/member/place.ts";
+import { admitsWithoutServer, isBarred } from "../../../lib/protocol/member/place.ts";
 import {
   isPeerRevoked,
   isRevoked,
@@ -85,10 +85,8 @@ function rotatedEarlier(deskSince: number): MemberList {
 Deno.test("an earlier release's rotation bars the machines that came from other invites", () => {
   // At 230, the desk joined before the rotation, on a server whose clock is ahead.
   for (const list of [rotatedEarlier(150), rotatedEarlier(230)]) {
-    deepEqual(placesIn(list), [
-      { inviteKey: LAB.key, machineKey: LAPTOP },
-      { inviteKey: ANN.key, machineKey: DESK },
-    ]);
+    ok(!isBarred(LAPTOP, LAB, list));
+    ok(!isBarred(DESK, ANN, list));
     for (const pass of [ANN, UNUSED]) {
       ok(isBarred(LAPTOP, pass, list));
       ok(!admitsWithoutServer(LAPTOP, pass, list, 300));

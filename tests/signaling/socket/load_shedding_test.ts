@@ -54,6 +54,7 @@ async function overloadedHub() {
     userPresence: { arrived: () => {}, left: () => {} },
     limits,
     relay: { open: () => undefined, size: 0 },
+    contacts: { note: () => {} },
     keepsRegistry: () => true,
     keepRoom: () => {},
   });

@@ -49,6 +49,7 @@ async function world(verify: (idToken: string) => Promise<TokenCheck>) {
     },
     limits,
     relay: { open: () => undefined, size: 0 },
+    contacts: { note: () => {} },
     keepsRegistry: () => true,
     keepRoom: () => {},
     cpuMs: () => 0,

@@ -100,6 +100,36 @@ export function testStore(
     assert.equal((await store.findRoom(A, 100))?.members, "ann and bob");
   });
 
+  test("contacts are replaced only if they are unchanged, and leave the room as it is", async (store) => {
+    await store.createRoom(room(), 100);
+    assert.deepEqual([await store.readContacts(A), await store.readContacts(B)], ["", undefined]);
+    assert.equal(await store.replaceContacts(A, "ann", ""), true);
+    assert.equal(await store.replaceContacts(A, "bob", ""), false);
+    assert.equal(await store.replaceContacts(B, "bob", ""), false);
+    assert.equal(await store.replaceContacts(A, "ann and 显卡", "ann"), true);
+    assert.equal(await store.readContacts(A), "ann and 显卡");
+    assert.deepEqual([await store.findRoom(A, 100), await store.findRoom(B, 100)], [
+      room(),
+      undefined,
+    ]);
+  });
+
+  test("contacts end with their room", async (store) => {
+    const ends = [
+      () => store.deleteRoom(A),
+      () => store.sweepExpired(200),
+      () => Promise.resolve(),
+    ];
+    for (const end of ends) {
+      await store.createRoom(room(), 100);
+      await store.replaceContacts(A, "ann", "");
+      await end();
+      await store.createRoom(room({ owner: "next", expires_at: 900 }), 200);
+      assert.equal(await store.readContacts(A), "");
+      await store.deleteRoom(A);
+    }
+  });
+
   test("a token's hash is replaced by its key once", async (store) => {
     const hash = "ab".repeat(32);
     await store.createRoom({ ...room(), token_key: hash }, 100);

@@ -22,6 +22,7 @@ import type { Identity } from "../../../../signaling/identity/identity.ts";
 import { Metrics } from "../../../../signaling/metrics/metrics.ts";
 import type { Socket } from "../../../../signaling/socket/socket.ts";
 import { SocketHub } from "../../../../signaling/socket/socket_hub.ts";
+import { ContactLog } from "../../../../signaling/guard/contact_log.ts";
 import { MemoryStore } from "../../../../signaling/store/memory.ts";
 import { hostileFrame, hostileRequest } from "./hostile_words.ts";
 
@@ -104,7 +105,8 @@ class FuzzServer {
     };
     const authThrottle = new AuthThrottle(limits);
     const metrics = new Metrics(() => this.#hub.counts());
-    const parts = { store, identity: NOBODY, clock: systemClock, authThrottle };
+    const contacts = new ContactLog({ store, clock: systemClock, log });
+    const parts = { store, contacts, identity: NOBODY, clock: systemClock, authThrottle };
     this.#hub = new SocketHub({
       gate: { ...parts, log: SILENT_LOG },
       clock: systemClock,
@@ -114,6 +116,7 @@ class FuzzServer {
       userPresence: { arrived: () => {}, left: () => {} },
       limits,
       relay: { open: () => undefined, size: 0 },
+      contacts,
       keepsRegistry: () => true,
       keepRoom: () => {},
       cpuMs: () => 0,
