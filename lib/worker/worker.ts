@@ -381,6 +381,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
       removed: (isRevoked) => {
         jobService.cancelRevoked(isRevoked);
         failover.keeper.cancelRevoked(isRevoked);
+        books.endRemovedHold();
       },
     },
   });

@@ -14,6 +14,7 @@ import {
   MINUTE_MS,
   msBetween,
 } from "../../base/time.ts";
+import type { MemberList } from "../../protocol/member/member_list.ts";
 import { personOf } from "../../protocol/member/person.ts";
 import {
   type HoldRecord,
@@ -32,7 +33,14 @@ import type {
 } from "./accounting_step.ts";
 import { sharesOf } from "./allowance.ts";
 import { isOfLongBatch, tallyRun } from "./batch_tally.ts";
-import { type AskedHold, currentHold, endOfHold, holdRefusal } from "./hold_rule.ts";
+import {
+  type AskedHold,
+  currentHold,
+  endOfHold,
+  holderOf,
+  holdRefusal,
+  isHolderRemoved,
+} from "./hold_rule.ts";
 import type { FiledRecord, Ledger } from "./ledger.ts";
 import { LedgerPulls } from "./ledger_pulls.ts";
 
@@ -94,6 +102,8 @@ export class Accounting {
         return this.#onMessage(input.linkId, input.message, time);
       case "hold_asked":
         return this.#answerHold(input.linkId, input.asked, time);
+      case "members_removed":
+        return this.#endRemovedHold(input.members, time);
       case "job_started":
         return this.#start(input.run, time);
       case "job_left_gpu":
@@ -171,15 +181,24 @@ export class Accounting {
     const refusal = holdRefusal(asked, current, { records, nowMs: time.wallMs });
     this.#send(linkId, { type: "hold_answer", request_id, person, refusal });
     if (refusal !== undefined) return;
-    if (current !== undefined) {
-      const isKept = current.person === person;
-      const heldMs = Math.max(0, time.wallMs - current.started_at_ms);
-      this.#write({ ...current, duration_ms: heldMs + (isKept ? duration_ms : 0) }, time);
-      if (isKept) return;
+    const holder = holderOf(asked.client);
+    if (current?.person === person) {
+      return this.#endHoldIn(duration_ms, { ...current, holder }, time);
     }
+    if (current !== undefined) this.#endHoldIn(0, current, time);
     if (duration_ms > 0) {
-      this.#write({ kind: "hold", person, ...this.#span(duration_ms, time) }, time);
+      this.#write({ kind: "hold", person, holder, ...this.#span(duration_ms, time) }, time);
     }
+  }
+
+  #endRemovedHold(members: MemberList, time: ClockPair): void {
+    const hold = currentHold(this.#options.ledger.records, this.#options.self, time.wallMs);
+    if (hold !== undefined && isHolderRemoved(hold, members)) this.#endHoldIn(0, hold, time);
+  }
+
+  #endHoldIn(leftMs: number, hold: HoldRecord, time: ClockPair): void {
+    const heldMs = Math.max(0, time.wallMs - hold.started_at_ms);
+    this.#write({ ...hold, duration_ms: heldMs + leftMs }, time);
   }
 
   #span(duration_ms: number, { wallMs }: ClockPair) {

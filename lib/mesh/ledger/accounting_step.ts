@@ -2,6 +2,7 @@
 
 import type { JobId, LinkId } from "../../base/id.ts";
 import type { Instant } from "../../base/time.ts";
+import type { MemberList } from "../../protocol/member/member_list.ts";
 import type { RunRecord } from "../../protocol/record/ledger_record.ts";
 import type { LedgerMessage, RecordMessage } from "../../protocol/record/record_message.ts";
 import type { WorkerHold } from "../../protocol/worker/hold.ts";
@@ -24,6 +25,7 @@ export type AccountingInput =
   | { readonly type: "link_closed"; readonly linkId: LinkId }
   | { readonly type: "heard"; readonly linkId: LinkId; readonly message: LedgerMessage }
   | { readonly type: "hold_asked"; readonly linkId: LinkId; readonly asked: AskedHold }
+  | { readonly type: "members_removed"; readonly members: MemberList }
   | { readonly type: "job_started"; readonly run: StartedRun }
   /** The job continues in a CPU slot, whose time is not counted. */
   | { readonly type: "job_left_gpu"; readonly jobId: JobId }

@@ -2,7 +2,10 @@
 
 import type { PeerId } from "../../base/id.ts";
 import { DAY_MS, formatDuration, HOUR_MS } from "../../base/time.ts";
+import type { MemberList } from "../../protocol/member/member_list.ts";
+import { invitesFor } from "../../protocol/member/member_name.ts";
 import { personOf } from "../../protocol/member/person.ts";
+import { isPeerRevoked, type PassHolder } from "../../protocol/member/removal.ts";
 import type { JobClient } from "../../protocol/name/peer_name.ts";
 import type { HoldRecord, LedgerRecord } from "../../protocol/record/ledger_record.ts";
 import type { HoldRequest } from "../../protocol/record/record_message.ts";
@@ -15,7 +18,7 @@ export const LONGEST_HOLD_MS = 7 * DAY_MS;
 
 /** A hold request, with the context needed to decide it. */
 export interface AskedHold {
-  readonly client: JobClient;
+  readonly client: JobClient & PassHolder;
   readonly request: HoldRequest;
   /** The waiting jobs that this worker could run. */
   readonly waiting: readonly Waiting[];
@@ -35,6 +38,18 @@ export function currentHold(
   return records.find((record): record is HoldRecord =>
     record.kind === "hold" && record.worker === worker && overlapMs(record, nowMs, Infinity) > 0
   );
+}
+
+/** Returns the `holder` of a hold that `client` asks for. */
+export function holderOf({ client_id, pass }: PassHolder): NonNullable<HoldRecord["holder"]> {
+  return { client_id, ...(pass && { pass: { key: pass.key, made_at: pass.made_at } }) };
+}
+
+/** Whether the computer that placed `hold` has been removed, or else its person, if it names no computer. */
+export function isHolderRemoved({ holder, person }: HoldRecord, members: MemberList): boolean {
+  if (holder !== undefined) return isPeerRevoked(holder, members.removals);
+  const wasInvited = members.passes.some(({ pass }) => pass.name === person);
+  return wasInvited && invitesFor(person, members).length === 0;
 }
 
 /**

@@ -235,6 +235,11 @@ export class MeshPeer {
     return this.#membership;
   }
 
+  /** The room's invites and removals, as far as this worker knows them. */
+  get members(): RoomMemory["members"] {
+    return { ...this.#memory.members, removals: [...this.#membership.removals] };
+  }
+
   /** The name on the invite of this worker, and of each peer with an open link; null for the room's own key. */
   get invites(): ReadonlyMap<PeerId, string | null> {
     const { peerId, room } = this.#options;

@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import type { RoomId } from "../../base/id.ts";
 import { runNameSchema } from "../job/job_spec.ts";
+import { shownPassSchema } from "../member/pass.ts";
 import { personSchema } from "../member/person.ts";
 import { jobIdSchema, peerIdSchema } from "../name/name.ts";
 
@@ -55,7 +56,15 @@ const runSchema = z.object({
 /** One run of a job on one worker. Its duration is updated periodically while it runs. */
 export type RunRecord = z.infer<typeof runSchema>;
 
-const holdSchema = z.object({ kind: z.literal("hold"), ...spanFields });
+const holdSchema = z.object({
+  kind: z.literal("hold"),
+  ...spanFields,
+  /** The computer that asked for it last, and its invite. Earlier releases did not record them. */
+  holder: z.object({
+    client_id: peerIdSchema,
+    pass: shownPassSchema.pick({ key: true, made_at: true }).optional(),
+  }).exactOptional(),
+});
 /** One hold on a worker. An active hold's duration extends into the future. */
 export type HoldRecord = z.infer<typeof holdSchema>;
 

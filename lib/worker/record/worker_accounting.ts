@@ -127,6 +127,12 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
     return `${person} holds the worker for another ${formatDuration(untilMs - clock.wallMs())}`;
   }
 
+  /** Ends the hold on this worker if its member has been removed. */
+  endRemovedHold(): void {
+    const members = this.#room?.peer.members;
+    if (members !== undefined) this.#step({ type: "members_removed", members });
+  }
+
   /** Meters jobs from the job effects. */
   observe(effect: JobEffect): void {
     if (effect.type === "run") {

@@ -20,6 +20,7 @@ import {
   genuine,
   member,
   MONDAY,
+  OWNER,
   runRecord,
 } from "./records.ts";
 
@@ -177,6 +178,45 @@ Deno.test("a hold outlives a restart, and ends by itself", () => {
       effect.type === "hold" ? [effect.hold?.person] : []
     );
   deepEqual([told(1), told(1.5), told(2)], [["ann"], [], [undefined]]);
+});
+
+const ANN_PASS = {
+  room_id: room(),
+  name: "ann",
+  key: OWNER.publicKey,
+  made_at: 0,
+  uses: null,
+  expires_at: null,
+  signature: "",
+};
+
+function removedFrom(key: string): AccountingInput {
+  const removals = [{ room_id: room(), key, at: 1, staying: [], signature: "" }];
+  return {
+    type: "members_removed",
+    members: { passes: [{ pass: ANN_PASS, machines: [] }], removals },
+  };
+}
+
+Deno.test("a hold ends when its member is removed, also after a restart", () => {
+  const first = life();
+  equal(first.hold(askedHold("ann", 20), 0), "granted");
+  const { step, hours } = life(first.ledger);
+  step(removedFrom("another invite"), 1);
+  deepEqual(hours(), [20]);
+  step(removedFrom(ANN_PASS.key), 2);
+  deepEqual(hours(), [2]);
+});
+
+Deno.test("an earlier release's hold, which names no computer, ends with its person", () => {
+  const { step, hours, ledger } = life();
+  const { worker, person, started_at_ms, written_at_ms } = runRecord(0, 1);
+  const span = { worker, person, started_at_ms, written_at_ms, duration_ms: 20 * HOUR_MS };
+  ledger.merge([genuine({ kind: "hold", ...span })], MONDAY + HOUR_MS);
+  step(removedFrom("another invite"), 1);
+  deepEqual(hours(), [20]);
+  step(removedFrom(ANN_PASS.key), 2);
+  deepEqual(hours(), [2]);
 });
 
 Deno.test("records are pulled from one worker at a time with a timeout, and limits are forwarded", () => {

@@ -20,7 +20,7 @@ import { jobOf } from "../queued.ts";
 export const MONDAY = Date.UTC(2026, 2, 2);
 export const ANY_REQUEST = requestIdSchema.parse("r1");
 
-const OWNER = roomKeyOf("the room's own token");
+export const OWNER = roomKeyOf("the room's own token");
 
 /** Returns a client with a personal invite. */
 export function member(name: string): Pick<Waiting, "client_id" | "pass"> {
