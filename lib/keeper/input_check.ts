@@ -7,6 +7,7 @@ import { isMetadataFile } from "../base/system_file.ts";
 import { type Clock, type Instant, MINUTE_MS, msBetween, SECOND_MS } from "../base/time.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
+import { blankedContentWith } from "../files/transfer/sent_content.ts";
 import { systemClock } from "../os/clock.ts";
 import { HangGuard } from "../os/hang_guard.ts";
 import { isWithin } from "../os/platform/paths.ts";
@@ -113,6 +114,7 @@ export async function hasDigest(
   entry: FileEntry,
   signal: AbortSignal,
 ): Promise<boolean> {
+  if (await blankedContentWith(entry.sha256, path) !== undefined) return true;
   return (await digestFile(path, () => signal.throwIfAborted())).sha256 === entry.sha256;
 }
 

@@ -3,6 +3,7 @@
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { isSystemFile } from "../base/system_file.ts";
+import { blankedContent } from "../files/transfer/sent_content.ts";
 import { withSlashes } from "../os/platform/paths.ts";
 import { type ZipMember, zipStream } from "../os/disk/zip_stream.ts";
 
@@ -21,8 +22,11 @@ export async function writeZip(target: string, entries: readonly ZipEntry[]): Pr
 
 async function* membersOf(entries: readonly ZipEntry[]): AsyncGenerator<ZipMember, void> {
   for (const { path, local, text } of entries) {
+    const blanked = local === undefined ? undefined : await blankedContent(local);
     if (local === undefined) yield { path, content: text };
-    else {
+    else if (blanked !== undefined) {
+      yield { path, content: { readable: ReadableStream.from([blanked]), size: blanked.length } };
+    } else {
       const source = await Deno.open(local);
       yield { path, content: { readable: source.readable, size: (await source.stat()).size } };
     }

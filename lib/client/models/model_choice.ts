@@ -6,7 +6,6 @@ import { Failure } from "../../base/failure.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
-import { resultsDigest } from "../../keeper/task_order.ts";
 import { pathKind } from "../../os/folder_content.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { startFolder } from "../../os/start_folder.ts";
@@ -37,7 +36,7 @@ import {
 import { foldersOf, type Meaning, meaningOf, type NameInfo } from "./core/name_meaning.ts";
 import { type LocalModels, outsideModels } from "./local_models.ts";
 import { findPublished, type PublishedModel } from "./published_models.ts";
-import { publishedFiles } from "./publishing.ts";
+import { isPublishedAs } from "./publishing.ts";
 
 /** Where names are looked up. The room is asked only if this computer's records leave a doubt. */
 export interface ModelSources {
@@ -184,10 +183,7 @@ async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | J
   if (shared.state === "withdrawn") {
     return typeof own !== "string" && own.jobId === shared.id ? shared.id : own;
   }
-  const digest = typeof own === "string"
-    ? undefined
-    : resultsDigest((await publishedFiles(own)).inputs);
-  if (digest === shared.model.digest) return own;
+  if (typeof own !== "string" && await isPublishedAs(own, shared.model)) return own;
   throw new UsageError(
     `${text} names both your run and a different model that ${shared.by} has published. Use ` +
       `--model ${shared.id} for the published one, or ${

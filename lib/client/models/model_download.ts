@@ -14,7 +14,7 @@ import type { JobContext } from "../connection/job_context.ts";
 import { type LocalModel, modelOf } from "./core/local_model.ts";
 import type { LocalModels } from "./local_models.ts";
 import { type PublishedModel, requireAvailable, requirePublished } from "./published_models.ts";
-import { publishedFiles } from "./publishing.ts";
+import { isPublishedAs } from "./publishing.ts";
 
 /**
  * Saves a published model in a folder, which appears only when it is complete. Does nothing if that
@@ -34,7 +34,7 @@ export async function downloadModel(
   const { id, model } = published;
   const path = resolve(output ?? join(await local.projectOf(project), "models", model.name));
   const present = modelOf(await local.stepsIn(path));
-  if (present && resultsDigest((await publishedFiles(present)).inputs) === model.digest) {
+  if (present && await isPublishedAs(present, model)) {
     return present;
   }
   const folder = await ResultFolder.prepare(path, id);

@@ -11,6 +11,7 @@ import { MINUTE_MS, msBetween, SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
 import { TaskRefused } from "../../remote/room/worker_client.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
+import { digestAsSent } from "../../files/transfer/sent_content.ts";
 import { chooseKeeper, KEEPERS_WANTED, takesModels } from "../../keeper/core/keeper_choice.ts";
 import { publicationRefusal } from "../../keeper/core/publication_decision.ts";
 import { EMPTY_RECORD, keepersOf } from "../../keeper/core/task_record.ts";
@@ -60,13 +61,22 @@ export function requireModelName(name: string): void {
 /** Returns the files of a model as a publication has them. They do not depend on its folders' names. */
 export async function publishedFiles(
   { steps }: LocalModel,
+  digest = digestAsSent,
 ): Promise<{ inputs: Manifest; local_paths: string[] }> {
   const places = steps.flatMap(({ folder, names }, step) =>
     names.map((name) => ({ path: publishedFolder(step) + name, local: join(folder, name) }))
   );
   const files = [];
-  for (const { path, local } of places) files.push({ path, ...await digestFile(local) });
+  for (const { path, local } of places) files.push({ path, ...await digest(local) });
   return { inputs: { files }, local_paths: places.map(({ local }) => local) };
+}
+
+/** Whether `local` is the published model. Earlier releases have published configurations with their keys. */
+export async function isPublishedAs(local: LocalModel, { digest }: Publication): Promise<boolean> {
+  for (const digestOf of [digestAsSent, digestFile]) {
+    if (resultsDigest((await publishedFiles(local, digestOf)).inputs) === digest) return true;
+  }
+  return false;
 }
 
 /**
@@ -85,9 +95,7 @@ export async function publishModel(
   const { keeper, options: { signal } } = context;
   const copy = await signPublication(local, name, context);
   const same = findPublished(name, await listPublished(keeper));
-  if (same?.state === "available" && same.model.digest === resultsDigest(copy.info.inputs)) {
-    return same;
-  }
+  if (same?.state === "available" && await isPublishedAs(local, same.model)) return same;
   requireFreeName(copy, context);
   for (const warning of modelWarnings(local)) tell(`Warning for ${local.name}: ${warning}`);
   if (local.overlap !== "none" && local.errorMedianPx !== undefined) {

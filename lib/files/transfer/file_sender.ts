@@ -23,6 +23,7 @@ import { SendPace } from "../core/send_pace.ts";
 import { listChunks } from "./chunk_list.ts";
 import { crc32OfBytes, sha256OfBytes } from "./file_digest.ts";
 import type { LinePlace, NetworkLine } from "./line.ts";
+import { blankedContentWith } from "./sent_content.ts";
 import { endStalled, StallWatch } from "./stall_watch.ts";
 
 /** Bytes that the link may buffer. Higher: more memory. Lower: the link idles between pieces. */
@@ -241,13 +242,15 @@ export class FileSender {
   }
 
   async #sendRun({ index, first, count, pieces }: BlockRun): Promise<void> {
-    const { path = "", bytes: fileBytes = 0 } = this.#options.manifest.files[index] ?? {};
+    const { path = "", bytes: fileBytes = 0, sha256 } = this.#options.manifest.files[index] ?? {};
     const { jobId: job_id, purpose, pathOf } = this.#options;
     const partBytes = Math.min(BLOCK_BYTES, fileBytes);
     if (this.#buffers === undefined || this.#buffers[0].length < partBytes) {
       this.#buffers = [new Uint8Array(partBytes), new Uint8Array(partBytes)];
     }
-    const blocks = readParts(pathOf(index), {
+    // A configuration is smaller than a block.
+    const blanked = await blankedContentWith(sha256, pathOf(index));
+    const blocks = blanked !== undefined ? [blanked] : readParts(pathOf(index), {
       at: first * BLOCK_BYTES,
       partsMax: count,
       buffers: this.#buffers,

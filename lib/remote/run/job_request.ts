@@ -7,7 +7,8 @@ import { dirname, relative, resolve } from "node:path";
 import type { JobId, PeerId, Sha256 } from "../../base/id.ts";
 import { compactOrigins } from "../../files/core/origin.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { blankedContent, digestAsSent } from "../../files/transfer/sent_content.ts";
 import type { FileDigest, ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
@@ -149,10 +150,12 @@ export async function describeInputs(
       path,
       place: userPathOf(request.madeOf?.get(local) ?? local, request.unpacked),
     });
-    const shared = await request.mounts?.placeOf(local);
+    const mounted = await request.mounts?.placeOf(local);
+    // A worker would copy a mounted configuration with its key.
+    const shared = mounted && await blankedContent(local) === undefined ? mounted : undefined;
     const early = request.earlyDigest?.path === local ? request.earlyDigest : undefined;
     const digest = request.digests?.get(local) ??
-      await (early?.result(onRead) ?? digestFile(local, onRead));
+      await (early?.result(onRead) ?? digestAsSent(local, onRead));
     if (local !== request.packagePath) request.digests?.set(local, digest);
     onDigest(digest);
     files.push({

@@ -4,6 +4,7 @@ import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isJobId } from "../../base/id.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { blankedContent } from "../../files/transfer/sent_content.ts";
 import { fileStampSync, STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
@@ -212,13 +213,16 @@ async function describeFiles(
   const files: FileGroup["files"] = [];
   for (const path of paths.slice(0, LISTED_FILES_MAX)) {
     const { size, mtime, ino } = await Deno.stat(path);
+    const sent = digests?.get(path);
+    // Later comparisons read the user's file, which has the key that its upload lacks.
+    const isBlanked = sent !== undefined && await blankedContent(path) !== undefined;
     files.push({
       path: userPathOf(path, unpacked),
       bytes: size,
       modified: mtime?.toISOString() ?? null,
       ...ino !== null && { inode: ino },
       fingerprint: await fingerprintFile(path),
-      sha256: digests?.get(path) ?? null,
+      sha256: isBlanked ? (await digestFile(path)).sha256 : sent ?? null,
     });
   }
   const rest = paths.slice(LISTED_FILES_MAX);

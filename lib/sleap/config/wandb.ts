@@ -11,6 +11,9 @@ import { readYaml, type YamlText } from "./yaml_text.ts";
 const KEY_LENGTH_MIN = 20;
 
 const KEY_PATH = ["trainer_config", "wandb", "api_key"] as const;
+/** The setting with any value but those that sleap-nn writes for none. */
+const FILLED_KEY = /\bapi_key\b(?!["']?: (?:null|''|""),?\r?\n)/;
+const PLAIN_KEY = /\bapi_key["']?\s*:\s*["']?([\w-]+)(?![\w-]|["']?\s*:)/g;
 
 const reportSchema = z.object({
   trainer_config: z.object({
@@ -44,10 +47,27 @@ export function offlineOverrides(text: string): readonly (readonly [key: string,
   ];
 }
 
+/** Returns the API keys in a configuration, even in one that cannot be parsed. */
+function keysIn(text: string): string[] {
+  if (!FILLED_KEY.test(text)) return [];
+  const plain = [...text.matchAll(PLAIN_KEY)].map(([, key = ""]) => key);
+  // Only the parser finds a key behind an alias or in a block.
+  const parsed = reportOf(text)?.wandb?.api_key?.trim() ?? "";
+  return [parsed, ...plain].filter((key) => key.length >= KEY_LENGTH_MIN);
+}
+
 /** Removes every occurrence of the API key, which must not leave its owner's computer. */
 export function withoutKey(text: string): string {
-  const key = reportOf(text)?.wandb?.api_key ?? "";
-  return key.length < KEY_LENGTH_MIN ? text : text.replaceAll(key, "");
+  return keysIn(text).reduce((rest, key) => rest.replaceAll(key, ""), text);
+}
+
+/** Like {@linkcode withoutKey}, but pads with spaces, so that the text keeps its length. */
+export function withKeyBlanked(text: string): string {
+  return keysIn(text).reduce((rest, key) => {
+    const padding = " ".repeat(key.length);
+    return rest.replaceAll(`"${key}"`, `""${padding}`).replaceAll(`'${key}'`, `''${padding}`)
+      .replaceAll(key, padding);
+  }, text);
 }
 
 /**

@@ -7,6 +7,7 @@ import { LocalModels } from "../../../lib/client/models/local_models.ts";
 import { chooseModels, requireLocalModel } from "../../../lib/client/models/model_choice.ts";
 import type { PublishedModel } from "../../../lib/client/models/published_models.ts";
 import { publishedFiles } from "../../../lib/client/models/publishing.ts";
+import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { localRow, publishedRows } from "../../../lib/api/model_rows.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
@@ -420,6 +421,23 @@ test("a name that is both a run and a publication must mean the same files", asy
   const digest = resultsDigest((await publishedFiles(own)).inputs);
   project.published = [{ ...other, model: { ...other.model, digest } }];
   equal(await project.choose("flies"), "a.bottomup.n=22");
+});
+
+test("a model with a W&B key is the one that this or an earlier release has published", async (project) => {
+  const other = publication("flies", "one");
+  project.train(FIRST, "a.bottomup.n=22");
+  const config = `trainer_config: {wandb: {api_key: ${"feedface".repeat(5)}}}`;
+  const [trained] = await project.local.list(project.folder);
+  await Deno.writeTextFile(join(trained?.steps[0]?.folder ?? "", "initial_config.yaml"), config);
+  const [own] = await project.local.list(project.folder);
+  ok(own);
+  const manifests = [await publishedFiles(own), await publishedFiles(own, digestFile)];
+  const digests = new Set(manifests.map(({ inputs }) => resultsDigest(inputs)));
+  equal(digests.size, 2);
+  for (const digest of digests) {
+    project.published = [{ ...other, model: { ...other.model, digest } }];
+    equal(await project.choose("flies"), "a.bottomup.n=22");
+  }
 });
 
 test("a name with two contents stays ambiguous after one is withdrawn", async (project) => {

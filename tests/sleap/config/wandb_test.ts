@@ -2,7 +2,8 @@
 
 import { deepEqual, doesNotMatch, equal, ok } from "node:assert/strict";
 import { readTrainingConfig } from "../../../lib/sleap/config/training_config.ts";
-import { offlineOverrides, withoutKey } from "../../../lib/sleap/config/wandb.ts";
+import { offlineOverrides, withKeyBlanked, withoutKey } from "../../../lib/sleap/config/wandb.ts";
+import { readYaml } from "../../../lib/sleap/config/yaml_text.ts";
 import { SAMPLE_CONFIG } from "./sample_config.ts";
 
 const KEY = "0123456789abcdef0123456789abcdef01234567";
@@ -34,6 +35,37 @@ Deno.test("an API key is removed wherever it occurs, and nothing else changes", 
   equal(withoutKey(text), text.replaceAll(KEY, ""));
   equal(withoutKey(SAMPLE_CONFIG), SAMPLE_CONFIG);
   ok("modelType" in readTrainingConfig(withoutKey(text)));
+});
+
+const spellings: [string, string, unknown][] = [
+  ["plain", `api_key: ${KEY}\n`, null],
+  ["in single quotes", `api_key: 'local-${KEY}'\r\n`, ""],
+  ["in double quotes", `"api_key": "wandb_v1_${KEY}" # mine\n`, ""],
+  ["on the next line", `api_key:\n      ${KEY}\n`, null],
+  ["in a block", `api_key: >-\n      ${KEY}\n`, ""],
+  ["behind an alias", `name: &mine ${KEY}\n    api_key: *mine\n`, null],
+];
+for (const [how, setting, left] of spellings) {
+  Deno.test(`a key that is ${how} is blanked, and the rest keeps its meaning`, () => {
+    const text = `trainer_config:\n  wandb:\n    ${setting}    project: flies\n`;
+    const blanked = withKeyBlanked(text);
+    deepEqual([blanked.includes(KEY), blanked.length], [false, text.length]);
+    const read = readYaml(blanked);
+    const wandb = {
+      ...(how === "behind an alias" && { name: null }),
+      api_key: left,
+      project: "flies",
+    };
+    deepEqual("value" in read && read.value, { trainer_config: { wandb } });
+  });
+}
+
+Deno.test("a key is found in JSON and in a damaged file, and the next setting is no key", () => {
+  const json = JSON.stringify({ trainer_config: { wandb: { api_key: KEY } } });
+  deepEqual(JSON.parse(withKeyBlanked(json)), { trainer_config: { wandb: { api_key: "" } } });
+  doesNotMatch(withKeyBlanked(`${REPORTS}\n\t: [`), new RegExp(KEY));
+  const empty = configOf("wandb:", "  api_key:", "  a_setting_with_a_very_long_name: 1");
+  equal(withKeyBlanked(empty), empty);
 });
 
 Deno.test("a worker refuses a configuration with an API key, and does not echo it", () => {
