@@ -40,7 +40,7 @@ import { ExportPlace } from "../local/export_place.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { mayRestart } from "../tasks/job_tasks.ts";
-import { runRecord } from "../tasks/run_record.ts";
+import { isOwnTask, runRecord } from "../tasks/run_record.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import {
   type FollowerEffect,
@@ -123,6 +123,7 @@ export class TaskDriver {
       canRun: ({ info }, except) =>
         eligibleWorkers(keeper.list, { ...info.needs, worker: null })
           .some(({ peer_id }) => peer_id !== except),
+      mayBeWithheld: (task) => !isOwnTask(task, keeper),
     }, settings);
   }
 

@@ -22,7 +22,8 @@ const ACTIVE: readonly string[] = ["running", "reserved", "waiting", "away"];
 
 /** A candidate for a lookup. */
 export interface NamedJob
-  extends Pick<JobView, "title" | "jobId" | "runName" | "isOurs" | "submittedAtMs"> {
+  extends
+    Pick<JobView, "title" | "jobId" | "runName" | "isOurs" | "isSupervised" | "submittedAtMs"> {
   /** `submitted`: its state is not known locally. */
   readonly standing: StateLabel | "submitted";
 }
@@ -115,16 +116,26 @@ function newestOwnJob(jobs: readonly NamedJob[]): NamedJob | undefined {
 }
 
 /**
- * A whole ID beats a name, and a name beats a prefix. Among jobs of one name, a single active one
- * wins.
+ * A whole ID beats the name of an own job, which beats a prefix, and then the name of a job that this
+ * computer supervises. Among jobs of one name, a single active one wins.
  */
 export function matchJobs(text: string, jobs: readonly NamedJob[]): readonly NamedJob[] {
-  const exact = jobs.filter(({ jobId }) => jobOfRunId(jobId) === text);
-  if (exact.length > 0) return exact;
   const named = jobs.filter((job) => hasName(job, text));
+  return [
+    jobs.filter(({ jobId }) => jobOfRunId(jobId) === text),
+    preferActive(named.filter(({ isOurs }) => isOurs)),
+    matchPrefix(text, jobs),
+    preferActive(named),
+  ].find(({ length }) => length > 0) ?? [];
+}
+
+function preferActive(named: readonly NamedJob[]): readonly NamedJob[] {
   const active = named.filter(({ standing }) => ACTIVE.includes(standing));
   const isSure = active.length === 1 && named.every(({ standing }) => standing !== "submitted");
-  if (named.length > 0) return isSure ? active : named;
+  return isSure ? active : named;
+}
+
+function matchPrefix(text: string, jobs: readonly NamedJob[]): readonly NamedJob[] {
   const isBare = !text.startsWith("job-");
   if (isBare ? text.length < BARE_PREFIX_MIN : text === "job-") return [];
   const prefix = isBare ? `job-${text}` : text;
@@ -135,9 +146,10 @@ export function matchJobs(text: string, jobs: readonly NamedJob[]): readonly Nam
   });
 }
 
-function hasName({ isOurs, runName, title }: NamedJob, name: string): boolean {
+function hasName({ isOurs, isSupervised, runName, title }: NamedJob, name: string): boolean {
   const wanted = decodeNames(name).normalize();
-  return isOurs && [runName, title].some((one) => one && decodeNames(one) === wanted);
+  return (isOurs || isSupervised === true) &&
+    [runName, title].some((one) => one && decodeNames(one) === wanted);
 }
 
 function ambiguity(text: string, jobs: readonly NamedJob[]): UsageError {

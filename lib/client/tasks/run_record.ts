@@ -2,6 +2,8 @@
 
 import { errorMessage } from "../../base/error_message.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
+import type { Task } from "../../keeper/core/task_record.ts";
+import { jobAccess } from "../../protocol/member/job_access.ts";
 import { NO_PROGRESS } from "../../remote/core/job_state.ts";
 import type { JobRecord } from "../../remote/run/job_records.ts";
 import { requestFactsSchema, type RequestInfo } from "../../remote/run/provenance.ts";
@@ -52,13 +54,23 @@ export async function runRecord(
   };
 }
 
+/** Returns whether workers give this computer full access to a task. */
+export function isOwnTask({ info }: Task, { session }: JobContext["keeper"]): boolean {
+  const self = { client_id: session.peerId, pass: session.membership.pass };
+  const isRevoked = session.membership.isPeerRevoked(info.owner);
+  return jobAccess(info.owner, self, { isRevoked }) === "full";
+}
+
 /** Fetches the request facts that the submitting computer left with the task's keepers. */
 export async function recordedInfo(
   id: JobId,
   { keeper, options: { log } }: JobContext,
   signal: AbortSignal,
 ): Promise<RequestInfo | undefined> {
-  const holder = keeper.scheduler.get(id)?.record.holders
+  const task = keeper.scheduler.get(id);
+  // Keepers would refuse, even the room's owner.
+  if (task === undefined || !isOwnTask(task, keeper)) return undefined;
+  const holder = task.record.holders
     .find(({ worker }) => keeper.scheduler.presence.keepsTasks(worker));
   if (holder === undefined) return undefined;
   try {

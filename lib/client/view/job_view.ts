@@ -265,7 +265,7 @@ function summaryView(
   const [expiresAtMs] = times("expiresAtMs");
   const [submittedAtMs] = times("submittedAtMs");
   const endedAtMs = isActive({ state }) ? undefined : times("endedAtMs").at(-1);
-  const { isOurs, isFromElsewhere, owner, person, runName, kind } =
+  const { isOurs, isSupervised, isFromElsewhere, owner, person, runName, kind } =
     tasks.find((task) => task.owner) ?? first;
   const { part, count } = records[0]?.info ?? {};
   const failure = part && state === "failed" && tasks.find((task) => task.failure)?.failure;
@@ -286,6 +286,7 @@ function summaryView(
     queueStatus: next?.queueStatus,
     tasks,
     counts: { total: count && Math.max(count, tasks.length), ...summary.counts },
+    ...(isSupervised && { isSupervised }),
     ...(isFromElsewhere && { isFromElsewhere }),
     ...(person !== undefined && { person }),
     ...(kind !== undefined && { kind }),

@@ -47,6 +47,8 @@ export interface TaskView {
   readonly position: number | undefined;
   /** Whether it belongs to this person. */
   readonly isOurs: boolean;
+  /** Set if it is a member's, and this computer has the owner key, which may follow and cancel it. */
+  readonly isSupervised?: true;
   /** Set if another computer submitted it. */
   readonly isFromElsewhere?: true;
   /** Its owner's name. Absent if only this computer remembers the job. */
@@ -169,9 +171,11 @@ export function taskAsJob(task: TaskView): JobView {
 export function ownership(
   owner: JobParty,
   self: JobParty,
-): Pick<TaskView, "isOurs" | "isFromElsewhere" | "owner" | "person"> {
+): Pick<TaskView, "isOurs" | "isSupervised" | "isFromElsewhere" | "owner" | "person"> {
+  const access = jobAccess(owner, self);
   return {
-    isOurs: jobAccess(owner, self) === "full",
+    isOurs: access === "full",
+    ...(access === "supervise" && { isSupervised: true }),
     ...(!haveOneKey(owner.client_id, self.client_id) && { isFromElsewhere: true }),
     owner: ownerName(owner),
     person: personOf(owner),

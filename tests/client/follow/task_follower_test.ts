@@ -56,6 +56,7 @@ interface Scene {
   readonly rules?: Partial<FollowRules>;
   /** Whether another worker could run the task. */
   readonly canRun?: boolean;
+  readonly mayBeWithheld?: boolean;
   readonly day?: number;
 }
 
@@ -75,7 +76,13 @@ function follow(scene: Scene) {
   const scheduler = schedulerWith([task(record)], online);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
-    { scheduler, view: CONFIRMING_VIEW, mayRestart: () => true, canRun: () => canRun },
+    {
+      scheduler,
+      view: CONFIRMING_VIEW,
+      mayRestart: () => true,
+      canRun: () => canRun,
+      mayBeWithheld: () => scene.mayBeWithheld ?? false,
+    },
     { isFetchOnly: false, reattachMs: 0, waitsForWorkers: false, ...rules },
   );
   for (let ms = 0; ms < 5 * MINUTE_MS; ms += SECOND_MS / 2) {
@@ -175,6 +182,15 @@ const CASES: [string, Scene, RegExp][] = [
     "results that were deleted after their download",
     { record: { runs: [run(1, "succeeded", { is_fetched: true })] }, answer: UNKNOWN },
     /^job_refused.*downloaded earlier/,
+  ],
+  [
+    "downloaded results that workers keep for another invite",
+    {
+      record: { runs: [run(1, "succeeded", { is_fetched: true })] },
+      answer: UNKNOWN,
+      mayBeWithheld: true,
+    },
+    /^job_refused.*not available to this computer/,
   ],
   [
     "results that the workers have forgotten",

@@ -25,6 +25,9 @@ const ROOM = [
   job("hhh111111111", "bee", "waiting"),
   job("rrr111111111", "desktop", "done"),
   job("sss111111111", "theirs", "running", false),
+  ...["member's", "desktop", "shared", "shared"].map((name, at): NamedJob => (
+    { ...job(`ttt11111111${"abcd"[at]}`, name, "running", false), isSupervised: true }
+  )),
 ];
 
 /** The text, the job or the error, and whether the room is asked. */
@@ -45,6 +48,8 @@ const CASES: readonly [string | undefined, string | RegExp, boolean][] = [
   ["job-sss11111", "sss111111111", true],
   ["job-zzzzzzzz", "zzzzzzzz", true],
   ["theirs", /Job `theirs` not found/, true],
+  ["member's", "ttt11111111a", true],
+  ["shared", /2 jobs are named `shared`/, true],
   ["dd", /Job `dd` not found/, true],
   ["job-", /not found/, true],
 ];

@@ -96,6 +96,8 @@ export interface FollowedRoom extends KnownTasks {
   mayRestart(task: Task): boolean;
   /** Returns whether a live worker other than `except` is suitable for a task. */
   canRun(task: Task, except: PeerId | undefined): boolean;
+  /** Returns whether workers may withhold a task's results, because it has another computer and invite. */
+  mayBeWithheld?(task: Task): boolean;
 }
 
 /** The monotonic clock, and the milliseconds since 1970 in which records are dated. */
@@ -503,7 +505,11 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (first === undefined || !avoided.every((one) => one?.refusal instanceof UnknownRun)) {
       return first;
     }
-    return { ...first, refusal: deletedResults(this.#task, first.refusal) ?? first.refusal };
+    return {
+      ...first,
+      refusal: deletedResults(this.#task, first.refusal, this.#room.mayBeWithheld?.(this.#task)) ??
+        first.refusal,
+    };
   }
 
   #fetchFailure({ wallMs }: Moment): Failure {
@@ -661,9 +667,19 @@ function isRepeated(task: Task): boolean {
 }
 
 /** Explains why no worker in reach knows a run that has left results. */
-function deletedResults(task: Task, cause: Failure | undefined): Failure | undefined {
+function deletedResults(
+  task: Task,
+  cause: Failure | undefined,
+  mayBeWithheld = false,
+): Failure | undefined {
   const results = `The results of ${task.info.id}`;
   const advice = "Copy them from the computer that downloaded them, or submit the job again.";
+  if (mayBeWithheld && taskState(task) === "succeeded") {
+    // A worker answers a client without access as if it did not have the job.
+    const problem = "are not available to this computer. The workers have deleted them, or keep " +
+      "them for the invite that the job was submitted with.";
+    return new Failure("job_refused", `${results} ${problem} ${advice}`, { cause });
+  }
   if (fetchedRun(task.record) !== undefined) {
     const problem = "were downloaded earlier, and the workers have since deleted them.";
     return new Failure("job_refused", `${results} ${problem} ${advice}`);
