@@ -2,6 +2,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
 import { jsonText } from "../../text/terminal_text.ts";
@@ -59,7 +60,7 @@ export class Detachment {
       const advice = isSilent
         ? "The job may still be running. To reattach, or to restart it if it is lost"
         : "The job has no worker now. To restart it";
-      return io.err(`${advice}: sleap-rtc follow ${jobId}`);
+      return io.err(`${advice}: sleap-rtc follow ${jobId && jobOfRunId(jobId)}`);
     }
     if (this.#hasUploaded && !isFinal(error)) return printUploadKept(io);
     if (jobId === undefined || this.#state === "before") return;
@@ -68,7 +69,7 @@ export class Detachment {
     const standing = this.#state;
     if (standing === "waiting" && this.#isSubmitter) return printLeftQueue(jobId, isJson, io);
     if (isJson) io.out(jsonText({ event: "detached", job_id: jobId, standing }));
-    for (const line of this.#lines(jobId, standing, isSilent)) io.err(line);
+    for (const line of this.#lines(jobOfRunId(jobId), standing, isSilent)) io.err(line);
   }
 
   #lines(
@@ -111,7 +112,7 @@ function printUploadKept(io: Writers): void {
 function printFailed(jobId: JobId, error: unknown, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "failed", job_id: jobId }));
   if (error instanceof Failure && isStoppedWithoutResult(error)) return;
-  io.err(`To download any files that the job wrote: sleap-rtc results ${jobId}`);
+  io.err(`To download any files that the job wrote: sleap-rtc results ${jobOfRunId(jobId)}`);
 }
 
 function hasFailed(error: unknown): boolean {

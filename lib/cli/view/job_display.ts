@@ -4,6 +4,7 @@
  */
 
 import type { JobId } from "../../base/id.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { bar, count, formatBytes, formatLoss, formatMemory } from "../../text/amount.ts";
 import { formatDuration, type Instant } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
@@ -87,7 +88,7 @@ export function liveLines(view: JobProgress, screen: LiveScreen, now: Instant): 
   if (view.reading !== undefined) {
     lines.push(label("reading", transferText(view.reading, barColumns, "")));
   }
-  if (view.jobId !== undefined) lines.push(label("job", view.jobId));
+  if (view.jobId !== undefined) lines.push(label("job", jobOfRunId(view.jobId)));
   if (view.waiting !== undefined) lines.push(label("waiting", waitingText(view.waiting)));
   // In a pair or sweep, each model's row names its own worker.
   const models = view.models?.some(({ state }) => state !== "queued") ? view.models : undefined;
@@ -155,7 +156,7 @@ export function plainLines(
       return [
         // A video in shards has already started when its later parts wait.
         ...((before.waiting ?? before.shards) === undefined
-          ? [`${event.jobId} is queued. Press Ctrl-C to leave the queue.`]
+          ? [`${jobOfRunId(event.jobId)} is queued. Press Ctrl-C to leave the queue.`]
           : []),
         `Waiting for a free worker: ${waitingText(event.queueStatus)}`,
       ];
@@ -173,7 +174,7 @@ export function plainLines(
       return isKnown ? [] : [`Linked: ${linkText(event)}`];
     }
     case "leased":
-      return [`Reserved for ${event.jobId}`];
+      return [`Reserved for ${jobOfRunId(event.jobId)}`];
     case "uploaded":
       return stepLines("Uploaded", before.upload, after.upload, NOTHING_SENT)
         .map((line) => event.bytes < event.bytesMax ? line : joined([line, cachedText(after)]));
@@ -242,7 +243,8 @@ function isRoutineStep(before: JobProgress, event: SubmissionEvent): boolean {
 }
 
 /** The parts of a split job have their own workers. */
-function jobText(jobId: JobId, { worker, models, shards }: JobProgress): string {
+function jobText(runId: JobId, { worker, models, shards }: JobProgress): string {
+  const jobId = jobOfRunId(runId);
   const isOnOne = worker !== undefined && (models ?? shards) === undefined;
   return isOnOne ? `${jobId} on ${cleanText(workerName(worker))}` : jobId;
 }
@@ -358,7 +360,7 @@ function divergenceLines(before: JobProgress, after: JobProgress): string[] {
   if (after.isDiverged !== true || before.isDiverged === true) return [];
   const end = after.jobId === undefined
     ? "Stop the job,"
-    : `Stop the job with \`sleap-rtc stop ${after.jobId}\`,`;
+    : `Stop the job with \`sleap-rtc stop ${jobOfRunId(after.jobId)}\`,`;
   return [
     "The training has diverged, and more epochs will not fix it. " +
     `${end} then train again with a lower --learning-rate.`,

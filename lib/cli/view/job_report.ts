@@ -1,6 +1,7 @@
 /** Formats a successful job's summary as text or JSON. */
 
 import type { MissingModels } from "../../client/view/job_models.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { count, formatLoss } from "../../text/amount.ts";
 import type { FinishedRun } from "../../remote/run/following.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
@@ -82,7 +83,7 @@ export function jobReport(
   }
   const end = isStoppedEarly ? "Stopped early" : "Done";
   const info = [
-    `${end}: ${jobId} on ${cleanText(workerName(worker))}`,
+    `${end}: ${jobOfRunId(jobId)} on ${cleanText(workerName(worker))}`,
     // A prediction job has no epochs.
     ...(epochs > 0 && !result.isPair ? [count(epochs, "epoch"), ...lossTexts(result)] : []),
     ...(found === undefined ? [] : [foundText(found)]),

@@ -3,6 +3,7 @@
 import { missingText } from "../../client/view/job_models.ts";
 import type { JobRow } from "../../client/view/job_row.ts";
 import { countsText, stateLabel } from "../../client/view/task_view.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
 import { count } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
@@ -69,7 +70,7 @@ export function jobLines(
   const ifUsed = (head: string, droppedAt: number, cell: (job: JobRow) => string | undefined) =>
     jobs.some(cell) ? [{ head, droppedAt, cell: (job: JobRow) => cell(job) || "-" }] : [];
   const columns: readonly Column<JobRow>[] = [
-    { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobId },
+    { head: noun.toUpperCase(), droppedAt: 0, cell: ({ jobId }) => jobOfRunId(jobId) },
     { head: "STATE", droppedAt: 0, cell: stateText },
     ...ifUsed("TASKS", 2, tasksText),
     {
@@ -110,7 +111,8 @@ export function jobLines(
 }
 
 function reasonLines(job: JobRow, now: number, noun: "job" | "task"): string[] {
-  const { jobId, queueStatus, waitsFor, missing, trouble } = job;
+  const { queueStatus, waitsFor, missing, trouble } = job;
+  const jobId = jobOfRunId(job.jobId);
   if (missing !== undefined) return [cleanText(`${jobId}: ${missingText(missing)}`)];
   if (stateLabel(job) !== "waiting" || queueStatus === undefined) return [];
   if (queueStatus.position === undefined && noun === "task") return [];

@@ -19,6 +19,8 @@ import {
   roomSecretSchema,
   roomTokenSchema,
 } from "../../../lib/protocol/signal/invite.ts";
+import { runIdFrom } from "../../../lib/protocol/job/run.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
 import { fakeIo } from "../fake_io.ts";
 
@@ -265,6 +267,12 @@ Deno.test("the jobs table names the study, the model, each video, and the epochs
     jobLines([video], 90_000, { ...screen, columns: 62 }, "task")[1] ?? "",
     / …x{25}\/day1\/top\.mp4$/,
   );
+});
+
+Deno.test("the jobs table shows the submitted ID of a job that has moved", () => {
+  const moved = { ...LISTED, jobId: runIdFrom(jobIdSchema.parse("job-abcdefghijkl"), "auoimo", 2) };
+  const [, row] = jobLines([moved], 90_000, { columns: 200, isColored: false });
+  match(row ?? "", /^job-abcdefghijkl +\w/);
 });
 
 Deno.test("the jobs table shows the known fields and fits the screen", () => {
