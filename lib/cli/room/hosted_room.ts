@@ -17,10 +17,11 @@ import type { InviteRole } from "../../protocol/member/invite_role.ts";
 import type { RoomMembers } from "../../protocol/member/member_list.ts";
 import { isClosed } from "../../protocol/member/removal.ts";
 import { roomKeyOf } from "../../protocol/member/room_key.ts";
-import { encodeInvite, serverUrlSchema } from "../../protocol/signal/invite.ts";
+import { decodeInvite, encodeInvite, serverUrlSchema } from "../../protocol/signal/invite.ts";
 import { installationFolder, type RoomAccess } from "../../settings/config.ts";
 import { newRoomSecret } from "../../settings/credentials.ts";
 import { readUpState, upFolder, type UpState, writeUpState } from "../../settings/up_state.ts";
+import { readSecret } from "../option/room_option.ts";
 import { addressOf } from "../option/signal_option.ts";
 import type { Io } from "../terminal/io.ts";
 import { addressChangeText, chooseUrl, watchAddress } from "./hosted_address.ts";
@@ -28,6 +29,7 @@ import { roomLabel, savedRooms, selectRoom } from "./saved_room.ts";
 
 interface HostFlags {
   readonly roomName: string | undefined;
+  readonly inviteFile: string | undefined;
   readonly host: string | undefined;
   readonly port: number | undefined;
   readonly publicUrl: string | undefined;
@@ -69,11 +71,12 @@ export async function lockUpFolder(home: string): Promise<Disposable> {
   );
 }
 
-/** Starts the server and returns the room of the previous run, or a new one. */
+/** Starts the server and returns the room of the previous run, that of a backup, or a new one. */
 export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promise<HostedRoom> {
   const home = installationFolder(io.env);
   const dataFolder = upFolder(home);
   const previous = readUpState(home);
+  const adopted = await adoptRoom(flags, previous, io);
   const addresses = lanAddresses();
   const isIpv6Only = addresses.length > 0 && !addresses.some(isIPv4);
   const host = flags.host ?? previous?.host ?? (isIpv6Only ? "::" : "0.0.0.0");
@@ -87,7 +90,8 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
   const port = Number(new URL(local).port || 80);
   const place = { ...previous, version: 1, host, port, public_url: publicUrl } as const;
   const { url, address } = chooseUrl(place, addresses);
-  const id = previous?.room_id ?? await createPermanentRoom({ local, url }, flags.roomName, io);
+  const id = previous?.room_id ?? adopted ??
+    await createPermanentRoom({ local, url }, flags.roomName, io);
   let state: UpState = { ...place, address, room_id: id };
   await writeUpState(home, state);
 
@@ -112,7 +116,9 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
     const text = `${error.message}. Remove ${dataFolder} to start a new room.`;
     throw new Failure(error.kind, text, { cause: error });
   });
-  if (wasMissing) {
+  if (wasMissing && adopted !== undefined) {
+    io.err(`Restored ${label}. Its workers bring back the members when they reconnect.`);
+  } else if (wasMissing) {
     io.err(`The server's database had lost ${label}. Restored it from the owner key.`);
   }
   if (flags.roomName !== undefined && flags.roomName.trim() !== saved.name) {
@@ -142,15 +148,45 @@ export async function hostRoom(flags: HostFlags, io: Io, listen: Listen): Promis
   return { access, label, url, invite, followAddress };
 }
 
+/** Saves the owner key of `--invite-file`. Returns its room, unless this computer already hosts that. */
+async function adoptRoom(
+  { inviteFile, roomName }: HostFlags,
+  previous: UpState | undefined,
+  io: Io,
+): Promise<RoomId | undefined> {
+  if (inviteFile === undefined) return undefined;
+  const decoded = decodeInvite(await readSecret("--invite-file", inviteFile, io));
+  if (!decoded.ok || decoded.value.room_key !== undefined) {
+    throw new UsageError(
+      `${inviteFile} is not a room's owner key. Give the backup of rooms/ID.invite from the owner's data folder.`,
+    );
+  }
+  const invite = decoded.value;
+  if (previous?.room_id === invite.room_id) return undefined;
+  if (previous?.room_id !== undefined) {
+    const folder = upFolder(installationFolder(io.env));
+    throw new UsageError(
+      `This computer already hosts room ${previous.room_id}. To host ${invite.room_id} instead, move ${folder} away.`,
+    );
+  }
+  const rooms = savedRooms(io);
+  await rooms.save({ invite, name: validName(roomName ?? rooms.get(invite.room_id)?.name) });
+  await selectRoom(invite.room_id, io);
+  return invite.room_id;
+}
+
+function validName(roomName: string | undefined): string {
+  const name = (roomName ?? Deno.hostname()).trim();
+  if (name !== "" && name.length <= 100) return name;
+  throw new UsageError("--room-name needs 1 to 100 characters.");
+}
+
 async function createPermanentRoom(
   { local, url }: { local: string; url: string },
   roomName: string | undefined,
   io: Io,
 ): Promise<RoomId> {
-  const name = (roomName ?? Deno.hostname()).trim();
-  if (name === "" || name.length > 100) {
-    throw new UsageError("--room-name needs 1 to 100 characters.");
-  }
+  const name = validName(roomName);
   const rooms = savedRooms(io);
   const before = rooms.currentId();
   const options = { name, ttlSeconds: null, maxWorkers: WORKERS_MAX, signal: io.interruption() };

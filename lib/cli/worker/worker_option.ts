@@ -98,7 +98,11 @@ export const workerParser = merge(workerOptions, lifetimeOptions, roomOptions, l
 export const upParser = merge(
   object("Server and room", {
     roomName: optional(option("--room-name", string({ metavar: "NAME" }), {
-      description: message`Name for a new room (default: this computer's name)`,
+      description: message`Name for a new or restored room (default: this computer's name)`,
+    })),
+    inviteFile: optional(option("--invite-file", path({ metavar: "FILE", type: "file" }), {
+      description:
+        message`Backup of a room's owner key, to host that room in place of the computer that ran up`,
     })),
     port: optional(option("--port", integer({ min: 0, max: 65_535, metavar: "PORT" }), {
       description: message`Port to listen on, or 0 for a free one (default: as last time, or 8080)`,
