@@ -299,8 +299,11 @@ sandboxTest(
     const options = { mounts, maps: [], programs: {}, spareableBytes: () => 0 };
     const job = { path: scene.folder, inputs, manifest: () => Promise.resolve(undefined) };
     await new JobPreparation(scene.home, options).prepareLabels(ANN, SPEC, job, NEVER);
-    const { sandbox: [program = "", ...args] = [] } = await scene.confined("");
-    const { stdout } = await new Deno.Command(program, { args: [...args, "cat", video, other] })
+    const { sandbox: [program = "", ...args] = [], environment: env } = await scene.confined("");
+    const { stdout } = await new Deno.Command(program, {
+      args: [...args, "cat", video, other],
+      env,
+    })
       .output();
     equal(new TextDecoder().decode(stdout), "frames");
   },
