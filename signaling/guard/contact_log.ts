@@ -35,7 +35,7 @@ const WAITING_MAX = 10_000;
 const WRITES_MAX = 5;
 
 /** A machine that the server hears from now. */
-export type Sighting = Omit<Contact, "seen_at">;
+export type MachineSighting = Omit<Contact, "seen_at">;
 
 export interface ContactLogPorts {
   readonly store: Pick<Store, "readContacts" | "replaceContacts">;
@@ -54,7 +54,7 @@ export class ContactLog {
   }
 
   /** Records a contact in the background. */
-  note(roomId: RoomId, sighting: Sighting): void {
+  note(roomId: RoomId, sighting: MachineSighting): void {
     const { clock } = this.#ports;
     const summary = `${roomId}${JSON.stringify(sighting)}`;
     const notedAt = this.#recent.get(summary);

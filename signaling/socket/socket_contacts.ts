@@ -5,11 +5,11 @@ import { addMs, FAR_PAST, HOUR_MS, type Instant } from "../../lib/base/time.ts";
 import { contactNameSchema } from "../../lib/protocol/member/contact.ts";
 import { hostIn, workerName } from "../../lib/protocol/name/peer_name.ts";
 import type { AdmittedRoom, Registration, SocketId } from "../rooms/room_event.ts";
-import type { ContactLog, Sighting } from "../guard/contact_log.ts";
+import type { ContactLog, MachineSighting } from "../guard/contact_log.ts";
 
 export class SocketContacts {
   readonly #contacts: Pick<ContactLog, "note">;
-  readonly #open = new Map<SocketId, readonly [RoomId, Sighting]>();
+  readonly #open = new Map<SocketId, readonly [RoomId, MachineSighting]>();
   #nextRoundAt: Instant = FAR_PAST;
 
   constructor(contacts: Pick<ContactLog, "note">) {
@@ -21,7 +21,7 @@ export class SocketContacts {
     const isWorker = role === "worker";
     const name = isWorker ? workerName(registration) : hostIn(peer_id);
     const names = [contactNameSchema.safeParse(name).data ?? []].flat();
-    const sighting: Sighting = {
+    const sighting: MachineSighting = {
       key,
       workers: isWorker ? names : [],
       hosts: isWorker ? [] : names,

@@ -3,7 +3,7 @@
 import { deepEqual, match } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { accessWarnings } from "../../lib/cli/room/access_warnings.ts";
-import { computerId, computersIn, type Roster } from "../../lib/protocol/member/computer.ts";
+import { computerId, computersIn, type MemberRoster } from "../../lib/protocol/member/computer.ts";
 import type { RemovalTerms } from "../../lib/protocol/member/removal.ts";
 import { planKick } from "../../lib/protocol/member/removal_plan.ts";
 import { roomOf } from "../net/link/hello_self.ts";
@@ -13,7 +13,7 @@ const SIGNED = { room_id: roomOf("lab2room0001"), signature: "" };
 const LAPTOP = keyOf("laptop");
 
 /** The laptop has joined with the shared invite at 10, and with Ann's at 30. */
-function roomAfter(terms: readonly RemovalTerms[]): Roster {
+function roomAfter(terms: readonly RemovalTerms[]): MemberRoster {
   const invite = (name: string, since: number) => ({
     pass: { ...SIGNED, name, key: keyOf(name), uses: null, expires_at: null, made_at: 1 },
     machines: [{ key: LAPTOP, since }],

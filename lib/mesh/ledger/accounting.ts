@@ -37,9 +37,9 @@ import {
   type AskedHold,
   currentHold,
   endOfHold,
-  holderOf,
   holdRefusal,
   isHolderRemoved,
+  recordedHolder,
 } from "./hold_rule.ts";
 import type { FiledRecord, Ledger } from "./ledger.ts";
 import { LedgerPulls } from "./ledger_pulls.ts";
@@ -181,7 +181,7 @@ export class Accounting {
     const refusal = holdRefusal(asked, current, { records, nowMs: time.wallMs });
     this.#send(linkId, { type: "hold_answer", request_id, person, refusal });
     if (refusal !== undefined) return;
-    const holder = holderOf(asked.client);
+    const holder = recordedHolder(asked.client);
     if (current?.person === person) {
       return this.#endHoldIn(duration_ms, { ...current, holder }, time);
     }

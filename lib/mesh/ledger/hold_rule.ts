@@ -41,7 +41,7 @@ export function currentHold(
 }
 
 /** Returns the `holder` of a hold that `client` asks for. */
-export function holderOf({ client_id, pass }: PassHolder): NonNullable<HoldRecord["holder"]> {
+export function recordedHolder({ client_id, pass }: PassHolder): NonNullable<HoldRecord["holder"]> {
   return { client_id, ...(pass && { pass: { key: pass.key, made_at: pass.made_at } }) };
 }
 

@@ -26,7 +26,7 @@ export interface ConnectedPeer {
 /** A member list with its connected peers. */
 export type PresentMembers = MemberList & { readonly present: readonly ConnectedPeer[] };
 /** All that is known about a room's members. An earlier release's server has no contacts. */
-export type Roster = PresentMembers & { readonly contacts: readonly Contact[] };
+export type MemberRoster = PresentMembers & { readonly contacts: readonly Contact[] };
 
 /** One data folder with access to the room. Nodes that share a home are therefore one computer. */
 export interface Computer {
@@ -61,7 +61,7 @@ export function computerLabel(computer: Pick<Computer, "id" | "names">): string 
 }
 
 /** Returns the computers that have access: the owner's, and then the others by their invites. */
-export function computersIn(roster: Roster): Computer[] {
+export function computersIn(roster: MemberRoster): Computer[] {
   const { passes, contacts, present } = roster;
   const joins = Map.groupBy(
     passes.flatMap(({ pass, machines }) => machines.map((machine) => ({ ...machine, pass }))),

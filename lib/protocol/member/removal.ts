@@ -41,7 +41,7 @@ export type RemovalTerms = Pick<Removal, "key" | "at" | "staying">;
 export type RevocablePass = Pick<Pass, "key" | "made_at">;
 
 /** A machine's right to use one invite. */
-export interface Place {
+export interface KeptPlace {
   readonly inviteKey: PublicKey;
   readonly machineKey: PublicKey;
 }
@@ -64,7 +64,7 @@ export function banOf(machineKey: PublicKey): string {
 }
 
 /** Returns the removals that close every invite created up to `at`, except for `places`. */
-export function rotationTerms(places: readonly Place[], at: number): RemovalTerms[] {
+export function rotationTerms(places: readonly KeptPlace[], at: number): RemovalTerms[] {
   const kept = places.map((place) => placeDigest(place.inviteKey, bindingFor(place.machineKey)));
   const digests = [LOWEST_DIGEST, ...new Set(kept.sort()), HIGHEST_DIGEST];
   const seals: RemovalTerms[] = [];

@@ -5,7 +5,7 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { PublicKey } from "../name/identity.ts";
-import { type Computer, computerLabel, computersIn, type Roster } from "./computer.ts";
+import { type Computer, computerLabel, computersIn, type MemberRoster } from "./computer.ts";
 import { termsOf } from "./invite_role.ts";
 import { findMember } from "./member_name.ts";
 import { MACHINES_MAX, type Pass } from "./pass.ts";
@@ -14,7 +14,7 @@ import { isBarred, removalTime } from "./place.ts";
 import {
   banOf,
   isClosed,
-  type Place,
+  type KeptPlace,
   REMOVALS_MAX,
   type RemovalTerms,
   rotationTerms,
@@ -48,7 +48,11 @@ export interface RotationPlan {
  * @throws {Failure} If a name is unknown or an owner's computer, or the room cannot hold the removals.
  * @throws {UsageError} If a name is ambiguous.
  */
-export function planKick(names: readonly string[], roster: Roster, nowSeconds: number): KickPlan {
+export function planKick(
+  names: readonly string[],
+  roster: MemberRoster,
+  nowSeconds: number,
+): KickPlan {
   const computers = computersIn(roster);
   const members = names.map((name) => findMember(name, roster, computers));
   const named = members.flatMap((member) => member.kind === "computer" ? [member.computer] : []);
@@ -105,7 +109,7 @@ export function planKick(names: readonly string[], roster: Roster, nowSeconds: n
  *
  * @throws {Failure} If the room cannot hold the removals.
  */
-export function planRotation(roster: Roster, nowSeconds: number): RotationPlan {
+export function planRotation(roster: MemberRoster, nowSeconds: number): RotationPlan {
   const computers = computersIn(roster);
   const terms = rotationTerms(placesOf(computers, roster), removalTime(roster, nowSeconds));
   requireSpace(terms, roster);
@@ -119,7 +123,7 @@ function losesAll({ isOwner, invites }: Computer, revoked: ReadonlySet<Pass>): b
 }
 
 /** Returns the places of the computers' keys, and of the second keys that only a connection shows. */
-function placesOf(computers: readonly Computer[], roster: Roster): Place[] {
+function placesOf(computers: readonly Computer[], roster: MemberRoster): KeptPlace[] {
   const known = new Set<PublicKey>([
     ...roster.passes.flatMap(({ machines }) => machines.map(({ key }) => key)),
     ...roster.contacts.flatMap(({ key, sponsor }) => sponsor === undefined ? [] : [key]),
@@ -138,7 +142,7 @@ function placesOf(computers: readonly Computer[], roster: Roster): Place[] {
     .map(({ pass, machineKey }) => ({ inviteKey: pass.key, machineKey }));
 }
 
-function requireSpace(terms: readonly RemovalTerms[], { removals }: Roster): void {
+function requireSpace(terms: readonly RemovalTerms[], { removals }: MemberRoster): void {
   const excess = removals.length + terms.length > REMOVALS_MAX
     ? `${REMOVALS_MAX} removals`
     : terms.some(({ staying }) => staying.length > MACHINES_MAX)

@@ -17,7 +17,7 @@ import {
 } from "../../net/room/member_api.ts";
 import { RoomMemory } from "../../net/room/room_memory.ts";
 import { systemClock } from "../../os/clock.ts";
-import type { PresentMembers, Roster } from "../../protocol/member/computer.ts";
+import type { MemberRoster, PresentMembers } from "../../protocol/member/computer.ts";
 import { encodeTerms, type InviteTerms } from "../../protocol/member/invite_role.ts";
 import { missingMembers, type RoomMembers } from "../../protocol/member/member_list.ts";
 import { invitesFor } from "../../protocol/member/member_name.ts";
@@ -191,7 +191,7 @@ export class RoomOwner {
     return { removals, invite: await this.invite(FOR_EVERYONE), staying: staying.length };
   }
 
-  async #roster(): Promise<RoomMembers & Pick<Roster, "contacts">> {
+  async #roster(): Promise<RoomMembers & Pick<MemberRoster, "contacts">> {
     const members = await this.members();
     return { ...members, contacts: await fetchContacts(this.#room, this.#signal) ?? [] };
   }

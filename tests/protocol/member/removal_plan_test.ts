@@ -2,7 +2,11 @@
 
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { computerId, computersIn, type Roster } from "../../../lib/protocol/member/computer.ts";
+import {
+  computerId,
+  computersIn,
+  type MemberRoster,
+} from "../../../lib/protocol/member/computer.ts";
 import type { Contact } from "../../../lib/protocol/member/contact.ts";
 import { memberListSchema } from "../../../lib/protocol/member/member_list.ts";
 import type { Pass } from "../../../lib/protocol/member/pass.ts";
@@ -27,7 +31,7 @@ function passOf(name: string): Pass {
   };
 }
 
-function invite(name: string, machines: readonly string[]): Roster["passes"][number] {
+function invite(name: string, machines: readonly string[]): MemberRoster["passes"][number] {
   return { pass: passOf(name), machines: machines.map((one) => ({ key: keyOf(one), since: 2 })) };
 }
 
@@ -35,13 +39,13 @@ function contact(machine: string, fields: Partial<Contact>): Contact {
   return { key: keyOf(machine), seen_at: 3, workers: [], hosts: [], ...fields };
 }
 
-function after(roster: Roster, terms: readonly RemovalTerms[]): Roster {
+function after(roster: MemberRoster, terms: readonly RemovalTerms[]): MemberRoster {
   const removals = [...roster.removals, ...terms.map((each) => ({ room_id, signature, ...each }))];
   return { ...roster, ...memberListSchema.parse({ passes: roster.passes, removals }) };
 }
 
 const MACHINES = ["a", "b", "nodes", "laptop", "desk", "old", "imposter", "bob's", "owner's"];
-const LAB: Roster = {
+const LAB: MemberRoster = {
   passes: [
     invite("everyone", ["a", "b", "nodes", "laptop", "old", "imposter"]),
     invite("ann", ["laptop", "desk"]),
@@ -134,7 +138,7 @@ Deno.test("a room with 200 invites and 400 computers is rotated, and then remove
     { length: 200 },
     (_, n) => invite(`p${n}`, [`laptop ${n}`, `desk ${n}`]),
   );
-  const full: Roster = { passes, removals: [], present: [], contacts: [] };
+  const full: MemberRoster = { passes, removals: [], present: [], contacts: [] };
   const rotated = after(full, planRotation(full, 9).terms);
   const kicked = after(rotated, planKick(["p7", idOf("desk 8")], rotated, 10).terms);
   equal(kicked.removals.length, 4);

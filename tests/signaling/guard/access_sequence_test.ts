@@ -12,7 +12,7 @@ import {
   computerId,
   computersIn,
   type ConnectedPeer,
-  type Roster,
+  type MemberRoster,
 } from "../../../lib/protocol/member/computer.ts";
 import { type Contact, mergeContacts } from "../../../lib/protocol/member/contact.ts";
 import { encodeTerms } from "../../../lib/protocol/member/invite_role.ts";
@@ -202,7 +202,7 @@ class Lab {
   }
 
   /** Removed computers stay in `present`, as they may while a server closes their sockets. */
-  get #roster(): Roster {
+  get #roster(): MemberRoster {
     return { ...this.#server, contacts: this.#contacts, present: [...this.#online.values()] };
   }
 

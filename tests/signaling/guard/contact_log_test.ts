@@ -6,12 +6,12 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { instant, MINUTE_MS } from "../../../lib/base/time.ts";
 import { CONTACTS_BYTES_MAX } from "../../../lib/protocol/member/contact.ts";
 import { roomIdSchema } from "../../../lib/protocol/name/name.ts";
-import { ContactLog, type Sighting } from "../../../signaling/guard/contact_log.ts";
+import { ContactLog, type MachineSighting } from "../../../signaling/guard/contact_log.ts";
 import { HANG_MS } from "../../suites/system/harness/condition.ts";
 
 const ROOM = roomIdSchema.parse("lab2room0001");
 
-function sighting(machine: string, host = machine): Sighting {
+function sighting(machine: string, host = machine): MachineSighting {
   return {
     key: createHash("sha256").update(machine).digest("base64url"),
     workers: [],
