@@ -165,15 +165,15 @@ export class SignalClient {
 
   #step(input: ReconnectionInput): void {
     if (this.#stopped) return;
-    const effects = this.#reconnection.step(input, systemClock.now());
-    this.#alarm.set();
-    for (const effect of effects) {
+    for (const effect of this.#reconnection.step(input, systemClock.now())) {
       if (effect.type === "open") this.#open();
       else if (effect.type !== "abandon") this.send({ type: "ping" });
       else if (this.#socket !== undefined) {
         this.#lose(this.#socket, `the server did not respond for ${effect.silenceMs} ms`);
       }
     }
+    // Last, so that a constructor that fails on an invalid proxy leaves no timer.
+    if (!this.#stopped) this.#alarm.set();
   }
 
   #open(): void {

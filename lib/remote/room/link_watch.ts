@@ -59,7 +59,7 @@ export class LinkWatch implements Disposable {
 
   /** Only the server tells that a worker is gone, or back at another address. */
   #reportStall(isStalled: boolean): void {
-    if (isStalled) this.#session.register();
+    if (isStalled) this.#session.registerInBackground();
     this.#stalled(isStalled);
   }
 }

@@ -167,6 +167,16 @@ export class Session {
     });
   }
 
+  /** Like `register`, for timers. An invalid proxy setting only leaves the session without the server. */
+  registerInBackground(): void {
+    try {
+      this.register();
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      this.#options.log.write("warning", error.message);
+    }
+  }
+
   /**
    * Joins the room.
    *
@@ -201,7 +211,7 @@ export class Session {
         signal,
         limits: directLimits ?? DIRECT_LIMITS,
         newSelf: () => ({ ...this.self, peerId: newPeerId(identity) }),
-        outdated: () => this.register(),
+        outdated: () => this.registerInBackground(),
       });
       if (await this.#askAdmin({}) !== undefined) return;
       signal.throwIfAborted();

@@ -128,6 +128,20 @@ Deno.test("workers first: a known admin answers as the server would, and links s
     });
   }));
 
+Deno.test("workers first: an invalid proxy setting does not end a session whose link stalls", () =>
+  Scene.with(async (scene) => {
+    const lines: string[] = [];
+    const log = { ...SILENT_LOG, write: (_: unknown, text: string) => void lines.push(text) };
+    const session = await scene.open({ log });
+    Deno.env.set("http_proxy", "ftp://proxy.test");
+    try {
+      session.registerInBackground();
+    } finally {
+      Deno.env.delete("http_proxy");
+    }
+    ok(lines.some((text) => text.startsWith("http_proxy is not a proxy address")));
+  }));
+
 Deno.test("workers first: a session registers when it needs a new worker without a port", () =>
   Scene.with(async (scene) => {
     const session = await scene.open();
