@@ -39,27 +39,35 @@ Deno.test("without the server neither half of an even split leads, and they merg
   lab.until(() => pending(lab.world) === undefined, 40_000);
 });
 
-/** Splits four workers in half, and returns the leaders. Only the half without w0 reaches the server. */
-function leadersOfHalves(createNode?: NodeFactory): string {
+/**
+ * Splits four workers in half, and returns the leaders of each of the next ten seconds. Only the half
+ * without w0 reaches the server.
+ */
+function leadersOfHalves(createNode?: NodeFactory): string[] {
   using lab = new Lab(4, { createNode });
   lab.world.trouble(between(["w0", "w1"], ["w2", "w3", SERVER]), 30_000);
-  lab.pass(10_000);
-  return lab.leaders;
+  return Array.from({ length: 10 }, () => {
+    lab.pass(1_000);
+    return lab.leaders;
+  });
 }
 
 Deno.test("the half that reaches the server leads, and the half with the old admin does not", () => {
-  assert.equal(leadersOfHalves(), "w2*");
+  const leaders = leadersOfHalves();
+  assert.equal(leaders.at(-1), "w2*");
+  assert.ok(!leaders.includes("w0* w2*"), leaders.join(", "));
 });
 
 Deno.test("planted fault is found: a stale record of the server is a witness", async () => {
   await withPlantedFault([PLANTED_IN_STORIES.staleWitness], (createNode) => {
-    assert.equal(leadersOfHalves(createNode), "w0* w2*");
+    const leaders = leadersOfHalves(createNode);
+    assert.ok(leaders.includes("w0* w2*"), leaders.join(", "));
   });
 });
 
 Deno.test("planted fault is found: every partition has a quorum", async () => {
   await withPlantedFault([PLANTED_IN_STORIES.quorumOfAny], (createNode) => {
-    assert.equal(leadersOfHalves(createNode), "w0 w2");
+    assert.equal(leadersOfHalves(createNode).at(-1), "w0 w2");
   });
 });
 
