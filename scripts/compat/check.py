@@ -47,7 +47,7 @@ from release import Checkout, Release
 from tour_checks import tour_checks
 from verdict import broken, check, verdicts
 
-LAST_RELEASE = "c23e14d4"
+LAST_RELEASE = "102af9e6"
 GROUP_NAMES = ["help", "tour", *GROUPS]
 
 
