@@ -111,9 +111,8 @@ export class LaptopView {
   /** A list is hearsay. It comes from one side of a partition, and this laptop may reach both. */
   #withHeard(listed: readonly WorkerView[], heard: ReadonlySet<PeerId>): readonly WorkerView[] {
     const isListed = (id: PeerId) => listed.some(({ peer_id, alive }) => alive && peer_id === id);
-    const kept = this.#workers.filter(({ peer_id, alive }) =>
-      alive && heard.has(peer_id) && !isListed(peer_id)
-    );
+    const kept = this.#workers.filter(({ peer_id }) => heard.has(peer_id) && !isListed(peer_id))
+      .map((worker) => worker.alive ? worker : { ...worker, alive: true });
     if (kept.length === 0) return listed;
     const keptIds = new Set(kept.map(({ peer_id }) => peer_id));
     return [...listed.filter(({ peer_id }) => !keptIds.has(peer_id)), ...kept];

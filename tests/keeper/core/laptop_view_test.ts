@@ -72,3 +72,11 @@ Deno.test("laptop view: a worker stays alive while this computer hears it, whate
   deepEqual(see(view, 90, { heard }), [A.peer_id, B.peer_id]);
   deepEqual(see(view, 91), [A.peer_id]);
 });
+
+Deno.test("laptop view: a worker that no list has had alive is alive once this computer hears it", () => {
+  const view = new LaptopView();
+  const workers = [A, { ...B, alive: false }];
+  deepEqual(see(view, 0, { workers }), [A.peer_id]);
+  deepEqual(see(view, 1, { workers, heard: new Set([B.peer_id]) }), [A.peer_id, B.peer_id]);
+  deepEqual(see(view, 2, { workers }), [A.peer_id]);
+});
