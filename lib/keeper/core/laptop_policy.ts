@@ -213,7 +213,7 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
    * relieve the laptop of that. One that has a result may have an outdated one.
    */
   #offerToKeepers(): TaskOperation[] {
-    const { dependencies, isKeptByOldWorker, room } = this.context;
+    const { isKeptByOldWorker, room } = this.context;
     const { info, record } = this.task;
     if (isKeptByOldWorker) return [];
     if (this.#isUnreportedFailure()) return this.offer({ keepers: [], needed: [] });
@@ -221,14 +221,20 @@ class LaptopDecider extends TaskDecider<DecisionContext> {
     if (record.holders.some(({ worker, has }) => has === "inputs" && !this.isGone(worker))) {
       return [];
     }
-    const offers = this.offer({ keepers: [], needed: dependencies });
-    if (info.after.length === 0) return offers.length > 0 ? offers : [this.start];
-    // Only a worker has the results of other tasks. One that has lost them would fail this task.
-    return offers.filter((offer) => offer.type !== "replicate" || !this.#owesAnswer(offer.to));
+    if (info.after.length > 0) return this.#offerAfterAnswer();
+    const offers = this.offer({ keepers: [], needed: [] });
+    return offers.length > 0 ? offers : [this.start];
   }
 
-  #owesAnswer(worker: PeerId): boolean {
-    const pending = this.context.presence.pendingSync(worker);
-    return pending !== undefined && !this.isPast(pending.giveUpAt);
+  /**
+   * Offers a task with dependencies, but not to a worker that has yet to say which tasks it holds. One
+   * that has lost the dependencies would fail the task. A worker that stays silent is passed over.
+   */
+  #offerAfterAnswer(): TaskOperation[] {
+    const { dependencies, presence } = this.context;
+    const isSkipped = (worker: PeerId) =>
+      this.isPast(presence.pendingSync(worker)?.giveUpAt ?? FAR_FUTURE);
+    return this.offer({ keepers: [], needed: dependencies, isSkipped })
+      .filter((offer) => offer.type !== "replicate" || !presence.pendingSync(offer.to));
   }
 }

@@ -97,6 +97,8 @@ export interface OfferTerms {
   readonly needed: readonly (KeptTask | undefined)[];
   /** Set during a handover. Returns whether a worker may be relied on. */
   readonly mayStay?: (worker: PeerId) => boolean;
+  /** Returns whether a worker must not get the task for now. */
+  readonly isSkipped?: (worker: PeerId) => boolean;
   /** Set if the offer only tells how the task has ended, so that no file follows it. */
   readonly isEnding?: boolean;
 }
@@ -180,7 +182,7 @@ export abstract class TaskDecider<Context extends DecisionContext> {
   }
 
   /**
-   * The run that goes on although the record has a better one, because that is out of reach or lost.
+   * The run that continues although the record has a better one, because that is out of reach or lost.
    *
    * A record can cross a partition, for example on a laptop that reaches both sides. If each side
    * ended its run for the other's, and then replaced that one as missing, they would use up the task's
@@ -279,7 +281,7 @@ export abstract class TaskDecider<Context extends DecisionContext> {
    * Offers the task to one more worker if it has too few keepers. A task can start only where the results
    * of its dependencies are, so it goes to a worker that holds them, or else they are sent ahead.
    */
-  protected offer({ keepers, needed, mayStay, isEnding }: OfferTerms): TaskOperation[] {
+  protected offer({ keepers, needed, mayStay, isSkipped, isEnding }: OfferTerms): TaskOperation[] {
     const { role, presence } = this.context;
     const { info } = this.task;
     // Only the first run is bound to the worker that its owner has named.
@@ -292,6 +294,7 @@ export abstract class TaskDecider<Context extends DecisionContext> {
         isEnding,
         isExcluded: (worker) =>
           this.#isPassedOver(this.task, worker) || mayStay?.(worker) === false ||
+          isSkipped?.(worker) === true ||
           (!isEnding && this.#declinesCopy(worker)) || !isSuitable(worker),
       });
     const lackedBy = (worker: PeerId) =>

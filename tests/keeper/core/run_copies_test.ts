@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { JobId } from "../../../lib/base/id.ts";
+import { SYNC_PATIENCE_MS } from "../../../lib/keeper/core/presence.ts";
 import { workersWith } from "../../../lib/keeper/core/run_copies.ts";
 import { keepersOf, taskState } from "../../../lib/keeper/core/task_record.ts";
 import { type CopyState, type Run, taskIdIn } from "../../../lib/protocol/job/task.ts";
@@ -155,6 +156,9 @@ Deno.test("copies: a new task is offered only once the keeper of its dependency 
   bench.silent = a;
   bench.step({ type: "relinked", worker: a });
   bench.step({ type: "task", task: task({}, { after: [PART] }), hasInputs: true, isNew: true });
+  deepEqual(operations(bench), []);
+  // A worker that has been silent for long may return with an empty folder at any moment.
+  bench.wait(2 * SYNC_PATIENCE_MS);
   deepEqual(operations(bench), []);
   bench.silent = undefined;
   bench.step({ type: "relinked", worker: a });
