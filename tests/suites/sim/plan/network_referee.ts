@@ -37,8 +37,8 @@ export class NetworkReferee {
   readonly #wasGrouped = new Set<SimHost>();
   /** When each personal computer's last long outage ended. */
   readonly #outageEndedAt = new Map<SimHost, SimTime>();
-  /** The last time at which the whole room had long been free of faults. */
-  #calmAt: SimTime = -Infinity;
+  /** When each process was last on while the whole room had long been free of faults. */
+  readonly #calmAt = new Map<SimHost, SimTime>();
 
   constructor(room: SimRoom) {
     this.#room = room;
@@ -50,7 +50,7 @@ export class NetworkReferee {
     const { now, hosts, server, network } = room;
     const isFine = !network.isTroubled && server.isUp;
     if (isFine && this.#isSettled && hosts.every(({ state }) => state !== "paused")) {
-      this.#calmAt = now;
+      for (const host of hosts) if (host.state === "on") this.#calmAt.set(host, now);
     }
     for (const host of hosts) {
       const isAlone = !isFine && host.state === "on" && !server.answers(host) &&
@@ -121,9 +121,10 @@ export class NetworkReferee {
     check(!isOwn, 15, { info }, `${what}, for an outage of ${client.name}`);
   }
 
-  /** Checks that a command may announce a restart, although its task's only run is going on. */
+  /** Checks that a command may announce a restart, although its task's only run has not ended. */
   announcing(run: SimRun): void {
-    const isDue = this.#room.now - this.#calmAt >= run.info.grace_ms - SECOND_MS;
+    const missingMs = this.#room.now - (this.#calmAt.get(run.host) ?? -Infinity);
+    const isDue = missingMs >= run.info.grace_ms - SECOND_MS;
     check(isDue, 15, run, "is said to restart before that is due");
   }
 
