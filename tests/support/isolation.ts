@@ -1,4 +1,4 @@
-/** Separates a test process from the folders, variables and programs of whoever runs it. */
+/** Separates a test process from the folders, variables and programs of the user who runs it. */
 
 import { existsSync, mkdtempSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
@@ -50,13 +50,13 @@ const WINDOWS_INHIBITOR = "SetThreadExecutionState";
 /** Tests put temporary paths in shebang lines and socket addresses, which need them short and plain. */
 const PLAIN_PATH = /^[\w./-]{1,32}$/;
 
-/** The proxy settings of whoever runs the tests, for a process that downloads a package. */
+/** The proxy settings of the user who runs the tests, for a process that downloads a package. */
 export const DOWNLOAD_VARIABLES: Variables = Object.fromEntries(
   Object.entries(HAS_PERMISSIONS ? Deno.env.toObject() : {})
     .filter(([name]) => /^(https?|all|no)_proxy$/i.test(name)),
 );
 
-/** The PATH of whoever runs the tests, for a test that asks for an installed program by name. */
+/** The PATH of the user who runs the tests, for a test that asks for an installed program by name. */
 export const MACHINE_PATH = HAS_PERMISSIONS ? Deno.env.get("PATH") ?? "" : "";
 
 /**

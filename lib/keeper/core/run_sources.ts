@@ -20,7 +20,7 @@ export interface KnownTasks {
 
 /**
  * Returns the live workers that have the task's authoritative run, best first. If that is out of reach
- * or lost, an earlier run that goes on takes its place.
+ * or lost, an earlier run that continues takes its place.
  */
 export function sourcesOf(task: Task, { scheduler }: KnownTasks): RunSource[] {
   const state = taskState(task);

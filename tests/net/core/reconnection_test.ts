@@ -106,7 +106,7 @@ Deno.test("reconnection: a registration that trickles in is not given up", () =>
   deepEqual(peer.log, ["1 open"]);
 });
 
-Deno.test("reconnection: a move goes on only while the room keeps the seat", () => {
+Deno.test("reconnection: a move continues only while the room keeps the seat", () => {
   const { seatKept, seatLost } = MOVE_CODE;
   const isMovingAfter = (...closes: (readonly [second: number, code: number])[]) => {
     const peer = new Peer().step({ type: "move" });

@@ -143,7 +143,7 @@ export class LinkLayer {
   ): LinkEnd {
     const ends = this.#ends.get(user) ?? new Map<LinkId, LinkEnd>();
     this.#ends.set(user, ends);
-    if (ends.has(linkId)) throw new Error(`Expected a new link, got ${linkId} again`);
+    if (ends.has(linkId)) throw new Error(`The link ID ${linkId} is in use`);
     const end: LinkEnd = {
       linkId,
       user,

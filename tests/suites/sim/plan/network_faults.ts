@@ -73,7 +73,7 @@ export class NetworkFaults {
   }
 
   /** Ends all faults. */
-  mend(): void {
+  repair(): void {
     for (const end of this.#ends) end();
     this.#ends.clear();
   }

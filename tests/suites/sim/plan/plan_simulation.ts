@@ -152,8 +152,8 @@ class PlanWorld implements ReplacedWorld {
 
     this.#phase("calm, without the owners");
     for (const host of this.#hosts(({ isClient }) => isClient)) this.crash(host);
-    this.#network.mend();
-    for (const host of room.hosts) this.#mend(host);
+    this.#network.repair();
+    for (const host of room.hosts) this.#repair(host);
     if (room.oneIn(3)) this.#loseFinishedWork();
     if (this.#isReplaced) replaceWorkers(this);
     this.#await(() => referee.unfinished());
@@ -485,7 +485,7 @@ class PlanWorld implements ReplacedWorld {
     referee.recount();
   }
 
-  #mend(host: SimHost): void {
+  #repair(host: SimHost): void {
     const keeper = this.keepers.get(host);
     if (keeper !== undefined) keeper.fuse = Infinity;
     host.isFull = false;

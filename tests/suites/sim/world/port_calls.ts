@@ -52,7 +52,7 @@ export class PortCalls {
     life.process.later(isAnswered ? 0 : CALL_MS, () => this.step({ type: "call_ended", worker }));
     if (!isAnswered) return;
     const linkId = `${life.name}.${life.incarnation}.call.${++this.#calls}`;
-    if (!isLinkId(linkId)) throw new Error(`Expected a link id, got ${linkId}`);
+    if (!isLinkId(linkId)) throw new Error(`Invalid link ID: ${linkId}`);
     links.call(life, listener, linkId, CALL_MS);
   }
 
