@@ -232,7 +232,9 @@ function groupByRecord(files: readonly FileEntry[]): Map<string, readonly FileEn
     .map((path) => path.slice(0, path.lastIndexOf("/") + 1));
   const modelOf = (path: string) => models.find((model) => path.startsWith(model));
   const loose = paths.filter((path) => modelOf(path) === undefined);
-  const main = loose.find((path) => !isExportedFile(path)) ?? loose[0] ?? "";
+  // A wrapper script may leave files of its own beside the predictions.
+  const main = loose.find(isPredictionsFile) ?? loose.find((path) => !isExportedFile(path)) ??
+    loose[0] ?? "";
   return Map.groupBy(files, ({ path }) => {
     const model = modelOf(path);
     return model === undefined ? provenancePathOf(main) : `${model}${PROVENANCE_NAME}`;

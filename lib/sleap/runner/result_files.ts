@@ -4,7 +4,7 @@ import { exportFormatOf, isRendered } from "./prediction_export.ts";
 
 /**
  * The file that says where a job that succeeded differs from its request. It sorts after the
- * predictions, because the provenance record is named after the first file.
+ * predictions, because clients up to 0.6.0 name the provenance record after the first file.
  */
 export const WARNINGS_NAME = "sleap-rtc-warnings.txt";
 

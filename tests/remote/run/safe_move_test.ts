@@ -12,6 +12,7 @@ import {
 import { moveIfAbsent, saveWithoutOverwriting } from "../../../lib/remote/run/safe_move.ts";
 import { replaceText, withStagingFile } from "../../../lib/remote/run/staging_file.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
+import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -32,18 +33,31 @@ Deno.test("a text is saved once, under the first name that is free or has the sa
     equal(await Deno.readTextFile(join(folder, "sweep.csv")), "a");
   }));
 
+const none = { files: [] };
+const request_facts = requestFactsSchema.parse({
+  submitted_at: "",
+  sleap_rtc_version: "",
+  worker_videos: [],
+  options: {},
+  inputs: none,
+  models: none,
+  videos: none,
+});
+
+Deno.test("predictions get the record, whatever else a wrapper script leaves beside them", () =>
+  withFolder(async (folder) => {
+    const sha256 = sha256Schema.parse("0".repeat(64));
+    const files = ["arguments.json", "predictions.slp"].map((path) => ({ path, bytes: 1, sha256 }));
+    const job = { jobId: jobIdSchema.parse("job-aaaaaaaaaaaa"), worker: peerIdSchema.parse("gpu") };
+    await saveProvenance({ ...job, folder, files }, { request_facts }, {
+      isShared: true,
+      log: SILENT_LOG,
+    });
+    deepEqual(await namesIn(folder), ["predictions.slp.provenance.json"]);
+  }));
+
 Deno.test("the record of results that were moved away is kept next to the new one", () =>
   withFolder(async (folder) => {
-    const none = { files: [] };
-    const request_facts = requestFactsSchema.parse({
-      submitted_at: "",
-      sleap_rtc_version: "",
-      worker_videos: [],
-      options: {},
-      inputs: none,
-      models: none,
-      videos: none,
-    });
     const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
     const log = { write: (_level: string, text: string) => equal(text, undefined) };
     for (const id of ["job-aaaaaaaaaaaarun2xvxczt", "job-aaaaaaaaaaaa", "job-bbbbbbbb"]) {
