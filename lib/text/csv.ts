@@ -1,7 +1,12 @@
 /** Writes tables for spreadsheets. */
 
+/** Returns whether a spreadsheet would take this text for a formula. */
+export function isFormula(text: string): boolean {
+  return /^[=+\-@\t\r]/.test(text);
+}
+
 /** Quotes text, and escapes it against formula injection. Null is an empty cell. */
 export function csvCell(value: string | number | null): string {
   if (typeof value !== "string") return `${value ?? ""}`;
-  return `"${value.replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`;
+  return `"${isFormula(value) ? "'" : ""}${value.replaceAll('"', '""')}"`;
 }

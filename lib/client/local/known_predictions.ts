@@ -7,6 +7,7 @@ import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
+import { poseOutlineSchema } from "../../sleap/labels/core/pose_outline.ts";
 import {
   poseDifferenceSchema,
   poseSignatureSchema,
@@ -31,11 +32,7 @@ const factsSchema = z.object({
   count: countSchema.optional(),
   sha256: z.string().optional(),
   signature: poseSignatureSchema.optional(),
-  outline: z.object({
-    bodyParts: z.array(z.string()),
-    fps: z.number().nullable(),
-    videoFrames: z.number().nullable(),
-  }).optional(),
+  outline: poseOutlineSchema.optional(),
   /** How it differs from other files, by their digests. */
   differences: z.record(z.string(), poseDifferenceSchema).optional(),
   /** Of a video. */

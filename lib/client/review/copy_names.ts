@@ -10,7 +10,8 @@ import { basename, dirname, join, relative } from "node:path";
 import { UsageError } from "../../base/usage_error.ts";
 import { commonFolder, isWithin } from "../../os/platform/paths.ts";
 import type { StudyState } from "../study/study_state.ts";
-import { copiesListedIn, copiesOf } from "../study/core/copy_links.ts";
+import { copiesListedIn } from "../study/core/copy_links.ts";
+import { copiesOf } from "../study/core/tracking_lookup.ts";
 import { areRelated } from "../study/core/pose_files.ts";
 import { requireReadable } from "../study/study_upkeep.ts";
 

@@ -26,7 +26,6 @@ import {
   unpredictedWarnings,
 } from "./review_output.ts";
 import { reviewSize } from "./review_size.ts";
-import { sourceOf } from "../study/core/copy_links.ts";
 import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** A new copy, and the first file of each of its videos. */
@@ -134,16 +133,17 @@ async function rowsByPredictions(
     );
     const [file = "", rows = []] = named[counting] ?? named[0] ?? [];
     const video = states[counting] ?? states[0];
-    const own = video?.trackings.flatMap(({ copies }) => copies).find((copy) =>
-      copy.folder === folder
+    const copied = video?.trackings.find(({ copies }) =>
+      copies.some((one) => one.folder === folder)
     );
+    const own = copied?.copies.find((copy) => copy.folder === folder);
     const isUndecided = counting < 0 && (video?.file !== null ||
       new Set(states.map(({ predictions }) => predictions)).size > 1);
     if (own === undefined && isUndecided) {
       unsettled.push(file);
       continue;
     }
-    const source = (own && await study.decide(sourceOf, own)) ?? video?.predictions ?? own?.path ??
+    const source = copied?.predictions ?? video?.predictions ?? own?.path ??
       file;
     const other = own &&
       video?.trackings.slice(1).some(({ predictions }) => predictions === source);

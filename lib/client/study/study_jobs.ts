@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { StudyState } from "./study_state.ts";
-import { firstSourceIn } from "./core/copy_links.ts";
+import { firstSourceIn } from "./core/tracking_lookup.ts";
 
 /** The part that a batch plays in its study. */
 export interface StudyStep {

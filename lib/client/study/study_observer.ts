@@ -15,6 +15,7 @@ import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ResultReader } from "../../sleap/labels/result_reader.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
+import { FAILED_REASON } from "../../sleap/quality/video_quality.ts";
 import type { KnownPrediction, KnownPredictions } from "../local/known_predictions.ts";
 import { oldCopyRecordSchema } from "./compat/old_copies.ts";
 import {
@@ -28,8 +29,6 @@ import { correctionSchema, folderRecordSchema, tablesRecordSchema } from "./core
 import { DiskAccess } from "./disk_access.ts";
 
 const RECORD_BYTES_MAX = 256 * 1024 ** 2;
-/** The flag of a row whose task has failed. */
-const FAILED_FLAG = "no_predictions";
 
 type Labels = ResultReader["labels"];
 type Observation<Value> = Promise<Presence<Value>>;
@@ -66,14 +65,6 @@ export class StudyObserver implements AsyncDisposable {
         const [listed = []] = await labels.listVideos([path]);
         return listed.map(({ files: [first = ""] }) => first);
       }),
-    hasLabels: async (path) => {
-      const count = await this.#readPoseFact(
-        path,
-        "count",
-        (labels) => labels.countPredictions(path),
-      );
-      return count.state === "present" ? present(count.value.hasLabels === true) : count;
-    },
     provenance: (path) => this.#readRecord(path, nextProvenanceSchema()),
     folderRecord: (path) => this.#readRecord(path, folderRecordSchema),
     oldCopies: (path) => this.#readRecord(path, oldCopyRecordSchema),
@@ -197,13 +188,14 @@ async function listFolder(path: string): Promise<Listing> {
   return listing;
 }
 
+/** Their flag is no evidence, because users can turn it off. */
 async function failedVideosIn(table: string): Observation<string[]> {
-  if (!table.includes(FAILED_FLAG)) return present([]);
+  if (!table.includes(FAILED_REASON)) return present([]);
   const { CsvError, parse } = await import("csv-parse/sync");
   try {
     const rows = parse<Record<string, string | undefined>>(table, { columns: true, bom: true });
     return present(
-      rows.flatMap(({ video, flag_names }) => video && flag_names === FAILED_FLAG ? video : []),
+      rows.flatMap(({ video, unmeasured }) => video && unmeasured === FAILED_REASON ? video : []),
     );
   } catch (error) {
     if (error instanceof CsvError) return DAMAGED;

@@ -21,7 +21,8 @@ import {
   recordingOf,
   type RecordingState,
 } from "./core/recording_state.ts";
-import { recordedFilesOf, trackingsOf } from "./core/trackings.ts";
+import { recordedFilesOf } from "./core/tracking.ts";
+import { trackingsOf } from "./core/tracking_lookup.ts";
 import { localPaths } from "./local_paths.ts";
 import { StudyObserver } from "./study_observer.ts";
 

@@ -69,6 +69,7 @@ export function versionProblem(recording: RecordingState): string | undefined {
   if (state === "conflict") {
     const names = versions.map(shownPath).join(" and ");
     const choice = `${exportCommand(dirname(first))} ${useFlag(first)}`;
+    if (versions.length === 1) return `${doubtText(first)} If it should count, run: ${choice}`;
     return `${names} are different versions of the same video, so none counts. ` +
       `Choose one with --use, as in: ${choice}`;
   }
@@ -84,13 +85,19 @@ const REPAIRS: Partial<Record<FactKind, string>> = {
 };
 
 /** Names a file or folder that cannot be read, with the reason and the next step. */
-export function unreadableText({ path, kind, reason, isDamaged }: Unreadable): string {
+export function unreadableText({ path, kind, reason, isDamaged, isBusy }: Unreadable): string {
   const name = shownPath(path);
+  if (isBusy) return `${name} is open in another program. Close it, and export again.`;
   if (!isDamaged) return `Cannot read ${name}: ${reason}. Check its disk and its permissions.`;
   const damage = isPoseFile(path)
     ? "damaged, or is still being saved"
     : "damaged or from a later release";
   return `${name} is ${damage}. ${REPAIRS[kind] ?? "Restore it, or move it away."}`;
+}
+
+/** Says that a recording's only file needs a choice. */
+export function doubtText(file: string): string {
+  return `Only ${shownPath(file)} is left, and no record shows that it is a correction.`;
 }
 
 /** Says that the file that counts has left the study. */

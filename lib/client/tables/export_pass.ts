@@ -3,23 +3,31 @@
 import { join } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import { badInput, type UsageError } from "../../base/usage_error.ts";
+import { pathExistsSync } from "../../os/disk/existence.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
+import { BUSY } from "../study/core/inventory.ts";
 import { sightingsOf } from "../study/core/record_upkeep.ts";
-import { TABLES_FOLDER, TABLES_RECORD } from "../study/core/study_records.ts";
+import { TABLES_RECORD } from "../study/core/study_records.ts";
 import { otherStudiesIn, type SurveyedStudy, surveyStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
 import { unreadableText } from "../study/study_warnings.ts";
+import { FileBusy } from "./busy_file.ts";
 import { type ExportPlan, planExport } from "./core/export_plan.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import { type Draft, draftKey } from "./core/table_sources.ts";
-import { type ExportSummary, summarize, type SummaryContext } from "./export_summary.ts";
+import {
+  type AppliedPlan,
+  type ExportSummary,
+  summarize,
+  type SummaryContext,
+} from "./export_summary.ts";
 import type { ExportOptions } from "./export_types.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
 import { writeDraft } from "./table_drafts.ts";
-import { applyPlan } from "./table_folder.ts";
+import { applyPlan, type TableChanges } from "./table_folder.ts";
 import { workPlaceOf } from "./work_folder.ts";
 
 /** How long drafts are written before they are put in place. Higher: an interruption loses more work. */
@@ -42,8 +50,9 @@ export class ExportPasses implements AsyncDisposable {
   readonly #options: ExportOptions;
   readonly #context: SummaryContext;
   readonly #drafts = new Map<string, Draft>();
-  readonly #written = new Set<string>();
-  readonly #removed = new Set<string>();
+  readonly #changes: TableChanges = { written: new Set(), removed: new Set(), retired: new Set() };
+  /** The files that could not be replaced or removed. They count as unknown from then on. */
+  readonly #busy = new Set<string>();
   readonly #observers = new AsyncDisposableStack();
   #observed: ObservedStudy;
 
@@ -61,7 +70,8 @@ export class ExportPasses implements AsyncDisposable {
   /** Lists the study anew, after its files may have changed. */
   async observe(): Promise<void> {
     const { study: { home }, state: old } = this.#observed;
-    const state = new StudyState(old.known, { signal: this.#context.signal });
+    const state = new StudyState(old.known, { signal: this.#context.signal, isThorough: true });
+    for (const subject of this.#busy) state.inventory.add({ kind: "sha256", subject }, BUSY);
     this.#observers.use(state.observer);
     this.#observed = { state, study: await state.decide(surveyStudy, home, true) };
   }
@@ -69,17 +79,20 @@ export class ExportPasses implements AsyncDisposable {
   /** @throws {UsageError} If the study has no recording, its record is unknown, or `drop` names nothing. */
   async run(): Promise<ExportSummary> {
     for (let rounds = 0;;) {
-      const { plan, files } = await this.#planAndApply();
-      if (plan.toWrite.size === 0 || rounds === ROUNDS_MAX) {
-        const changes = {
-          written: this.#written,
-          removed: this.#removed.difference(this.#written),
-        };
-        return await summarize(
-          { plan, files, state: this.#observed.state },
-          changes,
-          this.#context,
-        );
+      let plan: ExportPlan;
+      try {
+        const applied = await this.#planAndApply();
+        plan = applied.plan;
+        if (plan.toWrite.size === 0 || rounds === ROUNDS_MAX) {
+          return await summarize(applied, this.#changes, this.#context);
+        }
+      } catch (error) {
+        if (!(error instanceof FileBusy) || this.#busy.has(error.path)) throw error;
+        this.#busy.add(error.path);
+        await this.observe();
+        continue;
+      } finally {
+        this.#forgetUsedDrafts();
       }
       const left = await this.#writeDrafts(plan);
       if (left === 0) rounds++;
@@ -93,7 +106,7 @@ export class ExportPasses implements AsyncDisposable {
     await this.#observers.disposeAsync();
   }
 
-  async #planAndApply(): Promise<{ plan: ExportPlan; files: StudyFiles }> {
+  async #planAndApply(): Promise<AppliedPlan> {
     const { study, state } = this.#observed;
     const { home } = study;
     const path = join(home, TABLES_RECORD);
@@ -113,19 +126,15 @@ export class ExportPasses implements AsyncDisposable {
     });
     if (plan.recordings.length === 0 && saved === undefined) throw noRecordings(plan);
     const files = new StudyFiles(home, saved, state);
-    await applyPlan(plan, files, state);
-    for (const { table } of plan.placements) this.#written.add(join(home, TABLES_FOLDER, table));
-    for (const table of plan.removals) {
-      this.#written.delete(join(home, TABLES_FOLDER, table));
-      this.#removed.add(join(home, TABLES_FOLDER, table));
-    }
-    // Each of them has become a table, or is left to be removed.
-    const isLast = plan.toWrite.size === 0;
-    const used = new Set(plan.placements.map(({ from }) => from));
+    await applyPlan(plan, { files, state }, this.#changes);
+    return { plan, files, state };
+  }
+
+  /** A draft is gone once it has become a table, or once a pass has ended. */
+  #forgetUsedDrafts(): void {
     for (const [key, draft] of this.#drafts) {
-      if (draft.type === "written" && (isLast || used.has(draft.path))) this.#drafts.delete(key);
+      if (draft.type === "written" && !pathExistsSync(draft.path)) this.#drafts.delete(key);
     }
-    return { plan, files };
   }
 
   /** Returns the number of recordings that it has had no time for. */

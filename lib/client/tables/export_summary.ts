@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { type RecordingState, withExports } from "../study/core/recording_state.ts";
 import { COMBINED_NAME, INDEX_NAME, TABLES_FOLDER } from "../study/core/study_records.ts";
-import { recordedFilesOf } from "../study/core/trackings.ts";
+import { recordedFilesOf } from "../study/core/tracking.ts";
 import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { type CombinedStep, planCombined } from "./core/combined_plan.ts";
@@ -17,13 +17,14 @@ import type { ExportContext, ExportReport } from "./export_contract.ts";
 import { changeWarnings, coverageWarnings } from "./export_warnings.ts";
 import { problemLines } from "./problem_text.ts";
 import type { StudyFiles } from "./study_files.ts";
+import type { TableChanges } from "./table_folder.ts";
 import { indexCsv, indexRow } from "./table_index.ts";
 import { digestOf, removeOldWork, workPlaceOf } from "./work_folder.ts";
 
 export type SummaryContext = Required<Omit<ExportContext, "run">>;
 
 /** A plan that has been carried out, and the snapshot that it was made from. */
-interface AppliedPlan {
+export interface AppliedPlan {
   readonly plan: ExportPlan;
   readonly files: StudyFiles;
   readonly state: StudyState;
@@ -41,10 +42,10 @@ const COMBINED_NOTES: Partial<Record<CombinedStep["type"], string[]>> = {
   remove: [`${COMBINED_NAME} was removed. It returns once every recording has its table.`],
 };
 
-/** @param changes The absolute paths of the tables that all passes so far have changed. */
+/** @param changes Those of all passes so far. */
 export async function summarize(
   applied: AppliedPlan,
-  changes: Readonly<Record<"written" | "removed", ReadonlySet<string>>>,
+  changes: TableChanges,
   context: SummaryContext,
 ): Promise<ExportSummary> {
   const { plan, files, state } = applied;
@@ -74,9 +75,9 @@ export async function summarize(
     hasCombined: combined === "write",
     recordings: rows,
     written: [...changes.written],
-    removed: [...changes.removed],
+    removed: [...changes.removed.difference(changes.written)],
     warnings: [
-      ...hasChanged ? changeWarnings(models, renewed, accounts) : [],
+      ...hasChanged ? changeWarnings(models, renewed, [...changes.retired]) : [],
       ...coverageWarnings(plan, rows, accounts),
       ...COMBINED_NOTES[combined] ?? [],
       ...upkeepWarnings,
@@ -125,7 +126,7 @@ async function renewCombined(
 
 /** Records the corrections that were seen, and lists new tables in the quality tables. */
 async function keepRecords({ plan, state }: AppliedPlan, hasChanged: boolean): Promise<string[]> {
-  await using after = hasChanged ? new StudyState(state.known) : undefined;
+  await using after = hasChanged ? new StudyState(state.known, { isThorough: true }) : undefined;
   const now = after ?? state;
   const states: RecordingState[] = [];
   for (const { state: own, problem } of plan.recordings) {

@@ -2,7 +2,10 @@
 
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
+import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
+import { TABLES_FOLDER } from "../study/core/study_records.ts";
+import { otherStudiesIn } from "../study/core/study_survey.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
 import { asksForPart } from "./core/fact_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
@@ -62,14 +65,19 @@ export function coverageWarnings(
     ...lineAbout(
       pathsWith(files, "unlinked"),
       (paths) =>
+        `Left out ${count(paths.length, "pose file")} that no record links to a recording: ` +
+        `${someNames(paths)}. To export such a file, name it with --use.`,
+    ),
+    ...lineAbout(
+      otherStudiesIn(study).map(shownPath),
+      (paths) =>
         `Left out ${
-          count(paths.length, "pose file")
-        } that no record links to a recording, such as ` +
-        `${paths[0]}. Save corrections beside the file that you have opened.`,
+          someNames(paths)
+        }, because a folder that has been exported is a study of its own.`,
     ),
     ...lineAbout(
       pathsWith(files, "archive"),
-      (paths) => `Cannot read ${someNames(paths)}, which is only known to hold videos or models.`,
+      (paths) => `Cannot read ${someNames(paths)}, which is not known to hold results.`,
     ),
     ...lineAbout(
       partial,
@@ -81,6 +89,12 @@ export function coverageWarnings(
         `Another video now has the path of ${
           recordingNames(some)
         }. The tables show the one that was tracked.`,
+    ),
+    ...lineAbout(
+      rows.filter(({ name }) => isFormula(name)),
+      (some) =>
+        `The column video has an apostrophe before ${recordingNames(some)}, so that no ` +
+        "spreadsheet takes the name for a formula.",
     ),
     ...lineAbout(
       timed.filter(({ times }) => times === "assumed"),
@@ -101,11 +115,12 @@ export function coverageWarnings(
  * Returns the lines that are said only if a table has changed.
  *
  * @param renewed The recordings that have new tables.
+ * @param retired The new paths of the tables that were retired.
  */
 export function changeWarnings(
   models: ReadonlyMap<ListedRecording, RecordingModel>,
   renewed: readonly IndexRow[],
-  files: readonly StudyFile[],
+  retired: readonly string[],
 ): string[] {
   const warnings: string[] = [];
   // An animal and its arena have different models, and the same video.
@@ -125,11 +140,12 @@ export function changeWarnings(
   return [
     ...warnings,
     ...lineAbout(
-      pathsWith(files, "other_study"),
+      retired.map(shownPath),
       (paths) =>
-        `Left out ${
-          someNames(paths)
-        }, because a folder that has been exported is a study of its own.`,
+        `Moved ${
+          count(paths.length, "table")
+        } that cannot be made again out of ${TABLES_FOLDER}, ` +
+        `to ${someNames(paths)}.`,
     ),
     ...lineAbout(renewed.filter((row) => row.warnings.length > 0), ([first, ...others]) => {
       const line = `${first?.name}: ${first?.warnings[0]}`;

@@ -10,11 +10,11 @@ import type { PoseDifference } from "../../sleap/labels/core/pose_signature.ts";
 import type { Unreadable } from "../study/core/inventory.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import type { StudyState } from "../study/study_state.ts";
-import { lostAdvice, lostVersion, unreadableText } from "../study/study_warnings.ts";
+import { doubtText, lostAdvice, lostVersion, unreadableText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { ListedRecording } from "./core/study_listing.ts";
-import type { TableProblem } from "./core/table_problem.ts";
+import { problemKind, type TableProblem } from "./core/table_problem.ts";
 
 /** Reasons and conflicts that are listed. The index has all recordings. */
 const LISTED_MAX = 5;
@@ -72,11 +72,11 @@ async function recordingLines(
   );
   const textOf = ({ problem }: ListedRecording) =>
     problem && problemText(problem, { command, edited });
-  const conflicts = all.filter(({ problem }) => problem?.type === "conflict");
-  const retracked = conflicts.filter(isTrackedTwice);
-  const groups = retracked.length > 1
-    ? [retracked, ...conflicts.filter((one) => !isTrackedTwice(one)).map((one) => [one])]
-    : conflicts.map((one) => [one]);
+  const conflicts = all.filter(({ problem }) => problem && problemKind(problem) === "conflict");
+  // A choice between folders settles all recordings of a group.
+  const groups = [
+    ...Map.groupBy(conflicts, (one) => hasSeparateSources(one) ? one.problem?.type : one).values(),
+  ];
   const paragraphs: { size: number; lines: () => Promise<string[]> | string[] }[] = [
     ...groups.map((some) => ({
       size: some.length,
@@ -93,7 +93,7 @@ async function recordingLines(
   const more = paragraphs.slice(LISTED_MAX).reduce((sum, { size }) => sum + size, 0);
   if (more > 0) lines.push(`The index lists ${count(more, "more recording")} with a problem.`);
   const absent = all.find(({ state, problem }) =>
-    !state?.files.length && problem?.type !== "unreadable"
+    !state?.files.some(({ isDoubtful }) => !isDoubtful) && problem?.type !== "unreadable"
   );
   if (absent === undefined) return lines;
   return [...lines, `To continue without a recording: ${command} --drop ${shellWord(absent.name)}`];
@@ -106,13 +106,14 @@ function problemText(
 ): string | undefined {
   switch (problem.type) {
     case "conflict":
+    case "doubt":
       return undefined;
     case "unreadable":
       return unreadableText(problem.fault);
     case "lost_predictions":
       return `The predictions are no longer in ${
         shownPath(dirname(problem.predictions))
-      }. Put them back.`;
+      }. Put them back, anywhere in the study.`;
     case "lost_version":
       return `${lostVersion(problem.file)} ${lostAdvice(problem.left)}`;
     case "lost":
@@ -129,7 +130,7 @@ function problemText(
       } is not the video that was tracked. Put that one back, or ` +
         `track the new one. If it has the same frames, run: ${command} ${useFlag(problem.file)}`;
     case "other_video":
-      return `${shownPath(problem.file)} has the poses of another video, ${
+      return `${shownPath(problem.file)} has the poses of another video or tracking, of ${
         shownPath(problem.video)
       }. ` +
         `Put the right file back. If this is the right one, run: ${command} ${
@@ -160,16 +161,17 @@ export function recordingNames(recordings: readonly { readonly name: string }[])
 }
 
 /** Returns the predictions that each competing version comes from. */
-function originsOf({ state }: ListedRecording): (string | undefined)[] {
+function sourcesOf({ state }: ListedRecording): (string | undefined)[] {
   return (state?.versions ?? []).map((version) => {
     const file = state?.files.find(({ path }) => path === version);
-    return file?.origin === undefined ? version : file.tracking.predictions;
+    return file?.basis === undefined ? version : file.tracking.predictions;
   });
 }
 
-function isTrackedTwice(recording: ListedRecording): boolean {
-  const origins = originsOf(recording);
-  return !origins.includes(undefined) && new Set(origins).size === origins.length;
+function hasSeparateSources(recording: ListedRecording): boolean {
+  const sources = sourcesOf(recording);
+  return sources.length > 1 && !sources.includes(undefined) &&
+    new Set(sources).size === sources.length;
 }
 
 async function conflictLines(
@@ -179,7 +181,12 @@ async function conflictLines(
 ): Promise<string[]> {
   const [first] = recordings;
   const versions = first?.state?.versions ?? [];
-  const [one = "", other = ""] = versions;
+  const [one = "", other] = versions;
+  if (other === undefined) {
+    return [
+      `${first?.name}: ${doubtText(one)} If it should count, run: ${command} ${useFlag(one)}`,
+    ];
+  }
   const difference = await observer.difference(one, other);
   const where = difference.state === "present" ? framesText(difference.value) : "";
   if (recordings.length === 1) {
@@ -191,8 +198,11 @@ async function conflictLines(
   }
   const corrected = recordings.filter(({ state }) => state?.files.some((file) => file.isCorrected));
   const note = corrected.length === 0 ? "" : `, and ${corrected.length} of them corrected`;
+  const cause = first?.problem?.type === "doubt"
+    ? "have a file that may be a correction or a copy"
+    : `were tracked more than once${note}`;
   return [
-    `${count(recordings.length, "recording")} were tracked more than once${note}: ` +
+    `${count(recordings.length, "recording")} ${cause}: ` +
     `${recordingNames(recordings)}. The first differs${where}. Choose the results that count:`,
     ...choices(recordings).map((paths) => `  ${command} ${paths.map(useFlag).join(" ")}`),
   ];
@@ -201,7 +211,7 @@ async function conflictLines(
 /** Returns the folders of each tracking, or the files of the first recording if they share a folder. */
 function choices(recordings: readonly ListedRecording[]): string[][] {
   const rivalries = recordings.map((recording) => {
-    const folders = originsOf(recording).map((origin) => dirname(origin ?? ""));
+    const folders = sourcesOf(recording).map((source) => dirname(source ?? ""));
     return folders.map((folder, at) => widestFolder(folder, folders.toSpliced(at, 1)));
   });
   if (rivalries.flat().includes(undefined)) {

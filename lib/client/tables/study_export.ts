@@ -15,11 +15,12 @@ import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { count } from "../../text/amount.ts";
 import { LocalStore } from "../local/local_store.ts";
+import { asListed } from "../study/core/path_spelling.ts";
 import { TABLES_WORK } from "../study/core/study_records.ts";
 import { findStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
 import { unreadableText } from "../study/study_warnings.ts";
-import { selectVersions } from "../study/version_selection.ts";
+import { acceptUnlinked, selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
@@ -48,14 +49,17 @@ export async function exportStudy(
   requireValid(options);
   const { store = new LocalStore(context.jobsFolder), signal } = context;
   const folder = resolve(options.study ?? ".");
-  await using state = new StudyState(store.predictions, { signal });
+  await using state = new StudyState(store.predictions, { signal, isThorough: true });
   const fault = await state.decide((inventory) => inventory.ifUnknown("listing", folder));
   if (fault !== undefined) throw badInput(unreadableText(fault));
   if (!await state.ifPresent("listing", folder)) {
     throw badInput(`${options.study} is not a folder. Name a folder of the study.`);
   }
   const study = await state.decide(findStudy, folder);
-  const use = options.use?.map((path) => resolve(path)) ?? [];
+  const use: string[] = [];
+  for (const path of options.use ?? []) {
+    use.push(await state.decide(asListed, study.home, resolve(path)));
+  }
   await using passes = new ExportPasses({ study, state }, { ...options, use }, {
     ...context,
     store,
@@ -67,6 +71,9 @@ export async function exportStudy(
   });
   if (hasWaited) await passes.observe();
   if (use.length > 0) {
+    if (await acceptUnlinked(use, passes.observed.study, passes.observed.state)) {
+      await passes.observe();
+    }
     const recordings = passes.observed.study.recordings.map((one) => one.state);
     const setAside = await selectVersions(use, recordings, passes.observed.state);
     for (const warning of setAsideWarnings(setAside)) passes.warnings.add(warning);

@@ -16,6 +16,7 @@ import {
   type TablesRecord,
 } from "../study/core/study_records.ts";
 import type { StudyState } from "../study/study_state.ts";
+import { changeUnlessBusy } from "./busy_file.ts";
 import type { CombinedStep } from "./core/combined_plan.ts";
 import { digestOf } from "./work_folder.ts";
 
@@ -50,7 +51,7 @@ export class StudyFiles {
     if (!old.includes(sha256)) {
       if (!old.every((one) => record.index.includes(one))) return false;
       await this.save({ ...record, index: [sha256, ...old] });
-      await replaceText(path, text);
+      await changeUnlessBusy(path, () => replaceText(path, text));
     }
     record.index = [sha256];
     return true;
@@ -58,7 +59,8 @@ export class StudyFiles {
 
   /** Changes `record`. */
   async removeCombined(record: TablesRecord): Promise<void> {
-    await removeIfPresent(join(this.#home, COMBINED_NAME));
+    const path = join(this.#home, COMBINED_NAME);
+    await changeUnlessBusy(path, () => removeIfPresent(path));
     record.combined = { sha256: [], basis: "" };
   }
 
@@ -86,7 +88,7 @@ export class StudyFiles {
       if (old.length > 0) {
         await this.save({ ...record, combined: { sha256: [sha256, ...old], basis } });
       }
-      await renamePath(staged, path);
+      await changeUnlessBusy(path, () => renamePath(staged, path));
       await this.#state.known.addMoved(path, { bytes, sha256 });
       record.combined = { sha256: [sha256], basis };
       return true;

@@ -8,46 +8,81 @@
 import { dirname, join } from "node:path";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { removeIfEmpty, removeIfPresent } from "../../os/file_removal.ts";
+import { infoIfPresent } from "../../os/folder_content.ts";
 import { flushNames, flushTree } from "../../os/platform/flushing.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import { isWorkPlace, TABLES_FOLDER } from "../study/core/study_records.ts";
+import { spellingKey } from "../study/core/path_spelling.ts";
+import { isWorkPlace, RETIRED_FOLDER, TABLES_FOLDER } from "../study/core/study_records.ts";
 import { changedMeanwhile, type StudyState } from "../study/study_state.ts";
+import { changeUnlessBusy } from "./busy_file.ts";
 import type { ExportPlan, TablePlacement } from "./core/export_plan.ts";
-import { tableNameKey } from "./core/recording_names.ts";
 import type { StudyFiles } from "./study_files.ts";
 import { newDraftPath } from "./work_folder.ts";
+
+const TABLE_ENDING = /(\.analysis|\.predictions\.rendered)?\.\w+$/;
+
+/** What the plans of one export have done so far. All paths are absolute. */
+export interface TableChanges {
+  readonly written: Set<string>;
+  readonly removed: Set<string>;
+  /** The new paths of the tables that were retired. */
+  readonly retired: Set<string>;
+}
 
 /**
  * @param state The snapshot that the plan was made from.
  * @throws {UsageError} If a table or its source has changed since then.
+ * @throws {FileBusy} If a table is open in another program. The plan then ends as if interrupted.
  */
 export async function applyPlan(
   plan: ExportPlan,
-  files: StudyFiles,
-  state: StudyState,
+  { files, state }: { readonly files: StudyFiles; readonly state: StudyState },
+  changes: TableChanges,
 ): Promise<void> {
-  const { placements, removals, study: { home } } = plan;
+  const { placements, retirements, removals, study: { home } } = plan;
   const folder = join(home, TABLES_FOLDER);
   const drafts = new Map<TablePlacement, string>();
   for (const placement of placements) drafts.set(placement, await draftFor(placement, home));
-  const changing = [...placements.map(({ table }) => table), ...removals];
+  const changing = [...placements.map(({ table }) => table), ...retirements, ...removals];
   await state.requireUnchanged(changing.map((table) => join(folder, table)));
   if (placements.length > 0) await files.save(plan.interimRecord);
+  for (const table of retirements) {
+    changes.retired.add(await retireTable(home, table));
+    await removeTable(folder, table, changes);
+  }
   // On a disk that ignores case, removing `a.csv` afterwards would remove the new `A.csv`.
-  const placed = new Set(placements.map(({ table }) => tableNameKey(table)));
-  const isRespelt = (table: string) => placed.has(tableNameKey(table));
-  for (const table of removals.filter(isRespelt)) await removeTable(folder, table);
+  const placed = new Set(placements.map(({ table }) => spellingKey(table)));
+  const isRespelt = (table: string) => placed.has(spellingKey(table));
+  for (const table of removals.filter(isRespelt)) await removeTable(folder, table, changes);
   const folders = new Set(placements.map(({ table }) => dirname(join(folder, table))));
   for (const one of folders) await Deno.mkdir(one, { recursive: true });
   for (const [{ table, record: { sha256 } }, draft] of drafts) {
+    const path = join(folder, table);
     const { size: bytes } = await Deno.stat(draft);
-    await renamePath(draft, join(folder, table));
-    if (sha256) await state.known.addMoved(join(folder, table), { bytes, sha256 });
+    await changeUnlessBusy(path, () => renamePath(draft, path));
+    changes.written.add(path);
+    if (sha256) await state.known.addMoved(path, { bytes, sha256 });
   }
   for (const one of folders) await flushNames(one);
-  for (const table of removals.filter((one) => !isRespelt(one))) await removeTable(folder, table);
+  for (const table of removals.filter((one) => !isRespelt(one))) {
+    await removeTable(folder, table, changes);
+  }
   await files.save(plan.record);
+}
+
+/** Moves a table to a free name among the retired ones, and returns its new path. */
+async function retireTable(home: string, table: string): Promise<string> {
+  const path = join(home, TABLES_FOLDER, table);
+  for (let number = 1;; number++) {
+    const name = number === 1 ? table : table.replace(TABLE_ENDING, ` (${number})$&`);
+    const target = join(home, RETIRED_FOLDER, name);
+    await Deno.mkdir(dirname(target), { recursive: true });
+    if (await infoIfPresent(target)) continue;
+    await changeUnlessBusy(path, () => renamePath(path, target));
+    await flushNames(dirname(target));
+    return target;
+  }
 }
 
 /** Returns a flushed file that may be moved. */
@@ -61,8 +96,11 @@ async function draftFor({ from, record }: TablePlacement, home: string): Promise
   return draft;
 }
 
-async function removeTable(folder: string, table: string): Promise<void> {
-  await removeIfPresent(join(folder, table));
-  const above = ancestorsOf(dirname(join(folder, table)));
+async function removeTable(folder: string, table: string, changes: TableChanges): Promise<void> {
+  const path = join(folder, table);
+  await changeUnlessBusy(path, () => removeIfPresent(path));
+  changes.written.delete(path);
+  changes.removed.add(path);
+  const above = ancestorsOf(dirname(path));
   for (const one of above.slice(0, above.indexOf(folder))) await removeIfEmpty(one);
 }

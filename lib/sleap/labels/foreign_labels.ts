@@ -17,7 +17,7 @@ import {
   type SuggestionQuery,
 } from "./review/review_source.ts";
 import type { LabelAnswer, LabelMessage, LabelQuery } from "./label_thread.ts";
-import type { PoseOutline } from "./pose_outline.ts";
+import { type PoseOutline, poseOutlineSchema } from "./core/pose_outline.ts";
 import {
   type PoseDifference,
   poseDifferenceSchema,
@@ -68,11 +68,6 @@ const predictionsSchema = z.object({
   missingParts: z.array(z.string()),
   hasOnlyCentroids: z.boolean(),
   hasLabels: z.literal(true).exactOptional(),
-});
-const outlineSchema = z.object({
-  bodyParts: z.array(z.string()),
-  fps: z.number().nullable(),
-  videoFrames: countSchema.nullable(),
 });
 
 const FAULTS = { refused: LabelsRefused, damaged: LabelsDamaged, unwritable: TableUnwritable };
@@ -166,7 +161,7 @@ export class ForeignLabels implements AsyncDisposable {
 
   /** Returns what `file` records about its skeleton and its first video, without reading poses. */
   async outline(file: string): Promise<PoseOutline> {
-    return await this.#ask({ type: "outline", file }, outlineSchema);
+    return await this.#ask({ type: "outline", file }, poseOutlineSchema);
   }
 
   /**

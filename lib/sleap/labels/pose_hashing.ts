@@ -14,6 +14,7 @@ import {
   SAMPLED_POSES,
 } from "./core/pose_signature.ts";
 import { reviewMarkSchema } from "./review/review_source.ts";
+import { damaged } from "./training_package/hdf5_number.ts";
 import { LabelTable, rowsOf } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { RowCursor } from "./training_package/row_cursor.ts";
@@ -24,6 +25,8 @@ const POSE_COLUMNS = ["instance_type", "track", "from_predicted", "point_id_star
 const OTHER_TABLES = ["masks", "bboxes", "centroids"];
 /** A tracker without a limit may start this many tracks in a long video. */
 const TRACKS_MAX = 1_000_000;
+/** An interrupted copy may leave a file of full size, whose last blocks are zeros. */
+const ZEROS = "a part of it is zeros";
 
 const coordinates = new Float32Array(2);
 const coordinateBits = new Int32Array(coordinates.buffer);
@@ -97,13 +100,17 @@ function forEachPose(file: File, take: (pose: HashedPose) => void): void {
   const labelled = new RowCursor(file, "points", ["x", "y", "visible"]);
   const predicted = new RowCursor(file, "pred_points", ["x", "y", "visible"]);
   const frames = rowsOf(LabelTable.open(file, "frames"), FRAME_COLUMNS);
+  let zeroFrames = 0;
   for (const [video = 0, frame = 0, start = 0, end = 0] of frames) {
+    // A first frame without animals is the only row that may be all zeros.
+    if (video + frame + end === 0 && ++zeroFrames > 1) throw damaged(ZEROS);
     for (let pose = start; pose < end; pose++) {
       poses.seek(pose);
       const points = poses.value(0) === 0 ? labelled : predicted;
       let low = mix(1, frame);
       let high = mix(2, frame);
       let isEmpty = true;
+      let isZero = true;
       for (let point = poses.value(3), last = poses.value(4); point < last; point++) {
         points.seek(point);
         const isShown = points.value(2) !== 0 && Number.isFinite(points.value(0) + points.value(1));
@@ -113,7 +120,9 @@ function forEachPose(file: File, take: (pose: HashedPose) => void): void {
         low = mix(mix(low, x), y);
         high = mix(mix(high, y), x);
         isEmpty &&= !isShown;
+        isZero &&= points.value(0) === 0 && points.value(1) === 0 && points.value(2) === 0;
       }
+      if (isZero) throw damaged(ZEROS);
       const role = 4 * video + 2 * poses.value(0) + Number(poses.value(2) >= 0);
       take({ frame, low, high, isEmpty, track: poses.value(1), role });
     }

@@ -1,18 +1,18 @@
-/** Reads what a pose file records about its skeleton and its video, without reading any pose. */
+/** Reads the outline of a pose file, without reading any pose. */
 
+import { createHash } from "node:crypto";
 import { z } from "zod";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
+import { nameOf } from "../runner/foreign_path.ts";
+import type { PoseOutline } from "./core/pose_outline.ts";
+import { storedProvenance } from "./stored_provenance.ts";
+import { LabelTable } from "./training_package/label_table.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { skeletonsOf } from "./training_package/skeleton_list.ts";
 import { videoEntries } from "./training_package/video_list.ts";
 
-export interface PoseOutline {
-  /** The body parts of all skeletons, each once. */
-  readonly bodyParts: string[];
-  /** The frame rate of the first video. */
-  readonly fps: number | null;
-  /** The length of the first video. SLEAP 1.4 and older do not record it. */
-  readonly videoFrames: number | null;
-}
+/** The entries of a provenance that differ between two runs. Merged shards have only the last. */
+const RUN_MARKS = ["inference_start_timestamp", "tracking_start_timestamp", "shards"];
 
 /** @throws {LabelsRefused} If the file is damaged. */
 export async function readOutline(path: string): Promise<PoseOutline> {
@@ -23,6 +23,20 @@ export async function readOutline(path: string): Promise<PoseOutline> {
       bodyParts: [...new Set(skeletonsOf(file)?.flat())],
       fps: z.number().positive().safeParse(backend?.["fps"]).data ?? null,
       videoFrames: z.int().positive().safeParse(frames).data ?? null,
+      ...originOf(storedProvenance(file)),
+      hasPredictions: Boolean(LabelTable.open(file, "pred_points", Infinity)?.rows),
+      hasLabels: Boolean(LabelTable.open(file, "points", Infinity)?.rows),
     };
   });
+}
+
+/** Studies record origins, so the computation must never change. */
+function originOf(provenance: ReadonlyMap<string, string>): Pick<PoseOutline, "origin" | "source"> {
+  const decoded = decodeJson(provenance.get("source_file") ?? "", z.string());
+  const source = decoded.ok ? decoded.value : null;
+  const marks = RUN_MARKS.map((key) => provenance.get(key) ?? null);
+  if (marks.every((mark) => mark === null)) return { origin: null, source };
+  // Two runs may start within one tick of a coarse clock. Relinking may change the input's folder.
+  const text = JSON.stringify([...marks, nameOf(source ?? "")]);
+  return { origin: createHash("sha256").update(text).digest("hex").slice(0, 32), source };
 }

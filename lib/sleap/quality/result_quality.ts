@@ -5,6 +5,7 @@ import type { ResultFiles } from "../labels/result_text.ts";
 import { predictionsIn } from "../labels/result_contents.ts";
 import { readQualityRecord } from "./quality_record.ts";
 import type { QualityInput } from "./quality_rules.ts";
+import { FAILED_REASON } from "./video_quality.ts";
 
 /** The part of a quality row that its results decide. */
 export type ResultQuality = Omit<QualityInput, "video" | "taskId">;
@@ -19,7 +20,7 @@ export function withoutResults(state: Exclude<TaskState, "succeeded"> | undefine
     queued: waiting,
     running: waiting,
     cancelled: "it was cancelled",
-    failed: "it has failed",
+    failed: FAILED_REASON,
   };
   const unmeasured = state === undefined ? RESULTS_GONE : reasons[state];
   return { predictions: undefined, record: { unmeasured }, hasFailed: state === "failed" };

@@ -138,3 +138,6 @@ export function flagKinds(rows: readonly VideoQuality[]): QualityFlagKind[] | nu
 export function isPictureFault({ kind }: Pick<QualityFlag, "kind">): boolean {
   return kind === "truncated" || kind === "blank" || kind === "frozen";
 }
+
+/** The `unmeasured` cell of a failed video. Exports read it from stored tables, so it must not change. */
+export const FAILED_REASON = "it has failed";

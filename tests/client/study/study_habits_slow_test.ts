@@ -3,12 +3,16 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
+import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { proofreadingOf } from "../../../lib/client/study/core/recording_state.ts";
 import { StudyState } from "../../../lib/client/study/study_state.ts";
 import { UsageError } from "../../../lib/base/usage_error.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { needsRoot } from "../../requirements.ts";
+import { Share } from "../../suites/system/harness/share/share.ts";
 import { withFolder } from "../../support/condition.ts";
+import { playSequence } from "./sequence/sequence_run.ts";
 import { edit, type JobFacts, Laptop, type Poses, posesIn, tableIn, write } from "./study_scene.ts";
 
 const hasAll = (edits: readonly number[], wanted: readonly number[]) =>
@@ -380,3 +384,36 @@ Deno.test("each recording gets one right table, and no advice discards a correct
     { numRuns: 200 },
   );
 });
+
+Deno.test("any file goes to any folder under any name, and no table is wrong or lost", async () => {
+  await using _reader = borrowResultReader();
+  await fc.assert(
+    fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), (seed) =>
+      withFolder(async (scratch) => {
+        await playSequence(seed, { root: join(scratch, "study"), scratch, foldsNames: false });
+      })),
+    { numRuns: 150 },
+  );
+});
+
+Deno.test(
+  needsRoot(
+    "the same holds at the top of a drive that ignores case and Unicode form",
+    "cc",
+    "fuse",
+  ),
+  () =>
+    withFolder(async (folder) => {
+      await using share = await Share.open(folder, "shared", { foldsNames: true });
+      const [program = "", ...node] = await share.boot("mac");
+      // The node has its own mounts. A folder directly below the root is what `D:\mice` is on Windows.
+      const script = 'mount --bind "$0" /mnt && exec "$@" /mnt';
+      const main = fileURLToPath(new URL("sequence/main.ts", import.meta.url));
+      const deno = [Deno.execPath(), "run", "--allow-all", main, "1", "50"];
+      const { stdout, stderr } = await new Deno.Command(program, {
+        args: [...node, "sh", "-c", script, share.mountPoint, ...deno],
+      }).output();
+      const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+      ok(output.startsWith('{"sequences":50,"failed":0,'), output);
+    }),
+);

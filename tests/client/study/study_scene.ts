@@ -1,6 +1,7 @@
 /** Builds studies without a worker: small `.slp` files, and a stand-in whose exports list their edits. */
 
 import { equal } from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { existsSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "csv-parse/sync";
@@ -53,6 +54,10 @@ export interface Poses {
   readonly part?: string | undefined;
   /** The path that the file gives its video. */
   readonly path?: string | undefined;
+  /** The start of the run that has made it, as sleap-nn records it. */
+  readonly origin?: string | undefined;
+  /** Whether its skeleton has a second body part. */
+  readonly hasTail?: boolean | undefined;
 }
 
 export function write(path: string, content: string | Uint8Array): string {
@@ -72,11 +77,12 @@ export function exchange(one: string, other: string): void {
 
 /** Like SLEAP, it never writes the same bytes twice. */
 export function savePoses(path: string, poses: Poses): string {
-  const { video, edits, model = 0 } = poses;
+  const { video, edits, model = 0, path: source_file = `${video}.mp4`, origin } = poses;
+  const parts = [poses.part ?? "nose", ...poses.hasTail ? ["tail"] : []];
   const file = new File(write(path, ""), "w");
-  const table = (name: string, rowOf: (frame: number) => Record<string, number>) => {
+  const table = (name: string, rowOf: (row: number) => Record<string, number>, length = FRAMES) => {
     const group = file.create_group(name);
-    const rows = Array.from({ length: FRAMES }, (_, at) => rowOf(at));
+    const rows = Array.from({ length }, (_, at) => rowOf(at));
     for (const name of Object.keys(rowOf(0))) {
       group.create_dataset({ name, data: Float64Array.from(rows, (row) => row[name] ?? 0) });
     }
@@ -85,7 +91,7 @@ export function savePoses(path: string, poses: Poses): string {
     file.create_dataset({
       name,
       data: values.map((value) => JSON.stringify(value)),
-      dtype: "S300",
+      dtype: "S500",
     });
   table(
     "frames",
@@ -99,20 +105,31 @@ export function savePoses(path: string, poses: Poses): string {
     instance_type: 1,
     track: Number(edits.includes(at)),
     from_predicted: -1,
-    point_id_start: at,
-    point_id_end: at + 1,
+    point_id_start: at * parts.length,
+    point_id_end: (at + 1) * parts.length,
   }));
   table(
     "pred_points",
-    (at) => ({ x: at + model / 8, y: parseInt(video, 36) % 9973, visible: 1, score: 1 }),
+    (at) => ({
+      x: at / parts.length + model / 8,
+      y: parseInt(video, 36) % 9973,
+      visible: 1,
+      score: 1,
+    }),
+    FRAMES * parts.length,
   );
-  texts("videos_json", [{ backend: { filename: poses.path ?? `${video}.mp4` } }]);
+  texts("videos_json", [{ backend: { filename: source_file } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
   const metadata = file.create_group("metadata");
   metadata.create_attribute("format_id", 1.2, [], "<d");
-  const skeletons = [{ graph: { name: "animal" }, nodes: [{ id: 0 }], links: [] }];
-  const json = JSON.stringify({ nodes: [{ name: poses.part ?? "nose" }], skeletons });
-  metadata.create_attribute("json", json, [], `S${json.length}`);
+  const skeletons = [{
+    graph: { name: "animal" },
+    nodes: parts.map((_, id) => ({ id })),
+    links: [],
+  }];
+  const provenance = origin ? { inference_start_timestamp: origin, source_file } : {};
+  const json = JSON.stringify({ nodes: parts.map((name) => ({ name })), skeletons, provenance });
+  metadata.create_attribute("json", json, [], `S${Buffer.byteLength(json)}`);
   texts("scene", [poses, crypto.randomUUID()]);
   file.close();
   return path;
@@ -169,6 +186,8 @@ export function edit(path: string, edits: readonly number[], target = path): str
 
 /** How a job differs from the usual one. */
 export interface JobFacts {
+  /** The release that has submitted it. */
+  readonly version?: string;
   readonly exportRevision?: number;
   readonly model?: number;
   readonly part?: string;
@@ -179,6 +198,8 @@ export interface JobFacts {
   readonly videoPath?: string;
   /** Whether the job exports nothing. */
   readonly isBare?: boolean;
+  /** False for a trainer that writes no provenance into its predictions. */
+  readonly hasOrigin?: boolean;
   readonly taskId?: JobId;
 }
 
@@ -198,8 +219,10 @@ export class Laptop {
     place: VideoPlace,
     input: string,
     results: Readonly<Record<string, string | Uint8Array>>,
-    { exportRevision = EXPORT_REVISION, model = 0, taskId: jobId = newJobId() }: JobFacts = {},
+    facts: JobFacts = {},
   ): Promise<void> {
+    const { exportRevision = EXPORT_REVISION, model = 0, version = "1" } = facts;
+    const jobId = facts.taskId ?? newJobId();
     const folder = place instanceof ExportPlace
       ? new ExportFolder(place, jobId, { known: this.store.predictions })
       : new VideoFolder(place, jobId);
@@ -216,7 +239,7 @@ export class Laptop {
     };
     const request_facts = {
       submitted_at: new Date().toISOString(),
-      sleap_rtc_version: "1",
+      sleap_rtc_version: version,
       inputs: { files: [described] },
       models: {
         files: [{ ...described, path: `model${model}/best.ckpt`, sha256: `model ${model}` }],
@@ -243,6 +266,7 @@ export class Laptop {
       model: facts.model ?? 0,
       path: facts.videoPath,
       part: facts.part,
+      origin: facts.hasOrigin === false ? undefined : crypto.randomUUID(),
     };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);
     await this.download(

@@ -5,7 +5,7 @@ import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { ExportPlace } from "../../../lib/client/local/export_place.ts";
-import { neighboursOf } from "../../../lib/client/study/core/study_folders.ts";
+import { treeAround } from "../../../lib/client/study/core/study_reach.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
 import { FOLDER_RECORD, OLD_COPY_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { readPoseSignature } from "../../../lib/sleap/labels/pose_hashing.ts";
@@ -168,7 +168,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await laptop.export(edit(at(COPY), [1]), old);
     deepEqual([await laptop.export(at(COPY)), await laptop.export(at(COPY))], [[at(COPY)], []]);
   },
-  async "a study of 0.3.0 opens on a second disk"({ laptop, at, summary }) {
+  async "a study of 0.3.0 opens on a second disk"({ laptop, at, summary, review }) {
+    rmSync(at("."), { recursive: true });
+    await laptop.track(at("tracked/cage1"), "cage1", { version: "0.3.0" });
+    await review();
     for (const folder of ["tracked", "proofread"]) rmSync(at(`${folder}/${FOLDER_RECORD}`));
     write(
       at(`proofread/${OLD_COPY_RECORD}`),
@@ -228,15 +231,15 @@ Deno.test("the signature that studies have recorded stays the same", async () =>
   deepEqual([digest, sample[0]], ["a70d4ebc020b98e739dd2e6046e8cecd", 13189505]);
 });
 
-Deno.test("the search for a renamed folder stays out of links and the rest of the home folder", async () => {
+Deno.test("a job's search stays out of links and the rest of the home folder", async () => {
   await using study = new StudyState(new Laptop(homedir()).store.predictions);
   const at = (name: string) => join(homedir(), name);
-  for (const name of ["share", "study/tracked", "study/checked"]) {
+  for (const name of ["Documents/mice", "results", "study/models", "study/tracked"]) {
     Deno.mkdirSync(at(name), { recursive: true });
   }
-  Deno.symlinkSync(at("share"), at("study/videos"), { type: "junction" });
-  deepEqual(
-    await study.decide(neighboursOf, at("study/tracked")),
-    ["study/tracked", "study", "study/checked"].map(at),
-  );
+  Deno.symlinkSync(at("Documents"), at("study/videos"), { type: "junction" });
+  const around = async (name: string) => (await study.decide(treeAround, at(name))).folders;
+  deepEqual(await around("study/tracked"), ["study", "study/models", "study/tracked"].map(at));
+  deepEqual(await around("results"), [at("results")]);
+  deepEqual(await around("."), [at(".")]);
 });

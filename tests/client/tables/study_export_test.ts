@@ -13,13 +13,26 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
+import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
 import { TABLES_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
+import { qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
+import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
 import { withFolder } from "../../support/condition.ts";
-import { edit, exchange, type JobFacts, Laptop, tableIn, write } from "../study/study_scene.ts";
+import {
+  edit,
+  exchange,
+  type JobFacts,
+  Laptop,
+  posesIn,
+  savePoses,
+  tableIn,
+  write,
+} from "../study/study_scene.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 
 const FIRST = "day1/predictions/cage1.predictions.slp";
@@ -282,11 +295,14 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await rejects(run({ drop: ["day3"] }), /no recording day3/);
     deepEqual([(await run({ drop: ["day2"] })).problems, tables()], [[], PLAIN]);
   },
-  async "a colleague learns of a failed video from the quality table"({ at, run }) {
+  async "a colleague learns of a failed video from the quality table, even without its flag"(
+    { at, run },
+  ) {
     write(at("day1/cage3.mp4"), "damaged");
+    const failed = { video: "day1/cage3.mp4", taskId: undefined, ...withoutResults("failed") };
     write(
       at("day1/predictions/quality.csv"),
-      'video,flag_names\r\n"day1/cage3.mp4","no_predictions"\r\n',
+      qualityCsv(assessQuality([failed], ["no_predictions"])),
     );
     const report = await run();
     deepEqual(report.recordings.map(({ problem }) => problem), [null, null, "failed"]);
@@ -424,7 +440,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run({ formats: ["h5"] });
     renameSync(at("day1/cage1.mp4"), at("day1/drug.mp4"));
     await run();
-    const text = Deno.readTextFileSync(at("tables/day1/drug.analysis.h5"));
+    const text = Deno.readTextFileSync(at("tables/day1/drug.analysis.h5")).replace(
+      /"source_file": ".*?"/,
+      "",
+    );
     ok(text.includes("day1/drug.mp4") && !text.includes("cage1.mp4"));
   },
   async "no worker draws poses on the video that has taken their video's name"({ at, run }) {
@@ -456,11 +475,15 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   async "pose files that exchange their names are not each other's corrections"(
     { at, run, track },
   ) {
-    exchange(at(FIRST), await track("day2/cage1"));
-    deepEqual((await run()).recordings.map(({ problem }) => problem), [
-      "other_video",
-      null,
-      "other_video",
+    const second = await track("day2/cage1");
+    exchange(at(FIRST), second);
+    requireTables(await run());
+    edit(at(FIRST), [2]);
+    edit(second, [1]);
+    requireTables(await run({ use: [at(FIRST), second] }));
+    deepEqual(["day1", "day2"].map((day) => tableIn(at(`tables/${day}/cage1.csv`))), [
+      { video: "day1cage1", model: 0, edits: [1] },
+      { video: "day2cage1", model: 0, edits: [2] },
     ]);
   },
   async "every export names what its tables do not cover"({ at, run }) {
@@ -469,16 +492,16 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     write(at(`${FIRST}.provenance.json`), JSON.stringify(record));
     await run();
     write(at("day1/washout.mp4"), "late");
-    write(at("labels.v001.slp"), "labels");
-    edit(at(FIRST), [1], at("final/cage1 fixed.slp"));
+    write(at("labels.v001.slp"), "damaged");
+    savePoses(at("final/cage1 fixed.slp"), { video: "day1cage1", edits: [1] });
     const { warnings, files } = requireTables(await run());
     match(
       warnings.join("\n"),
-      /^1 video .*washout.mp4.\n.*cage1 fixed.slp.*\nOnly a part .* day1.cage1.$/,
+      /^1 video .*washout.mp4.\n.*cage1 fixed.slp.*\nCannot read .*labels.v001.slp.*\nOnly a part .* day1.cage1.$/,
     );
     deepEqual(
       files.map(({ reason }) => reason),
-      ["video", "video", "poses", "poses", "untracked", "unlinked", "labels"],
+      ["video", "video", "poses", "poses", "untracked", "unlinked", "archive"],
     );
   },
   async "times become the video's own when it returns, and stay so without it"(
@@ -516,6 +539,100 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal(requireTables(await run({}, "day2")).recordings.length, 2);
     match(requireTables(await run()).warnings.join(), /day2, because .* a study of its own/);
     deepEqual(tables(), PLAIN);
+  },
+  async "an inner study is named by every export"({ at, run, track }) {
+    await track("day2/cage1");
+    Deno.mkdirSync(at("day2/tables"));
+    await run({}, "day2");
+    await run();
+    match((await run()).warnings.join(), /day2, because .* a study of its own/);
+  },
+  async "of equal results, the one that is chosen is the source"({ at, run, track, index }) {
+    await track("day1/cage1", { output: "check" });
+    const sourceWith = async (
+      options: ExportOptions,
+    ) => (await run(options), index()[0]?.["source_file"]);
+    equal(await sourceWith({}), "check/cage1.predictions.slp");
+    equal(await sourceWith({ use: [at("day1")] }), FIRST);
+    equal(await sourceWith({}), FIRST);
+    equal(await sourceWith({ use: [at("check")] }), "check/cage1.predictions.slp");
+  },
+  async "a name that looks like a formula gets an apostrophe, and a warning"(
+    { run, track, index },
+  ) {
+    await track("+CNO/m1");
+    match(requireTables(await run()).warnings.join(), /apostrophe before \+CNO\/m1,/);
+    deepEqual([index()[0]?.["video"], index()[0]?.["csv"]], ["'+CNO/m1", "tables/+CNO/m1.csv"]);
+  },
+  async "predictions that end in zeros are damaged, and keep their table"({ at, run, tables }) {
+    await run();
+    const file = new File(at(FIRST), "a");
+    for (const column of ["x", "y", "visible"]) {
+      const points = file.get(`pred_points/${column}`);
+      if (points instanceof Dataset) points.write_slice([[40, 48]], new Float64Array(8));
+    }
+    file.close();
+    const { recordings } = await run();
+    deepEqual([recordings.map(({ problem }) => problem), tables()], [
+      ["export_failed", null],
+      PLAIN,
+    ]);
+  },
+  async "a table that another program has open holds only its own recording"(
+    { at, run, track, tables },
+  ) {
+    const third = await track("day1/cage3");
+    await run({ combined: true });
+    for (const file of [at(FIRST), third]) edit(file, [1]);
+    const { rename } = Deno;
+    const open = [at("tables/day1/cage1.csv"), at("tables-index.csv")];
+    Deno.rename = (from, to) =>
+      open.includes(String(to)) ? Promise.reject(new Deno.errors.Busy()) : rename(from, to);
+    const { problems } = await run().finally(() => Deno.rename = rename);
+    match(
+      problems.join("\n"),
+      /^day1.cage1: .*cage1.csv is open in another .*\n.*index.csv is open/,
+    );
+    deepEqual(tables(), { ...PLAIN, "day1/cage3.csv": "0,1" });
+    requireTables(await run());
+    equal(tables()["day1/cage1.csv"], "0,1");
+  },
+  async "a file of an unknown tracking is no correction of the one that it replaces"(
+    { at, run, tables },
+  ) {
+    await run();
+    const path = at("day1/cage1.mp4");
+    savePoses(at(FIRST), { video: "lastweek", edits: [1], path, origin: "last week" });
+    deepEqual([(await run()).recordings[0]?.problem, tables()], ["other_video", PLAIN]);
+  },
+  async "without any provenance, a file belongs to the tracking of its video"(
+    { at, run, track, tables },
+  ) {
+    const predictions = await track("day2/cage1", { hasOrigin: false });
+    const saved = edit(predictions, [1], at("corrected/final.slp"));
+    deepEqual((await run()).recordings.map(({ problem }) => problem), [null, null, "conflict"]);
+    requireTables(await run({ use: [saved] }));
+    deepEqual(tables(), { ...PLAIN, "day2/cage1.csv": "0,1" });
+  },
+  async "a script's copy is only named, even if it has left most poses alone"({ at, run, tables }) {
+    const file = new File(edit(at(FIRST), [], at("filled/a.slp")), "a");
+    const points = file.get("pred_points/y");
+    if (points instanceof Dataset) points.write_slice([[0, 12]], new Float64Array(12).fill(0.5));
+    file.close();
+    match(requireTables(await run()).warnings.join(), /no record links to a recording: .*filled.a/);
+    deepEqual(tables(), PLAIN);
+  },
+  async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
+    savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
+    renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));
+    requireTables(await run({ use: [at("first/a.slp")] }));
+    requireTables(await run({ use: [edit(at("first/a.slp"), [2], at("second/a.slp"))] }));
+    equal(tables()["day1/cage1.csv"], "0,1,2");
+  },
+  async "a replaced video is named before a conflict, because --use accepts it"({ at, run }) {
+    edit(at(FIRST), [1], at("corrected/final.slp"));
+    write(at("day1/cage1.mp4"), "next week");
+    match((await run()).problems.join(), /cage1\.mp4 is not the video that was tracked/);
   },
   async "a second download does not make a corrected recording untouched"(
     { laptop, at, run, review },

@@ -73,7 +73,7 @@ function sceneIn(folder: string) {
     laptop.track(at(`study/tracked/${content}`), content, { videoPath: at(video) });
   const remove = (name: string) => rmSync(at(name), { recursive: true });
   const listAsFailed = (video: string) =>
-    write(at("study/tracked/quality.csv"), `video,flag_names\r\n"${video}","no_predictions"\r\n`);
+    write(at("study/tracked/quality.csv"), `video,unmeasured\r\n"${video}","it has failed"\r\n`);
   const problems = async (study = "study") =>
     (await laptop.tables(at(study))).recordings.flatMap(({ name, problem }) =>
       problem ? `${name} ${problem}` : []

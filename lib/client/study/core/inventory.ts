@@ -8,6 +8,7 @@
  */
 
 import { type Presence, unknown } from "../../../base/presence.ts";
+import type { PoseOutline } from "../../../sleap/labels/core/pose_outline.ts";
 import type { PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
 import type { StudyJob } from "./job_record.ts";
 import type { ExportNames, PathRules } from "./path_rules.ts";
@@ -43,14 +44,9 @@ export interface PathFacts {
 
   // The contents of an `.slp` file. They are unknown if it is damaged.
   readonly signature: PoseSignature;
-  readonly outline: {
-    readonly bodyParts: readonly string[];
-    readonly fps: number | null;
-    readonly videoFrames: number | null;
-  };
+  readonly outline: PoseOutline;
   /** The first file of each video that it refers to. */
   readonly videoFiles: readonly string[];
-  readonly hasLabels: boolean;
 
   // Records. They are unknown if they are damaged, or come from a later release.
   readonly provenance: StudyJob;
@@ -82,21 +78,27 @@ export interface Unreadable {
   readonly reason: string;
   /** Whether its bytes can be read, but make no sense. */
   readonly isDamaged: boolean;
+  readonly isBusy: boolean;
 }
 
 /** The fact about a file whose bytes make no sense. */
 export const DAMAGED = unknown("it is damaged");
+/** The fact about a file that could not be replaced or removed. Its content may be about to change. */
+export const BUSY = unknown("another program has it open");
 
 /** What a command knows beyond the folders' records. */
 export interface StudyHints {
   /** Folders of copies that the user has named, and that may lie anywhere. */
   readonly copyFolders?: readonly string[];
   readonly exportPlaces?: readonly ExportNames[];
+  /** Set by `export`, which searches and reads a study however large it is. */
+  readonly isThorough?: boolean;
 }
 
 export class Inventory {
   readonly paths: PathRules;
   readonly copyFolders: readonly string[];
+  readonly isThorough: boolean;
   /** By the file that is exported. */
   readonly exportPlaces: ReadonlyMap<string, readonly ExportNames[]>;
   readonly #facts: { [Kind in FactKind]: Map<string, Presence<PathFacts[Kind]>> } = {
@@ -109,7 +111,6 @@ export class Inventory {
     signature: new Map(),
     outline: new Map(),
     videoFiles: new Map(),
-    hasLabels: new Map(),
     provenance: new Map(),
     folderRecord: new Map(),
     oldCopies: new Map(),
@@ -119,7 +120,9 @@ export class Inventory {
     seenResults: new Map(),
   };
 
-  constructor(paths: PathRules, { copyFolders = [], exportPlaces = [] }: StudyHints = {}) {
+  constructor(paths: PathRules, hints: StudyHints = {}) {
+    const { copyFolders = [], exportPlaces = [], isThorough = false } = hints;
+    this.isThorough = isThorough;
     this.paths = paths;
     this.copyFolders = copyFolders;
     this.exportPlaces = Map.groupBy(exportPlaces, ({ predictions }) => predictions);
@@ -156,7 +159,7 @@ export class Inventory {
   *ifUnknown(kind: FactKind, path: string): Decision<Unreadable | undefined> {
     const fact = this.#facts[kind].get(path) ?? (yield* this.fact(kind, path));
     if (fact.state !== "unknown") return undefined;
-    return { path, kind, reason: fact.reason, isDamaged: fact === DAMAGED };
+    return { path, kind, reason: fact.reason, isDamaged: fact === DAMAGED, isBusy: fact === BUSY };
   }
 }
 

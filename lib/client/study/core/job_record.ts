@@ -37,6 +37,7 @@ export interface StudyJob {
   readonly job_id: string;
   readonly request: {
     readonly submitted_at: string;
+    readonly sleap_rtc_version?: string;
     readonly inputs: { readonly files: readonly RecordedInput[] };
     readonly videos: { readonly files: readonly RecordedInput[] };
     readonly models: { readonly files: readonly RecordedInput[] };

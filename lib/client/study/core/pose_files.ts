@@ -19,6 +19,12 @@ export function* videoNameIn(inventory: Inventory, file: string): Decision<strin
   return first && recordingName(first);
 }
 
+/** Returns the run that has made a file. Without a provenance, only its video tells it from others. */
+export function* originOf(inventory: Inventory, file: string): Decision<string | undefined> {
+  return (yield* inventory.ifPresent("outline", file))?.origin ??
+    (yield* videoNameIn(inventory, file));
+}
+
 /** Returns a digest of a file's poses, or of its bytes if those cannot be compared. */
 export function* poseDigest(inventory: Inventory, file: string): Decision<string | undefined> {
   return (yield* inventory.ifPresent("signature", file))?.digest ??

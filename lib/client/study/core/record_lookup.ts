@@ -121,3 +121,9 @@ export function* rejectionOf(inventory: Inventory, file: string): Decision<Rejec
   const rejection = (yield* folderRecordOf(inventory, folder)).rejected?.[paths.basename(file)];
   return rejection && { poses: rejection.poses, chosen: paths.resolve(folder, rejection.chosen) };
 }
+
+/** Returns whether the user has named a file among equal results. */
+export function* isPreferred(inventory: Inventory, file: string): Decision<boolean> {
+  const { preferred } = yield* folderRecordOf(inventory, inventory.paths.dirname(file));
+  return preferred?.includes(inventory.paths.basename(file)) ?? false;
+}

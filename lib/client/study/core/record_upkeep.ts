@@ -1,7 +1,6 @@
 /** Decides what to record about recordings, so that it still holds after their files are moved away. */
 
 import type { JobId } from "../../../base/id.ts";
-import { sourceOf } from "./copy_links.ts";
 import type { Decision, Inventory, SeenResult } from "./inventory.ts";
 import { taskOf, videoFingerprint } from "./job_record.ts";
 import { poseDigest } from "./pose_files.ts";
@@ -14,7 +13,7 @@ import {
   type FolderRecord,
   isWorkPlace,
 } from "./study_records.ts";
-import type { Tracking } from "./trackings.ts";
+import type { Tracking } from "./tracking.ts";
 
 /** It is applied to the record as it is on the disk then, because another command may have changed it. */
 export interface RecordChange {
@@ -51,7 +50,8 @@ export function* planUpkeep(
 export function sightingsOf(recordings: readonly RecordingVersions[]): Map<JobId, SeenResult> {
   const sightings = new Map<JobId, SeenResult>();
   for (const recording of recordings) {
-    if (recording.superseded.length + recording.unreadable.length > 0) continue;
+    const { superseded, unreadable, isInDoubt } = recording;
+    if (superseded.length + unreadable.length > 0 || isInDoubt) continue;
     const edited = contendersOf(recording).find(({ isCorrected }) => isCorrected);
     const corrected = edited &&
       { file: edited.path, ...recording.state !== "conflict" && { sha256: edited.sha256 } };
@@ -70,7 +70,9 @@ export function sightingsOf(recordings: readonly RecordingVersions[]): Map<JobId
  */
 export function* describeCopy(
   inventory: Inventory,
-  { predictions, provenance, downloaded }: Tracking & { readonly predictions: string },
+  { predictions, provenance, downloaded }: Pick<Tracking, "provenance" | "downloaded"> & {
+    readonly predictions: string;
+  },
   { folder, base }: { readonly folder: string; readonly base: PoseFile | undefined },
 ): Decision<CopyRecord> {
   const { paths } = inventory;
@@ -124,7 +126,6 @@ function* copyLinks(
   const results = paths.dirname(predictions);
   for (const copy of tracking.copies) {
     const { path, folder, record } = copy;
-    if (((yield* sourceOf(inventory, copy)) ?? predictions) !== predictions) continue;
     const link = paths.recordedPath(results, folder);
     changes.push({ folder: results, apply: ({ copy_folders }) => addOnce(copy_folders, link) });
     const source = paths.recordedPath(folder, predictions);
@@ -134,7 +135,7 @@ function* copyLinks(
       ? { ...record.base, file: source }
       : record.base;
     const isUndescribed = record.run === undefined && base === undefined &&
-      !files.some((file) => file.path === path && file.origin === undefined);
+      !files.some((file) => file.path === path && file.basis === undefined);
     const untouched = files.find((file) => file.path === predictions && !file.isCorrected);
     const renewed = isUndescribed
       ? yield* describeCopy(inventory, { ...tracking, predictions }, { folder, base: untouched })
@@ -145,10 +146,10 @@ function* copyLinks(
   return changes;
 }
 
-/** Marks each file whose corrections are in another file. A lost correction keeps its marks. */
+/** Marks each file whose corrections are in another file. A lost or doubtful one changes no mark. */
 function wantedMarks({ paths }: Inventory, recording: RecordingVersions): Upkeep["marks"] {
   const marks: Upkeep["marks"] = new Map();
-  if (recording.superseded.length > 0) return marks;
+  if (recording.superseded.length > 0 || recording.isInDoubt) return marks;
   const contenders = contendersOf(recording);
   const corrected = contenders.find(({ isCorrected }) => isCorrected);
   for (const { path, poses } of recording.files) {

@@ -1,23 +1,24 @@
 /** Lists the files of one recording with their poses, and everything about them that is unknown. */
 
 import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
-import { type RecordedCopy, sourceOf } from "./copy_links.ts";
+import type { RecordedCopy } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
-import { areRelated, haveOtherParts, poseDigest, videoNameIn } from "./pose_files.ts";
+import { areRelated, haveOtherParts, originOf, poseDigest } from "./pose_files.ts";
 import {
   correctionOf,
   folderFault,
+  isPreferred,
   linkedFolders,
   provenanceFault,
   type Rejection,
   rejectionOf,
 } from "./record_lookup.ts";
-import { versionsIn } from "./saved_as.ts";
+import { judgeSavedFiles } from "./saved_files.ts";
 import { isListed } from "./study_folders.ts";
 import { CORRECTION_ENDING, type CorrectionRecord } from "./study_records.ts";
-import type { Tracking } from "./trackings.ts";
+import type { Tracking } from "./tracking.ts";
 import type { Version } from "./version_choice.ts";
 
 /** Where a file of a recording comes from. */
@@ -30,6 +31,8 @@ interface Descent {
 /** A file of a recording that can be read. */
 export interface ReadVersion extends Version, Descent {
   readonly sha256: string;
+  /** Whether it may be a correction or not, so that only the user can make it count. */
+  readonly isDoubtful: boolean;
 }
 
 /** All that decides which file of a recording counts. */
@@ -49,25 +52,34 @@ export function* listFiles(
   inventory: Inventory,
   trackings: readonly Tracking[],
 ): Decision<RecordingFiles> {
-  const members = yield* membersOf(inventory, trackings);
-  const { corrections, rejections } = yield* followRecords(inventory, members);
+  const members = membersOf(inventory, trackings);
+  const doubtful = new Set<string>();
   const faults: (Unreadable | undefined)[] = [];
-  for (const tracking of trackings) faults.push(yield* trackingFault(inventory, tracking));
+  for (const tracking of trackings) {
+    faults.push(yield* trackingFault(inventory, tracking));
+    const kinds = yield* judgeSavedFiles(inventory, tracking);
+    for (const [path, kind] of kinds) {
+      if (kind === "derived") members.delete(path);
+      if (kind === "doubtful") doubtful.add(path);
+    }
+  }
+  const { corrections, rejections } = yield* followRecords(inventory, members);
   const poses = new Map<string | undefined, string>();
   for (const { record: { base, sha256 } } of trackings.flatMap(({ copies }) => copies)) {
     if (base !== undefined) poses.set(base.sha256, base.poses).set(sha256, base.poses);
   }
-  const read: Omit<ReadVersion, "origin">[] = [];
+  const certain = new Set(poses.values());
+  const read: Omit<ReadVersion, "basis" | "isDoubtful">[] = [];
   for (const [path, { tracking, copy }] of members) {
     faults.push(yield* fileFault(inventory, path));
     const sha256 = yield* inventory.ifPresent("sha256", path);
     if (sha256 === undefined) continue;
     if (!poses.has(sha256)) {
-      // A recording's only file has nothing to be compared with, so its poses are not read.
+      // Predictions that are a recording's only file have nothing to be compared with.
       const isAlone = members.size === 1 && !copy && corrections.size + rejections.length === 0;
-      const mayBeDamaged = sha256 !== tracking.downloaded && !(isAlone && !tracking.downloaded);
-      const damage = mayBeDamaged &&
-        (yield* inventory.ifUnknown(isAlone ? "videoFiles" : "signature", path));
+      const isOfNoStudy = isAlone && !tracking.downloaded && !inventory.isThorough;
+      const damage = sha256 !== tracking.downloaded && !isOfNoStudy &&
+        (yield* inventory.ifUnknown("signature", path));
       if (damage) {
         faults.push(damage);
         continue;
@@ -75,36 +87,41 @@ export function* listFiles(
       if (!isAlone) poses.set(sha256, (yield* poseDigest(inventory, path)) ?? sha256);
     }
     const ancestors = ancestorsOf({ path, copy }, trackings, inventory.paths);
-    read.push({ path, sha256, poses: poses.get(sha256) ?? sha256, ancestors, tracking, copy });
+    const version = { path, sha256, poses: poses.get(sha256) ?? sha256, ancestors, tracking, copy };
+    if (!doubtful.has(path)) certain.add(version.poses);
+    if (yield* isPreferred(inventory, path)) read.unshift(version);
+    else read.push(version);
   }
   const versions: ReadVersion[] = [];
   for (const version of read) {
-    const isReplaced = isTrackerInput(version.tracking, trackings) ||
+    const isDoubtful = !certain.has(version.poses);
+    const standsAlone = isDoubtful || isTrackerInput(version.tracking, trackings) ||
       (yield* isOfOtherPredictions(inventory, version));
-    const origin = version.tracking.downloaded ?? version.tracking.predictions ?? "";
-    versions.push({ ...version, origin: isReplaced ? undefined : poses.get(origin) ?? origin });
+    const own = version.tracking.downloaded ?? version.tracking.predictions ?? "";
+    versions.push({
+      ...version,
+      isDoubtful,
+      basis: standsAlone ? undefined : poses.get(own) ?? own,
+    });
   }
   const unreadable = [...new Set(faults)].filter((fault) => fault !== undefined);
   return { members: [...members.keys()], versions, poses, corrections, rejections, unreadable };
 }
 
-function* membersOf(
-  inventory: Inventory,
-  trackings: readonly Tracking[],
-): Decision<Map<string, Descent>> {
+/** Lists the recorded files first, because the first of several equal files counts. */
+function membersOf({ paths }: Inventory, trackings: readonly Tracking[]): Map<string, Descent> {
   const members = new Map<string, Descent>();
   for (const tracking of trackings) {
-    if (tracking.predictions) members.set(tracking.predictions, { tracking, copy: undefined });
-    for (const copy of tracking.copies) {
-      // A copy whose predictions are archived may be listed for several trackings.
-      if (!members.has(copy.path) || copy.record.run === tracking.provenance?.job_id) {
-        members.set(copy.path, { tracking, copy });
-      }
-    }
+    const { predictions, copies, taken } = tracking;
+    if (predictions) members.set(predictions, { tracking, copy: undefined });
+    for (const copy of copies) members.set(copy.path, { tracking, copy });
+    for (const path of taken) members.delete(path);
   }
-  for (const [path, descent] of [...members]) {
-    const { versions } = yield* versionsIn(inventory, inventory.paths.dirname(path));
-    for (const version of versions.get(path) ?? []) members.set(version, descent);
+  for (const tracking of trackings) {
+    for (const path of tracking.saved) {
+      const copy = tracking.copies.find((one) => paths.dirname(one.path) === paths.dirname(path));
+      members.set(path, { tracking, copy });
+    }
   }
   return members;
 }
@@ -158,7 +175,7 @@ function* trackingFault(
 ): Decision<Unreadable | undefined> {
   const { paths } = inventory;
   for (const copy of copies) {
-    if ((yield* sourceOf(inventory, copy)) !== undefined) continue;
+    if (predictions && (copy.record.run ?? provenance?.job_id) === provenance?.job_id) continue;
     const source = paths.resolve(copy.folder, copy.record.source);
     const fault = (yield* inventory.ifUnknown("listing", paths.dirname(source))) ??
       (yield* provenanceFault(inventory, source));
@@ -202,18 +219,16 @@ function isTrackerInput({ downloaded, provenance }: Tracking, all: readonly Trac
     all.some((other) => inputOf(other.provenance)?.sha256 === downloaded);
 }
 
+/** Returns whether a file comes from predictions that a later tracking has replaced. */
 function* isOfOtherPredictions(
   inventory: Inventory,
-  { path, poses, copy, tracking: { predictions, provenance } }: Omit<ReadVersion, "origin">,
+  { path, copy, tracking }: Pick<ReadVersion, "path" | "copy" | "tracking">,
 ): Decision<boolean> {
-  if (copy === undefined || predictions === undefined) return false;
-  const { run, base } = copy.record;
-  if (run !== undefined && run !== provenance?.job_id) {
-    return (yield* poseDigest(inventory, predictions)) !== base?.poses;
+  const { predictions, provenance } = tracking;
+  if (predictions === undefined || path === predictions) return false;
+  if (copy?.record.run !== undefined && copy.record.run !== provenance?.job_id) {
+    return (yield* poseDigest(inventory, predictions)) !== copy.record.base?.poses;
   }
-  if (poses === base?.poses) return false;
-  if ((yield* areRelated(inventory, path, predictions)) !== false) return false;
-  // A script may move every pose of a recorded copy. Another video's file may also have replaced it.
-  return base === undefined ||
-    (yield* videoNameIn(inventory, path)) !== (yield* videoNameIn(inventory, predictions));
+  return (yield* areRelated(inventory, path, predictions)) === false &&
+    (yield* originOf(inventory, path)) !== (yield* originOf(inventory, predictions));
 }

@@ -3,8 +3,8 @@
  *
  * 1. Videos with different content are different recordings, even at the same path.
  * 2. Videos with the same content are one recording, so that a moved or renamed video stays the same.
- * 3. Copies of one video are the exception: if both still exist, or were tracked by one job or into one
- *    folder, the user treats them as two.
+ * 3. Copies of one video are the exception: if both still exist, or were tracked by one job, the user
+ *    treats them as two.
  * 4. Trackings with no body part in common, such as of an animal and its arena, do not compete.
  */
 
@@ -31,8 +31,6 @@ export interface TrackedVideo {
 /** One result of `track`. */
 export interface Groupable {
   readonly video: TrackedVideo;
-  /** The folder of the result. */
-  readonly folder: string;
   /** The IDs of its job and task, if they were recorded. */
   readonly job: string | undefined;
   readonly task: string | undefined;
@@ -91,10 +89,7 @@ function separateCopies<One extends Groupable>(trackings: readonly One[]): One[]
 }
 
 function mayBeSame(one: Groupable, other: Groupable): boolean {
-  if (one.job !== undefined && one.job === other.job) return one.task === other.task;
-  const isSamePath = (one.video.place ?? one.video.recorded) ===
-    (other.video.place ?? other.video.recorded);
-  return isSamePath || one.folder !== other.folder;
+  return one.job === undefined || one.job !== other.job || one.task === other.task;
 }
 
 /** A second download of the same task is the best match, and then the most similar path. */

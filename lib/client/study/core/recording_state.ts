@@ -5,6 +5,7 @@
  * - Content identifies a recording and a file. A path only says where to look, and a date decides nothing.
  * - Of two trackings or corrected versions that differ, neither counts, unless the user has chosen one,
  *   or a record shows that one was copied from the other.
+ * - A file that may be a correction or not counts only once the user has chosen it.
  * - No file counts while one that could compete, or a record about it, is unknown.
  * - An export is current only if it has the bytes that were made from the poses that count.
  */
@@ -16,7 +17,8 @@ import { type Decision, type Inventory, remembered, type Unreadable } from "./in
 import { inputOf, taskOf } from "./job_record.ts";
 import { listFiles, type ReadVersion, type RecordingFiles } from "./recording_files.ts";
 import { judgeTables } from "./study_tables.ts";
-import { recordedFilesOf, type Tracking, trackingsOf } from "./trackings.ts";
+import { recordedFilesOf, type Tracking } from "./tracking.ts";
+import { trackingsOf } from "./tracking_lookup.ts";
 import { chooseVersion, type Version } from "./version_choice.ts";
 import { type InputJudge, judgeExports, type PlacedExport } from "./video_exports.ts";
 import { provenanceOf } from "./record_lookup.ts";
@@ -33,7 +35,9 @@ export interface PoseFile extends ReadVersion {
 
 /** Which file of a recording counts. As a `Tracking`, it is the first of its trackings. */
 export interface RecordingVersions
-  extends Pick<Proofreading, "state" | "file" | "versions">, Tracking {
+  extends Pick<Proofreading, "state" | "file" | "versions">, Omit<Tracking, "saved" | "taken"> {
+  /** Whether only doubtful files cause its conflict. */
+  readonly isInDoubt: boolean;
   readonly trackings: readonly Tracking[];
   readonly files: readonly PoseFile[];
   /** The files that would count, had the corrected or chosen one not been moved away. */
@@ -59,7 +63,7 @@ interface LostFile {
 
 type Verdict =
   | { readonly type: "counts"; readonly state: Proofreading["state"]; readonly version: Version }
-  | { readonly type: "conflict"; readonly versions: readonly Version[] }
+  | { readonly type: "conflict"; readonly versions: readonly Version[]; readonly isDoubt: boolean }
   | { readonly type: "lost"; readonly lost: LostFile; readonly superseded: readonly Version[] }
   /** It has no file, or an unknown one could decide. */
   | { readonly type: "undecided"; readonly state: Proofreading["state"] };
@@ -116,6 +120,7 @@ export function* judgeVersions(
   const [first] = trackings;
   return {
     ...describeVerdict(verdict),
+    isInDoubt: verdict.type === "conflict" && verdict.isDoubt,
     predictions: first?.predictions,
     provenance: first?.provenance,
     downloaded: first?.downloaded,
@@ -139,7 +144,7 @@ export function* withExports(
   return {
     ...versions,
     exports: yield* judgeExports(inventory, versions.judge),
-    tables: yield* judgeTables(inventory, versions.judge),
+    tables: yield* judgeTables(inventory, versions.judge, versions.trackings),
   };
 }
 
@@ -155,7 +160,11 @@ function reachVerdict(
   }
   const candidates = versions.filter((version) => !isRejected(version, files));
   const { state, chosen } = chooseVersion(candidates, uncorrected);
-  if (state === "conflict") return { type: "conflict", versions: chosen };
+  if (state === "conflict" || chosen.some(({ isDoubtful }) => isDoubtful)) {
+    const certain = candidates.filter(({ isDoubtful }) => !isDoubtful);
+    const isDoubt = chooseVersion(certain, uncorrected).state !== "conflict";
+    return { type: "conflict", versions: chosen, isDoubt };
+  }
   const [version] = chosen;
   if (version === undefined) {
     if (versions.length === 0 || !rejection) return { type: "undecided", state: "unrecorded" };

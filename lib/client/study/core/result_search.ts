@@ -9,16 +9,17 @@ import {
   QUALITY_NAME,
 } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
-import { inputOf, type StudyJob, taskOf } from "./job_record.ts";
+import { inputOf, taskOf } from "./job_record.ts";
 import { isPoseFile } from "./pose_files.ts";
-import { provenanceOf, recordedIn } from "./record_lookup.ts";
+import { recordedIn } from "./record_lookup.ts";
 import { type Groupable, groupByRecording, type TrackedVideo } from "./recording_groups.ts";
-import { visibleIn } from "./study_folders.ts";
+import { isListed, visibleIn } from "./study_folders.ts";
+import { filesOf, recordedFilesOf, type Tracking } from "./tracking.ts";
 import { locate } from "./video_search.ts";
 
-/** One result of `track` on one video. The file itself may no longer exist. */
+/** One tracking of one video. */
 export interface FoundResult extends Groupable {
-  readonly predictions: string;
+  readonly tracking: Tracking;
 }
 
 /** Why a result belongs to no recording. */
@@ -39,40 +40,44 @@ export const resultsIn = remembered(function* (inventory, folder: string): Decis
 });
 
 export const describeResult = remembered(
-  function* (inventory, predictions: string): Decision<FoundResult | ResultRule> {
-    const provenance = yield* provenanceOf(inventory, predictions);
-    const { kind, frame_filter: filter } = provenance?.request.options ?? {};
+  function* (inventory, tracking: Tracking): Decision<FoundResult | ResultRule> {
+    const { kind, frame_filter: filter } = tracking.provenance?.request.options ?? {};
     if (kindTraits(kind).trains || filter !== undefined) return "selected_frames";
-    const video = yield* videoOf(inventory, predictions, provenance);
+    const video = yield* videoOf(inventory, tracking);
     if (typeof video === "string") return video;
-    const task = taskOf(provenance);
-    const folder = inventory.paths.dirname(predictions);
-    return { predictions, video, folder, task, job: task && parentJobId(task) };
+    const task = taskOf(tracking.provenance);
+    return { tracking, video, task, job: task && parentJobId(task) };
   },
 );
 
-/** Returns the results of each video among `files`, and the files that belong to none. */
+/** Returns the trackings of each video, and those that belong to none. */
 export function* groupResults(
   inventory: Inventory,
-  files: Iterable<string>,
-): Decision<{ groups: FoundResult[][]; leftOut: Map<string, ResultRule> }> {
+  trackings: readonly Tracking[],
+): Decision<{ groups: FoundResult[][]; leftOut: Map<Tracking, ResultRule> }> {
   const results: FoundResult[] = [];
-  const leftOut = new Map<string, ResultRule>();
-  for (const file of [...files].sort()) {
-    const result = yield* describeResult(inventory, file);
-    if (typeof result === "string") leftOut.set(file, result);
+  const leftOut = new Map<Tracking, ResultRule>();
+  // Those of which only copies are left come last.
+  const keyOf = ({ predictions }: Tracking) => predictions ?? "\uffff";
+  for (const tracking of trackings.toSorted((one, other) => keyOf(one) < keyOf(other) ? -1 : 1)) {
+    const result = yield* describeResult(inventory, tracking);
+    if (typeof result === "string") leftOut.set(tracking, result);
     else results.push(result);
   }
   return { groups: groupByRecording(results), leftOut };
 }
 
-function* videoOf(
-  inventory: Inventory,
-  file: string,
-  provenance: StudyJob | undefined,
-): Decision<TrackedVideo | ResultRule> {
+/** Returns the first of a tracking's files that is there, or else where its predictions belong. */
+function* firstFileOf(inventory: Inventory, tracking: Tracking): Decision<string> {
+  for (const file of filesOf(tracking)) if (yield* isListed(inventory, file)) return file;
+  return recordedFilesOf(tracking)[0] ?? "";
+}
+
+function* videoOf(inventory: Inventory, tracking: Tracking): Decision<TrackedVideo | ResultRule> {
   const { paths } = inventory;
-  const folder = paths.dirname(file);
+  const { predictions, provenance, copies: [copy] } = tracking;
+  const file = yield* firstFileOf(inventory, tracking);
+  const folder = paths.dirname(predictions ?? file);
   const input = inputOf(provenance);
   const isOfLabels = input === undefined || isPoseFile(input.path);
   const named = isOfLabels ? yield* inventory.ifPresent("videoFiles", file) : undefined;
@@ -91,7 +96,10 @@ function* videoOf(
   if (stored === undefined) return { recorded: origin, place: undefined, fingerprint: undefined };
   const isRelative = foreignPathOf(stored).root === "";
   const recorded = isRelative ? paths.join(paths.dirname(origin), stored) : stored;
-  const found = yield* locate(inventory, { path: recorded }, folder);
-  const fingerprint = found.place && (yield* inventory.ifPresent("fingerprint", found.place));
+  const copied = predictions === undefined ? copy?.record.video : undefined;
+  const wanted = { path: recorded, ...copied && { fingerprint: copied } };
+  const found = yield* locate(inventory, wanted, folder);
+  const fingerprint = copied ??
+    (found.place && (yield* inventory.ifPresent("fingerprint", found.place)));
   return { ...found, recorded, fingerprint, isUnverified: true };
 }

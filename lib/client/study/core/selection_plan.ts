@@ -2,10 +2,20 @@
 
 import type { Decision, Inventory } from "./inventory.ts";
 import type { PathRules } from "./path_rules.ts";
-import { correctionOf, rejectionOf } from "./record_lookup.ts";
-import type { Upkeep } from "./record_upkeep.ts";
+import { correctionOf, folderRecordOf, isPreferred, rejectionOf } from "./record_lookup.ts";
+import { describeCopy, type RecordChange, type Upkeep } from "./record_upkeep.ts";
 import type { PoseFile, RecordingVersions } from "./recording_state.ts";
+import { describeResult } from "./result_search.ts";
+import { ignoringFolder } from "./saved_files.ts";
+import { recordedFilesOf, type Tracking } from "./tracking.ts";
 import { chooseVersion } from "./version_choice.ts";
+
+/** What the user has chosen for one recording. */
+export interface Selection {
+  readonly file: PoseFile;
+  /** Whether a folder was named, and not the file itself. */
+  readonly isByFolder: boolean;
+}
 
 /** The predictions in a folder stand for their corrections too, wherever those are. */
 export function versionIn(
@@ -13,41 +23,140 @@ export function versionIn(
   folder: string,
   { files, file }: RecordingVersions,
 ): PoseFile | undefined {
-  const isTrackedIn = ({ tracking: { predictions }, origin }: PoseFile) =>
-    origin !== undefined && predictions !== undefined && paths.isWithin(folder, predictions);
+  const isTrackedIn = ({ tracking: { predictions }, basis }: PoseFile) =>
+    basis !== undefined && predictions !== undefined && paths.isWithin(folder, predictions);
   const own = files.filter((one) => paths.isWithin(folder, one.path) || isTrackedIn(one));
-  const hasChoice = file === null || files.some(({ isRejected }) => isRejected);
-  if (!hasChoice || own.some(({ counts }) => counts)) return undefined;
+  const equal = own.filter(({ counts }) => counts);
+  if (equal.length > 0) {
+    // Two models may find the same poses, and the index names the one that was chosen.
+    const current = files.find(({ path }) => path === file)?.tracking;
+    return equal.some(({ tracking }) => tracking === current) ? undefined : equal[0];
+  }
+  if (file !== null && !files.some(({ isRejected }) => isRejected)) return undefined;
   const uncorrected = new Set(own.flatMap(({ poses, isCorrected }) => isCorrected ? [] : poses));
   const { state, chosen: [version] } = chooseVersion(own, uncorrected);
   // A whole folder is not reason enough to give up corrections that were moved away.
-  const isAbandoning = file === null && files.length === own.length && !version?.isRejected;
+  const isAbandoning = file === null && files.length === own.length && !version?.isRejected &&
+    !version?.isDoubtful;
   return state === "conflict" || isAbandoning ? undefined : version;
 }
 
-/** Rejects every other version, and removes the marks of corrections, which the choice replaces. */
+/**
+ * Rejects every other version, and removes the marks of corrections, which the choice replaces.
+ *
+ * @param all The study's recordings.
+ */
 export function* planSelection(
   inventory: Inventory,
-  selected: ReadonlyMap<RecordingVersions, PoseFile>,
+  selected: ReadonlyMap<RecordingVersions, Selection>,
+  all: readonly RecordingVersions[],
 ): Decision<Upkeep> {
   const { paths } = inventory;
   const { changes, marks }: Upkeep = { changes: [], marks: new Map() };
-  for (const [{ files, judge }, chosen] of selected) {
+  for (const [{ files, judge }, { file: chosen }] of selected) {
+    const hasTwin = files.some((one) =>
+      one.poses === chosen.poses && one.tracking !== chosen.tracking
+    );
     for (const path of judge.members) {
       const folder = paths.dirname(path);
       const name = paths.basename(path);
+      const change = (apply: RecordChange["apply"]) => changes.push({ folder, apply });
       const poses = files.find((one) => one.path === path)?.poses;
       if (poses !== undefined && poses !== chosen.poses) {
         const rejection = { poses, chosen: paths.recordedPath(folder, chosen.path) };
-        changes.push({
-          folder,
-          apply: (record) => void ((record.rejected ??= {})[name] = rejection),
-        });
+        change((record) => void ((record.rejected ??= {})[name] = rejection));
       } else if (yield* rejectionOf(inventory, path)) {
-        changes.push({ folder, apply: ({ rejected }) => void delete rejected?.[name] });
+        change(({ rejected }) => void delete rejected?.[name]);
+      }
+      const prefers = hasTwin && path === chosen.path;
+      if (prefers !== (yield* isPreferred(inventory, path))) {
+        change((record) => {
+          const others = record.preferred?.filter((one) => one !== name) ?? [];
+          record.preferred = prefers ? [...others, name] : others;
+        });
       }
       if (yield* correctionOf(inventory, path)) marks.set(path, undefined);
     }
+    if (chosen.isDoubtful) {
+      changes.push(...yield* planAdoption(inventory, chosen.path, chosen.tracking));
+    }
   }
+  changes.push(...yield* ignoreCopyFolders(inventory, selected, all));
   return { changes, marks };
+}
+
+/**
+ * Records a file as a copy, so that it stays a version however it is edited.
+ *
+ * @param tracking Its tracking. If it has none, the one that has the file itself as its predictions.
+ */
+export function* planAdoption(
+  inventory: Inventory,
+  file: string,
+  tracking: Tracking,
+): Decision<RecordChange[]> {
+  const { paths } = inventory;
+  const folder = paths.dirname(file);
+  const { predictions = file, copies: [sibling] } = tracking;
+  const own = yield* describeCopy(inventory, { ...tracking, predictions }, {
+    folder,
+    base: undefined,
+  });
+  const result = yield* describeResult(inventory, tracking);
+  const record = {
+    ...own,
+    run: own.run ?? sibling?.record.run,
+    video: own.video ?? (typeof result === "string" ? undefined : result.video.fingerprint),
+  };
+  const changes: RecordChange[] = [
+    { folder, apply: ({ copies }) => void (copies[paths.basename(file)] = record) },
+  ];
+  const ignored = yield* ignoringFolder(inventory, file);
+  if (ignored) changes.push({ folder: ignored, apply: (record) => void delete record.is_ignored });
+  return changes;
+}
+
+/**
+ * Extends a choice against a folder of copies to the files that a script adds to it later. A choice
+ * is one against a folder if it names another folder, or if it is the second against a file there.
+ *
+ *     day1/predictions/a.slp   chosen
+ *     filled/day1/a.slp        rejected
+ *     filled/                  <- ignored, because no recorded or chosen file is in it
+ */
+function* ignoreCopyFolders(
+  inventory: Inventory,
+  selected: ReadonlyMap<RecordingVersions, Selection>,
+  all: readonly RecordingVersions[],
+): Decision<RecordChange[]> {
+  const { paths } = inventory;
+  const kept = [
+    ...all.flatMap((
+      { trackings, file },
+    ) => [...trackings.flatMap(recordedFilesOf), ...file ? [file] : []]),
+    ...selected.values().map(({ file }) => file.path),
+  ];
+  const used = new Set(kept.flatMap((path) => paths.ancestorsOf(path)));
+  const against = all.flatMap((recording) => {
+    const choice = selected.get(recording);
+    return recording.files
+      .filter((one) =>
+        one.isDoubtful && (choice ? one.poses !== choice.file.poses : one.isRejected)
+      )
+      .map(({ path }) => ({
+        recording,
+        choice,
+        folder: paths.ancestorsOf(paths.dirname(path)).findLast((one) => !used.has(one)),
+      }));
+  });
+  const changes: RecordChange[] = [];
+  for (const [folder, some] of Map.groupBy(against, ({ folder }) => folder)) {
+    const isMeant = some.some(({ choice }) => choice?.isByFolder) ||
+      some.some(({ choice }) => choice) && new Set(some.map((one) => one.recording)).size > 1;
+    if (folder === undefined || !isMeant || (yield* folderRecordOf(inventory, folder)).is_ignored) {
+      continue;
+    }
+    changes.push({ folder, apply: (record) => void (record.is_ignored = true) });
+  }
+  return changes;
 }

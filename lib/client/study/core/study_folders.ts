@@ -1,14 +1,12 @@
 /** Decides which folders belong to a study, and which others may be searched for its files. */
 
-import { isStorageFolder, isSystemFile } from "../../../base/system_file.ts";
+import { isStorageFolder } from "../../../base/system_file.ts";
 import { MODEL_LOG_NAME } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
 import { TABLES_RECORD, TABLES_WORK } from "./study_records.ts";
 
-/** Levels above a folder that are searched for a renamed one. Three reach over `study/day1/predictions`. */
+/** Levels above a folder that are searched for its videos. Three reach over `study/day1/predictions`. */
 const LEVELS_MAX = 3;
-/** A folder with more subfolders is not searched. Higher: a study with a folder per video is slower. */
-const SUBFOLDERS_MAX = 256;
 /** A dangling link with such an ending has led to a file. `2026.01.02` is a folder's name. */
 const FILE_ENDING = /\.[a-z][a-z\d]{0,4}$/i;
 
@@ -19,7 +17,9 @@ export type FolderRule = "hidden" | "storage_folder" | "model" | "other_study";
 
 /** A folder and its subfolders at all depths, including those that cannot be read. */
 export interface FolderTree {
+  readonly top: string;
   readonly folders: readonly string[];
+  readonly byRealPath: ReadonlyMap<string, string>;
   readonly leftOut: ReadonlyMap<string, FolderRule>;
   readonly isComplete: boolean;
 }
@@ -36,14 +36,18 @@ export function* isListed(inventory: Inventory, path: string): Decision<boolean>
   return listing !== undefined && listing.files.has(paths.basename(path));
 }
 
-/**
- * Returns whether a folder may be one study's. The folders in `/mnt`, `/tmp` or a home folder belong to
- * anything, may be shares that hang, or need macOS's consent.
- */
-export const maySearch = remembered(function* (inventory, folder: string): Decision<boolean> {
+/** A home folder and `/tmp` hold anything, and on macOS some of their folders need consent. */
+export function* mayBeStudy(inventory: Inventory, folder: string): Decision<boolean> {
   const { paths } = inventory;
-  if (paths.ancestorsOf(folder).length <= 2 || paths.isWithin(folder, paths.userHome)) return false;
+  if (paths.isWithin(folder, paths.userHome)) return false;
   return !(yield* inventory.ifPresent("folder", folder))?.isPublic;
+}
+
+/** Without a mark, a root or a folder such as `/mnt` is no study either. It holds shares, which may hang. */
+export const maySearch = remembered(function* (inventory, folder: string): Decision<boolean> {
+  const ancestors = inventory.paths.ancestorsOf(folder);
+  const isOnDrive = ancestors.at(-1) !== "/";
+  return ancestors.length > (isOnDrive ? 1 : 2) && (yield* mayBeStudy(inventory, folder));
 });
 
 /** Returns a folder and those above it that may hold the rest of its study, the nearest first. */
@@ -56,30 +60,16 @@ export const foldersAround = remembered(function* (inventory, folder: string): D
   return around;
 });
 
-/** Returns the folders in which the rest of a study may lie, the nearest first. */
-export const neighboursOf = remembered(function* (inventory, folder: string): Decision<string[]> {
-  const neighbours: string[] = [];
-  for (const above of yield* foldersAround(inventory, folder)) {
-    neighbours.push(...yield* withSubfolders(inventory, above));
-  }
-  return [...new Set(neighbours)];
-});
-
-/** Links are left out, because they may lead to a share that has nothing to do with the study. */
-export const withSubfolders = remembered(function* (inventory, folder: string): Decision<string[]> {
-  const { files, folders } = yield* visibleIn(inventory, folder);
-  const names = [...folders].filter((name) =>
-    !files.has(name) && !name.startsWith(".") && !isSystemFile(name)
-  ).sort();
-  if (names.length > SUBFOLDERS_MAX) return [folder];
-  return [folder, ...names.map((name) => inventory.paths.join(folder, name))];
-});
-
-/** Returns the folders at or above `folder` that have been exported, the nearest first. */
+/**
+ * Returns the folders at or above `folder` that have been exported, the nearest first.
+ *
+ *     D:/mice/.sleap-rtc-tables.json
+ *     D:/mice/day1/predictions/        <- from here, the answer is D:/mice
+ */
 export const exportedAround = remembered(function* (inventory, folder: string): Decision<string[]> {
   const exported: string[] = [];
   for (const above of inventory.paths.ancestorsOf(folder)) {
-    if (above !== folder && !(yield* maySearch(inventory, above))) continue;
+    if (above !== folder && !(yield* mayBeStudy(inventory, above))) continue;
     if (yield* isExported(inventory, above)) exported.push(above);
   }
   return exported;
@@ -96,28 +86,33 @@ const isExported = remembered(function* (inventory, folder: string): Decision<bo
 interface WalkLimits {
   readonly max: number;
   readonly followsLinks: boolean;
-  /** The only exported folder below the top that is entered. */
-  readonly study?: string | undefined;
 }
 
-/** Lists `top` and its subfolders. One that is also reached through a link keeps its own path. */
+/**
+ * Lists `top` and its subfolders. One that is also reached through a link keeps its own path.
+ *
+ *     mice/day1/                         entered
+ *     mice/latest -> day1                not entered again
+ *     mice/models/a/training_log.csv     left out, as a model
+ *     mice/pilot/.sleap-rtc-tables.json  left out, as another study
+ */
 export function* walkFolders(
   inventory: Inventory,
   top: string,
-  { max, followsLinks, study }: WalkLimits,
+  { max, followsLinks }: WalkLimits,
 ): Decision<FolderTree> {
   const { paths } = inventory;
   const folders: string[] = [];
   const leftOut = new Map<string, FolderRule>();
-  const visited = new Set<string>();
+  const byRealPath = new Map<string, string>();
   const waiting = [{ folder: top, real: (yield* inventory.ifPresent("realPath", top)) ?? top }];
   const linked: typeof waiting = [];
   for (let next; folders.length < max && (next = waiting.pop() ?? linked.pop());) {
     const { folder, real } = next;
-    if (visited.has(real)) continue;
-    visited.add(real);
+    if (byRealPath.has(real)) continue;
+    byRealPath.set(real, folder);
     const listing = yield* visibleIn(inventory, folder);
-    const rule = folder === top || folder === study ? undefined : ruleByContent(listing);
+    const rule = folder === top ? undefined : ruleByContent(listing);
     if (rule !== undefined) {
       leftOut.set(folder, rule);
       continue;
@@ -137,7 +132,7 @@ export function* walkFolders(
       }
     }
   }
-  return { folders, leftOut, isComplete: waiting.length + linked.length === 0 };
+  return { top, folders, byRealPath, leftOut, isComplete: waiting.length + linked.length === 0 };
 }
 
 function ruleByContent({ files }: Listing): FolderRule | undefined {

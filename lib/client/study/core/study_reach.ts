@@ -1,84 +1,83 @@
-/** Decides how far a study reaches around a folder, and finds a video's other results within that. */
+/** Decides which folders make up the study around a folder. Before its first export, that is a guess. */
 
-import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
+import { badInput } from "../../../base/usage_error.ts";
+import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
 import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
-import { copiesLyingIn, firstSourceIn } from "./copy_links.ts";
+import { copiesLyingIn } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
+import { asListed } from "./path_spelling.ts";
 import { isPoseFile } from "./pose_files.ts";
 import { linkedFolders, provenanceOf } from "./record_lookup.ts";
-import { groupResults, resultsIn } from "./result_search.ts";
+import { resultsIn } from "./result_search.ts";
 import {
   exportedAround,
   foldersAround,
+  type FolderTree,
+  mayBeStudy,
   maySearch,
   visibleIn,
   walkFolders,
 } from "./study_folders.ts";
+import { OLD_COPY_RECORD } from "./study_records.ts";
 import { locate } from "./video_search.ts";
 
-/** Folders that are searched for other results of one video. Higher: every job ends later. */
+const STUDY_FOLDERS_MAX = 100_000;
+/** The folders that any command but `export` searches. Higher: every job ends later. */
 const NEARBY_FOLDERS_MAX = 2_000;
-/** The name of the results of one input in its own folder. It says nothing about their video. */
-const UNNAMED = "predictions";
 
-/**
- * Returns the other predictions of the same video. Only results that are named after the same video
- * are compared, so that a job does not read the records of a whole study.
- */
-export function* otherResultsOf(inventory: Inventory, predictions: string): Decision<string[]> {
-  const byName = yield* resultsAround(inventory, inventory.paths.dirname(predictions));
-  const namesakes = byName.get(yield* nameKey(inventory, predictions)) ?? [];
-  if (namesakes.length < 2) return [];
-  const group = (yield* groupNamesakes(inventory, namesakes)).get(predictions) ?? [];
-  return group.filter((one) => one !== predictions);
-}
-
-type ResultsByName = ReadonlyMap<string | undefined, readonly string[]>;
-
-const resultsAround = remembered(function* (inventory, folder: string): Decision<ResultsByName> {
-  const [study] = yield* exportedAround(inventory, folder);
-  const reach = yield* reachOf(inventory, folder);
-  return yield* resultsBelow(inventory, study === undefined ? reach : `${reach}\0${study}`);
+/** @throws {UsageError} If it has too many folders. */
+export const wholeTree = remembered(function* (inventory, top: string): Decision<FolderTree> {
+  const tree = yield* walkFolders(inventory, top, { max: STUDY_FOLDERS_MAX, followsLinks: true });
+  if (tree.isComplete) return tree;
+  throw badInput(`${top} has too many subfolders. Name the folder of one study.`);
 });
 
-/** The key has the top folder, and after a NUL the exported study to which the search belongs. */
-const resultsBelow = remembered(function* (inventory, key: string): Decision<ResultsByName> {
-  const [reach = "", study] = key.split("\0");
-  const max = (yield* maySearch(inventory, reach)) ? NEARBY_FOLDERS_MAX : 1;
-  const { folders } = yield* walkFolders(inventory, reach, { max, followsLinks: false, study });
-  const names = new Map<string, string>();
-  for (const folder of folders) {
-    for (const file of yield* resultsIn(inventory, folder)) {
-      names.set(file, yield* nameKey(inventory, file));
-    }
-  }
-  return Map.groupBy(names.keys(), (file) => names.get(file));
+/** Returns the folders in which the other files of the results or copies in `folder` are looked for. */
+export const treeAround = remembered(function* (inventory, folder: string): Decision<FolderTree> {
+  const [marked] = yield* exportedAround(inventory, folder);
+  if (marked !== undefined && inventory.isThorough) return yield* wholeTree(inventory, marked);
+  const top = marked ?? (yield* reachOf(inventory, folder));
+  const tree = (yield* (marked ? mayBeStudy : maySearch)(inventory, top))
+    ? yield* nearbyTree(inventory, top)
+    : undefined;
+  return tree?.folders.includes(yield* asListed(inventory, top, folder))
+    ? tree
+    : yield* walkFolders(inventory, folder, { max: 1, followsLinks: false });
 });
 
-/** Maps each of `files` to those of the same video. */
-const groupNamesakes = remembered(
-  function* (inventory, files: readonly string[]): Decision<Map<string, string[]>> {
-    const { groups } = yield* groupResults(inventory, files);
-    const lists = groups.map((group) => group.map(({ predictions }) => predictions));
-    return new Map(lists.flatMap((list) => list.map((file) => [file, list])));
-  },
+/** Links are left out, because they may lead to a share that has nothing to do with these results. */
+const nearbyTree = remembered((inventory, top: string): Decision<FolderTree> =>
+  walkFolders(inventory, top, { max: NEARBY_FOLDERS_MAX, followsLinks: false })
 );
 
-function* nameKey(inventory: Inventory, file: string): Decision<string> {
-  const keyOf = (path: string) => nameOf(path).replace(/\..*/s, "").normalize();
-  if (keyOf(file) !== UNNAMED) return keyOf(file);
-  return keyOf(inputOf(yield* provenanceOf(inventory, file))?.path ?? file);
+/**
+ * Returns the folder that a first export in `folder` marks as the study.
+ *
+ * @throws {UsageError} If it has too many folders.
+ */
+export function* guessHome(inventory: Inventory, folder: string): Decision<string> {
+  const reaches = [yield* withProject(inventory, folder)];
+  for (const inner of (yield* wholeTree(inventory, folder)).folders) {
+    const results = yield* resultsIn(inventory, inner);
+    const copies = yield* copiesLyingIn(inventory, inner);
+    if (results.length + copies.size > 0) reaches.push(yield* reachOf(inventory, inner));
+  }
+  return outermost(inventory.paths, reaches);
 }
 
-/** Returns the folder that holds a folder of results or copies, with everything that belongs to them. */
-export function* reachOf(inventory: Inventory, folder: string): Decision<string> {
+/**
+ * Returns the folder that holds results together with their videos and copies.
+ *
+ *     mice/day1/a.mp4
+ *     mice/day1/predictions/   <- from here
+ *     mice/proofread/          <- or from here, the answer is mice
+ */
+function* reachOf(inventory: Inventory, folder: string): Decision<string> {
   const { paths } = inventory;
-  const [study = folder, outerStudy] = yield* exportedAround(inventory, folder);
-  if (outerStudy !== undefined) return study;
   const [copy] = (yield* copiesLyingIn(inventory, folder)).values();
-  const source = yield* firstSourceIn(inventory, folder);
+  const source = copy && paths.resolve(copy.folder, copy.record.source);
   const results = source ? paths.dirname(source) : folder;
   const related = [
     results,
@@ -93,10 +92,41 @@ export function* reachOf(inventory: Inventory, folder: string): Decision<string>
     if (common === undefined || !around.includes(common)) continue;
     if (yield* maySearch(inventory, common)) shared.push(common);
   }
-  return outermost(paths, [yield* withProject(inventory, outermost(paths, shared)), study]);
+  const reach = outermost(paths, shared);
+  const isUnlinked = yield* hasOldCopiesBeside(inventory, reach, results);
+  return yield* withProject(inventory, isUnlinked ? paths.dirname(reach) : reach);
 }
 
-/** Returns the folder that holds both results and their inputs, if those lie side by side. */
+/**
+ * Up to version 0.3.0, only the folder of the copies has a record. So the neighbours of results from
+ * that time are searched.
+ *
+ *     mice/tracked/                           <- from here, the answer is true
+ *     mice/proofread/.sleap-rtc-copies.json
+ */
+function* hasOldCopiesBeside(
+  inventory: Inventory,
+  folder: string,
+  results: string,
+): Decision<boolean> {
+  const { paths } = inventory;
+  const [first] = yield* resultsIn(inventory, results);
+  const version = first && (yield* provenanceOf(inventory, first))?.request.sleap_rtc_version;
+  const above = paths.dirname(folder);
+  if (!/^0\.[0-3]\./.test(version ?? "") || !(yield* maySearch(inventory, above))) return false;
+  const { files, folders } = yield* visibleIn(inventory, above);
+  for (const name of folders.difference(files)) {
+    if (yield* inventory.ifPresent("file", paths.join(above, name, OLD_COPY_RECORD))) return true;
+  }
+  return false;
+}
+
+/**
+ * Returns the folder that holds both results and their inputs, if those lie side by side.
+ *
+ *     mice/videos/day1/a.mp4
+ *     mice/results/day1/       <- from here, the answer is mice
+ */
 function* withInputs(inventory: Inventory, folder: string): Decision<string> {
   const { paths } = inventory;
   const [first] = yield* resultsIn(inventory, folder);
@@ -113,8 +143,13 @@ function* withInputs(inventory: Inventory, folder: string): Decision<string> {
   return paths.ancestorsOf(folder).indexOf(common) <= 1 + repeated ? common : folder;
 }
 
-/** Returns the project directly above a folder, or else the folder. One further up may be a whole lab's. */
-export function* withProject(inventory: Inventory, folder: string): Decision<string> {
+/**
+ * Returns the project directly above a folder, or else the folder. One further up may be a whole lab's.
+ *
+ *     mice/labels.slp, or mice/models/
+ *     mice/day1/                         <- from here, the answer is mice
+ */
+function* withProject(inventory: Inventory, folder: string): Decision<string> {
   const above = inventory.paths.dirname(folder);
   if (yield* isProject(inventory, folder)) return folder;
   return (yield* maySearch(inventory, above)) && (yield* isProject(inventory, above))
@@ -130,6 +165,6 @@ const isProject = remembered(function* (inventory, folder: string): Decision<boo
 });
 
 /** @param folders Each is above or below all others. */
-export function outermost(paths: PathRules, folders: readonly string[]): string {
+function outermost(paths: PathRules, folders: readonly string[]): string {
   return folders.reduce((one, other) => paths.isWithin(other, one) ? other : one);
 }

@@ -26,6 +26,8 @@ export const TABLES_WORK = ".sleap-rtc-tables";
 /** They lie outside the folder, so that a script can take every file in it for a recording's table. */
 export const INDEX_NAME = `${TABLES_FOLDER}-index.csv`;
 export const COMBINED_NAME = `${TABLES_FOLDER}-combined.csv`;
+/** Keeps the tables that have left the study, and cannot be made again. */
+export const RETIRED_FOLDER = `${TABLES_FOLDER}-old`;
 
 /** Other people may write to a folder, so its record cannot name a file outside it. */
 const innerPathSchema = z.string().refine((name) =>
@@ -69,6 +71,10 @@ export const folderRecordSchema = z.object({
   exports: z.record(z.string(), z.array(z.string())),
   /** The files in this folder that the user has decided against, for as long as they have these poses. */
   rejected: z.record(z.string(), z.object({ poses: z.string(), chosen: z.string() })).optional(),
+  /** Set if the user has decided against the unrecorded copies in and below this folder, also later ones. */
+  is_ignored: z.literal(true).optional(),
+  /** The files in this folder that the user has preferred to equal results. */
+  preferred: z.array(z.string()).optional(),
 });
 export type FolderRecord = z.infer<typeof folderRecordSchema>;
 
@@ -130,6 +136,9 @@ const knownSchema = z.object({
   predictions: z.string(),
   /** The file that counted, if that is another. */
   source: z.string().optional(),
+  /** The run that this file belongs to by the records, and the origin that it had. */
+  run: z.string().optional(),
+  origin: z.string().optional(),
   /** Its body parts, if its video was also tracked with quite different ones. */
   parts: z.array(z.string()).optional(),
   /** Ends its name, to tell it from those other trackings. */

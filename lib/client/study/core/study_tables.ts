@@ -11,6 +11,7 @@ import {
   TABLES_RECORD,
   type TablesRecord,
 } from "./study_records.ts";
+import { recordedFilesOf, type Tracking } from "./tracking.ts";
 import type { InputJudge } from "./video_exports.ts";
 
 /** Returns whether something was made from the poses that count, perhaps before their file was saved again. */
@@ -27,7 +28,11 @@ export function tableState(table: TableRecord, judge: InputJudge): VideoExport["
   return table.revision >= EXPORT_REVISION ? "current" : "outdated";
 }
 
-export function* judgeTables(inventory: Inventory, judge: InputJudge): Decision<VideoExport[]> {
+export function* judgeTables(
+  inventory: Inventory,
+  judge: InputJudge,
+  trackings: readonly Tracking[],
+): Decision<VideoExport[]> {
   const { paths } = inventory;
   const homes = new Set<string>();
   for (const file of judge.members) {
@@ -36,7 +41,7 @@ export function* judgeTables(inventory: Inventory, judge: InputJudge): Decision<
   const judged: VideoExport[] = [];
   for (const home of homes) {
     const { names, tables } = yield* tablesIn(inventory, home);
-    const [name] = judge.members.flatMap((file) => names.get(file) ?? []);
+    const [name] = trackings.flatMap(recordedFilesOf).flatMap((file) => names.get(file) ?? []);
     if (name === undefined) continue;
     for (const path of EXPORT_FORMATS.map((format) => tableName(name, format))) {
       const table = tables[path];
@@ -51,16 +56,24 @@ export function* judgeTables(inventory: Inventory, judge: InputJudge): Decision<
   return judged;
 }
 
+/** Returns whether a file has counted in the last export of its study. */
+export function* wasExported(inventory: Inventory, file: string): Decision<boolean> {
+  const [home] = yield* exportedAround(inventory, inventory.paths.dirname(file));
+  return home !== undefined && (yield* tablesIn(inventory, home)).sources.has(file);
+}
+
 /** `names` maps the predictions of a study to the names of their recordings. */
 const tablesIn = remembered(function* (
   inventory,
   home: string,
-): Decision<{ names: Map<string, string>; tables: TablesRecord["tables"] }> {
+): Decision<{ names: Map<string, string>; sources: Set<string>; tables: TablesRecord["tables"] }> {
   const { paths } = inventory;
   const record = yield* inventory.ifPresent("tablesRecord", paths.join(home, TABLES_RECORD));
   const names = new Map<string, string>();
-  for (const [name, { predictions }] of Object.entries(record?.recordings ?? {})) {
+  const sources = new Set<string>();
+  for (const [name, { predictions, source }] of Object.entries(record?.recordings ?? {})) {
     names.set(paths.resolve(home, predictions), name);
+    if (source !== undefined) sources.add(paths.resolve(home, source));
   }
-  return { names, tables: record?.tables ?? {} };
+  return { names, sources, tables: record?.tables ?? {} };
 });

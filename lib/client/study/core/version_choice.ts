@@ -8,10 +8,10 @@ export interface Version {
   /** The `poses` of the versions that it is known to descend from. */
   readonly ancestors: readonly string[];
   /**
-   * Equal for the versions of one tracking, and of trackings with identical results. Absent if its
-   * tracking was replaced by another. Such a version competes only if it has corrections.
+   * Equal for the versions of one tracking, and of trackings with identical results. Absent if it is
+   * doubtful, or its tracking was replaced by another. Such a version competes only if it has corrections.
    */
-  readonly origin: string | undefined;
+  readonly basis: string | undefined;
 }
 
 /** The version that counts, or all that compete. */
@@ -37,8 +37,8 @@ export function chooseVersion<One extends Version>(
     !edited.some((other) => descends(other, one) && !descends(one, other))
   );
   // Corrections replace only the tracking that they were made to.
-  const rivals = [...Map.groupBy(versions, ({ origin }) => origin)].flatMap(([key, own]) =>
-    key === undefined || latest.some(({ origin }) => origin === key) ? [] : own.slice(0, 1)
+  const rivals = [...Map.groupBy(versions, ({ basis }) => basis)].flatMap(([key, own]) =>
+    key === undefined || latest.some(({ basis }) => basis === key) ? [] : own.slice(0, 1)
   );
   const chosen = [...rivals, ...latest].filter((one, at, all) =>
     all.findIndex(({ poses }) => poses === one.poses) === at

@@ -148,7 +148,7 @@ function* outdatedAmong(
   const old = saved.filter(({ export_revision = 0 }) => export_revision < EXPORT_REVISION);
   // Even predictions have labels if their input had some.
   const hasLabels = old.length > 0 && current &&
-    (yield* inventory.ifPresent("hasLabels", current.path));
+    (yield* inventory.ifPresent("outline", current.path))?.hasLabels;
   return new Set(old.filter(({ path, input_sha256 }) => {
     const format = exportFormatOf(path);
     // Only labels could spoil a CSV table, but an edit of the tracks could spoil an analysis file.

@@ -3,8 +3,9 @@
 import { videoPattern } from "../../../base/video_type.ts";
 import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
 import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
-import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
+import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import type { RecordedInput } from "./job_record.ts";
+import { asListed, namesByKey, spellingKey } from "./path_spelling.ts";
 import type { TrackedVideo } from "./recording_groups.ts";
 import { exportedAround, foldersAround, visibleIn } from "./study_folders.ts";
 
@@ -21,7 +22,11 @@ export function isVideoName(name: string): boolean {
 
 /**
  * Looks for a file under its recorded name. A study that was copied has its own, so the end of the path
- * is looked for near `folder` first.
+ * is looked for near `folder` first:
+ *
+ *     /old/mice/day1/a.mp4          the recorded path
+ *     /new/mice/day1/a.mp4          <- the answer
+ *     /new/mice/day1/predictions/   <- from here
  */
 export function* locate(
   inventory: Inventory,
@@ -31,10 +36,12 @@ export function* locate(
   const { paths } = inventory;
   const { parts } = foreignPathOf(wanted.path);
   const near: string[] = [];
-  for (const [base, { files, folders }] of yield* listingsAround(inventory, folder)) {
-    for (const [at, first] of parts.entries()) {
-      const names = at === parts.length - 1 ? files : folders;
-      if (names.has(first)) near.push(paths.join(base, ...parts.slice(at)));
+  const bases = yield* basesAround(inventory, folder);
+  const keys = parts.map(spellingKey);
+  for (const base of bases) {
+    const names = yield* namesByKey(inventory, base);
+    for (const [at, key] of keys.entries()) {
+      if (names.has(key)) near.push(paths.join(base, ...parts.slice(at)));
     }
   }
   // A relative path was typed in an unknown folder, which need not be the current one.
@@ -44,23 +51,20 @@ export function* locate(
   let isReplaced = false;
   for (const path of candidates) {
     const match = yield* compareContent(inventory, path, wanted);
-    if (match === "same") return { place: path };
+    if (match === "same") {
+      const top = bases.findLast((base) => paths.isWithin(base, path)) ?? path;
+      return { place: yield* asListed(inventory, top, path) };
+    }
     if (match === "unknown") unreadAt ??= path;
     isReplaced ||= match === "other" && path === wanted.path;
   }
   return { place: undefined, unreadAt, isReplaced };
 }
 
-const listingsAround = remembered(
-  function* (inventory, folder: string): Decision<Map<string, Listing>> {
-    const listings = new Map<string, Listing>();
-    const exported = yield* exportedAround(inventory, folder);
-    for (const base of [...yield* foldersAround(inventory, folder), ...exported]) {
-      listings.set(base, yield* visibleIn(inventory, base));
-    }
-    return listings;
-  },
-);
+const basesAround = remembered(function* (inventory, folder: string): Decision<string[]> {
+  const exported = yield* exportedAround(inventory, folder);
+  return [...new Set([...yield* foldersAround(inventory, folder), ...exported])];
+});
 
 function* compareContent(
   inventory: Inventory,
@@ -81,6 +85,9 @@ function* compareContent(
 /**
  * Finds videos that are no longer under their names, in `folders` and where any of them was tracked.
  * Maps each that has exactly one new place to its new description.
+ *
+ *     mice/day1/rat11.mp4      the recorded path
+ *     mice/archive/rat17.mp4   <- the answer, if it has that content
  */
 export function* findMovedVideos(
   inventory: Inventory,

@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../../base/usage_error.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
+import { isOtherContent } from "./known_recordings.ts";
 import type { ListedRecording } from "./study_listing.ts";
 
 type DroppedVideo = NonNullable<TablesRecord["dropped_videos"]>[string];
@@ -44,9 +45,12 @@ export function dropRecordings(
     const old = record.dropped_videos?.[name];
     // Version 0.5.0 has recorded only the names.
     const isUndescribed = dropped.has(name) && old === undefined;
-    const isNew = job !== undefined && job !== old?.job &&
-      (problem?.type === "unfinished" || video.fingerprint !== old?.fingerprint);
-    if (state?.files.length || state?.unreadable.length) dropped.delete(name);
+    const isNew = job === undefined
+      ? old !== undefined && isOtherContent(video, old)
+      : job !== old?.job &&
+        (problem?.type === "unfinished" || video.fingerprint !== old?.fingerprint);
+    const hasFile = state?.files.some(({ isDoubtful }) => !isDoubtful) || state?.unreadable.length;
+    if (hasFile) dropped.delete(name);
     else if (isUndescribed || typed.some((text) => isNamedBy(text, name))) {
       dropped.set(name, { job, fingerprint: video.fingerprint });
     } else if (isNew) dropped.delete(name);

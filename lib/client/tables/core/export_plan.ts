@@ -8,6 +8,8 @@
  * 3. A good table is removed only after its replacement is in place. That includes the combined table.
  * 4. A table is current only while everything that it was made from is unchanged: the poses, the video
  *    behind its name, and the source of its times.
+ * 5. No table is lost unless it can be made again. Any other keeps a name, or is retired to a folder
+ *    beside the tables.
  *
  * Invariants 2 and 3 rest on one mechanism. A recording that cannot get its tables is _held_: its
  * name, its tables and its entry in the record stay as they are. Any plan can therefore be carried
@@ -16,6 +18,7 @@
 
 import { EXPORT_FORMATS, type ExportFormat } from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
+import { spellingKey } from "../../study/core/path_spelling.ts";
 import {
   type KnownRecording,
   tableName,
@@ -25,19 +28,20 @@ import {
 } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isMadeFrom } from "../../study/core/study_tables.ts";
-import { recordedFilesOf } from "../../study/core/trackings.ts";
+import { recordedFilesOf } from "../../study/core/tracking.ts";
 import type { PlacedExport } from "../../study/core/video_exports.ts";
 import { withCombinedWish } from "./combined_plan.ts";
 import { dropPaths, dropRecordings } from "./dropped_recordings.ts";
 import { isOtherContent } from "./known_recordings.ts";
-import { sortedByName, tableNameKey } from "./recording_names.ts";
+import { lastCopiesAmong, renamedTables } from "./last_copies.ts";
+import { sortedByName } from "./recording_names.ts";
 import {
   isReady,
   type ListedRecording,
   listRecordings,
   type ReadyRecording,
 } from "./study_listing.ts";
-import type { TableProblem } from "./table_problem.ts";
+import { problemKind, type TableProblem } from "./table_problem.ts";
 import {
   chooseTables,
   type LocalFormat,
@@ -90,6 +94,8 @@ export interface ExportPlan {
   /** The record meanwhile. It recognizes the old tables and the new ones. */
   readonly interimRecord: TablesRecord;
   readonly placements: readonly TablePlacement[];
+  /** The tables that leave their folder before the placements, because they cannot be made again. */
+  readonly retirements: readonly string[];
   /** The tables that are removed after the placements. */
   readonly removals: readonly string[];
   readonly toWrite: ReadonlyMap<ReadyRecording, readonly LocalFormat[]>;
@@ -132,7 +138,7 @@ export function* planExport(
     request,
   });
   const recordings = sortedByName(withHeldNames(planned));
-  const changes = yield* planChanges(inventory, recordings, context);
+  const changes = yield* planChanges(inventory, recordings, { ...context, study });
   return {
     study,
     recordings,
@@ -153,6 +159,7 @@ export function* planExport(
       },
     },
     placements: changes.placements,
+    retirements: changes.retirements,
     removals: changes.removals,
     toWrite,
     forWorker,
@@ -188,9 +195,10 @@ function* planRecordings(
   const forWorker = new Map<ReadyRecording, readonly ExportFormat[]>();
   for (const recording of recordings) {
     if (!isReady(recording) || recording.problem !== undefined) {
-      // A conflict is certain, and its table may show the version that the user does not want.
-      const hasConflict = recording.problem?.type === "conflict";
-      planned.push(hasConflict ? { ...recording, tables: new Map() } : recording);
+      planned.push({
+        ...recording,
+        tables: yield* tablesDespiteProblem(inventory, recording, context),
+      });
       continue;
     }
     const choice = yield* chooseTables(inventory, recording, context);
@@ -209,6 +217,21 @@ function* planRecordings(
   return { planned, toWrite, forWorker };
 }
 
+/** Returns `undefined` if the recording is held. */
+function* tablesDespiteProblem(
+  inventory: Inventory,
+  recording: ListedRecording,
+  context: TableContext,
+): Decision<PlannedRecording["tables"]> {
+  // A conflict is certain, and its table may show the version that the user does not want.
+  if (recording.problem?.type === "conflict") return new Map();
+  return isLost(recording) ? yield* renamedTables(inventory, recording, context) : undefined;
+}
+
+function isLost({ problem }: ListedRecording): boolean {
+  return problem !== undefined && problemKind(problem) === "lost";
+}
+
 function workerProblem(
   { file }: ReadyRecording,
   exports: readonly PlacedExport[],
@@ -222,12 +245,12 @@ function workerProblem(
 
 /** Gives each held recording its earlier name, and also holds every recording that wants such a name. */
 function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecording[] {
-  const byName = Map.groupBy(recordings, ({ name }) => tableNameKey(name));
+  const byName = Map.groupBy(recordings, ({ name }) => spellingKey(name));
   const held = new Set(recordings.filter(({ tables }) => tables === undefined));
   const displaced = new Set<PlannedRecording>();
   // The loop also visits the recordings that it adds.
   for (const holder of held) {
-    const claimants = holder.earlier ? byName.get(tableNameKey(holder.earlier.name)) ?? [] : [];
+    const claimants = holder.earlier ? byName.get(spellingKey(holder.earlier.name)) ?? [] : [];
     for (const claimant of claimants.filter((one) => one !== holder)) {
       held.add(claimant);
       displaced.add(claimant);
@@ -248,21 +271,24 @@ function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecordin
 }
 
 type Changes =
-  & Pick<ExportPlan, "placements" | "removals" | "unreadable" | "edited">
+  & Pick<ExportPlan, "placements" | "retirements" | "removals" | "unreadable" | "edited">
   & Pick<TablesRecord, "tables" | "arriving">
   & { readonly replaced: TablesRecord["tables"] };
 
 function* planChanges(
   inventory: Inventory,
   recordings: readonly PlannedRecording[],
-  context: TableContext,
+  context: TableContext & { readonly study: SurveyedStudy },
 ): Decision<Changes> {
   const { home, record: old } = context;
   const pathOf = (table: string) => inventory.paths.join(home, TABLES_FOLDER, table);
   const tables = new Map<string, TableRecord>();
   const placements: TablePlacement[] = [];
   const untouched = new Set<string>();
-  for (const { name, earlier, tables: own } of recordings) {
+  // The table of a lost recording is placed first, so that no interruption leaves it overwritten.
+  for (
+    const { name, earlier, tables: own } of new Set([...recordings.filter(isLost), ...recordings])
+  ) {
     if (own === undefined && earlier !== undefined) {
       for (const format of EXPORT_FORMATS) untouched.add(tableName(name, format));
     }
@@ -282,17 +308,24 @@ function* planChanges(
     const found = yield* occupantOf(inventory, context, table);
     if (found.type === "ours") replaced[table] = found.record;
   }
+  const outgoing = new Map(Object.entries(replaced).filter(([, { sha256 }]) => sha256 !== null));
   const removals: string[] = [];
   const unreadable: Unreadable[] = [];
   const edited: string[] = [];
   for (const table of Object.keys({ ...old.tables, ...old.arriving })) {
     if (untouched.has(table) || tables.get(table)?.sha256) continue;
     const found = yield* occupantOf(inventory, context, table);
-    if (found.type === "ours" && found.record.sha256 !== null) removals.push(table);
+    if (found.type === "ours" && found.record.sha256 !== null) {
+      removals.push(table);
+      outgoing.set(table, found.record);
+    }
     if (found.type === "unknown") unreadable.push(found.fault);
     if (found.type === "foreign") edited.push(pathOf(table));
     if (found.type === "unknown" || found.type === "foreign") untouched.add(table);
   }
+  const staying = new Set(tables.values().map(({ sha256 }) => sha256));
+  for (const [table, { sha256 }] of outgoing) if (staying.has(sha256)) outgoing.delete(table);
+  const retirements = yield* lastCopiesAmong(inventory, outgoing, context);
   const kept = (all: TablesRecord["arriving"] = {}) =>
     Object.entries(all).filter(([table]) => untouched.has(table));
   return {
@@ -300,7 +333,8 @@ function* planChanges(
     arriving: Object.fromEntries(kept(old.arriving)),
     replaced,
     placements,
-    removals,
+    retirements,
+    removals: removals.filter((table) => !retirements.includes(table)),
     unreadable,
     edited,
   };
@@ -314,7 +348,7 @@ function knownRecordings(
   const all = new Map<string, KnownRecording>();
   for (const recording of recordings) {
     const { name, video, state, file, earlier, tables, parts, label, accepted } = recording;
-    if (tables === undefined && earlier !== undefined) {
+    if (earlier !== undefined && (tables === undefined || isLost(recording))) {
       all.set(name, earlier.known);
       continue;
     }
@@ -328,6 +362,8 @@ function knownRecordings(
       fingerprint: video.fingerprint ?? old?.fingerprint,
       predictions: paths.recordedPath(home, predictions),
       source: file && file.path !== predictions ? paths.recordedPath(home, file.path) : undefined,
+      run: file ? file.tracking.provenance?.job_id : old?.run,
+      origin: file ? recording.origin : old?.origin,
       parts,
       label,
       accepted,

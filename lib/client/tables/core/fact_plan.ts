@@ -11,7 +11,7 @@ import {
   type RecordingFacts,
   TABLES_WORK,
 } from "../../study/core/study_records.ts";
-import type { Tracking } from "../../study/core/trackings.ts";
+import type { Tracking } from "../../study/core/tracking.ts";
 import type { ExportPlan, PlannedRecording } from "./export_plan.ts";
 import { isReady, type ReadyRecording } from "./study_listing.ts";
 import type { TableContext } from "./table_sources.ts";

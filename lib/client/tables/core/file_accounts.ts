@@ -5,8 +5,10 @@ import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { inputOf } from "../../study/core/job_record.ts";
-import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
+import { isPoseFile } from "../../study/core/pose_files.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
+import type { SurveyedStudy } from "../../study/core/study_survey.ts";
+import { unlinkedFiles } from "../../study/core/unlinked_files.ts";
 import { isVideoName } from "../../study/core/video_search.ts";
 import type { ExportPlan } from "./export_plan.ts";
 
@@ -80,13 +82,14 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
   }
   for (const { path } of study.unreadable) add(path, "archive");
   for (const [path, rule] of study.leftOut) if (paths.isWithin(study.home, path)) add(path, rule);
-  let reasonFor: ReturnType<typeof reasonsByName> | undefined;
+  const unlinked = yield* unlinkedFiles(inventory, study);
+  let reasonFor: ReturnType<typeof reasonsForOthers> | undefined;
   for (const folder of study.folders) {
     for (const name of (yield* visibleIn(inventory, folder)).files) {
       if (!isPoseFile(name) && !isVideoName(name) && !isRenderedVideo(name)) continue;
       const path = paths.join(folder, name);
       if (accounts.has(path)) continue;
-      reasonFor ??= reasonsByName(plan);
+      reasonFor ??= reasonsForOthers(study, unlinked);
       add(path, reasonFor(path, name));
     }
   }
@@ -98,13 +101,13 @@ function stateFor(reason: Reason): StudyFile["state"] {
   return REPORTED.includes(reason) ? "reported" : "left_out";
 }
 
-/** Returns a function that accounts for a file which belongs to no recording. It reads none of them. */
-function reasonsByName({ study, recordings }: ExportPlan): (path: string, name: string) => Reason {
+/** Returns a function that accounts for a file which belongs to no recording. */
+function reasonsForOthers(
+  study: SurveyedStudy,
+  unlinked: ReadonlySet<string>,
+): (path: string, name: string) => Reason {
   const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
   const trackedStems = new Set(study.videos.values().map(withoutExtension));
-  const videoNames = new Set(
-    recordings.map(({ video }) => recordingName(video.place ?? video.recorded)),
-  );
   const inputNames = new Set(
     study.recordings.flatMap(({ state }) => state.trackings)
       .map(({ provenance }) => nameOf(inputOf(provenance)?.path ?? "")),
@@ -117,9 +120,6 @@ function reasonsByName({ study, recordings }: ExportPlan): (path: string, name: 
       return isConverted ? "converted" : "untracked";
     }
     if (inputNames.has(name)) return "tracker_input";
-    const beginsWithVideo = [...name.matchAll(/[ ._-]/g)]
-      .some(({ index }) => videoNames.has(name.slice(0, index).normalize()));
-    const mayBeResult = /predictions/i.test(name) || beginsWithVideo && !/\.pkg\.slp$/i.test(name);
-    return mayBeResult ? "unlinked" : "labels";
+    return unlinked.has(path) ? "unlinked" : "labels";
   };
 }

@@ -63,6 +63,9 @@ function* mayBe(
 }
 
 /** Returns whether a video is known to differ from the one that the last export has seen. */
-export function isOtherContent({ fingerprint }: TrackedVideo, known: KnownRecording): boolean {
+export function isOtherContent(
+  { fingerprint }: TrackedVideo,
+  known: Pick<KnownRecording, "fingerprint">,
+): boolean {
   return !!fingerprint && !!known.fingerprint && fingerprint !== known.fingerprint;
 }

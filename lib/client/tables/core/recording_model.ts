@@ -12,7 +12,7 @@ import {
 } from "../../study/core/job_record.ts";
 import { provenanceAt } from "../../study/core/record_lookup.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
-import type { Tracking } from "../../study/core/trackings.ts";
+import type { Tracking } from "../../study/core/tracking.ts";
 import type { ListedRecording } from "./study_listing.ts";
 
 const WEIGHTS_NAME = "best.ckpt";

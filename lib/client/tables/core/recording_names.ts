@@ -2,6 +2,7 @@
 
 import { videoExtensions } from "../../../base/video_type.ts";
 import { foreignPathOf, nameOf } from "../../../sleap/runner/foreign_path.ts";
+import { spellingKey } from "../../study/core/path_spelling.ts";
 
 /** The video of one recording. */
 export interface NamedVideo {
@@ -25,16 +26,16 @@ export function nameRecordings(videos: readonly NamedVideo[]): string[] {
   const names: (string | undefined)[] = videos.map(() => undefined);
   const taken = new Set<string>();
   const claim = (at: number, name: string | undefined) => {
-    if (names[at] !== undefined || name === undefined || taken.has(tableNameKey(name))) return;
+    if (names[at] !== undefined || name === undefined || taken.has(spellingKey(name))) return;
     names[at] = name;
-    taken.add(tableNameKey(name));
+    taken.add(spellingKey(name));
   };
   videos.forEach(({ earlier }, at) => claim(at, earlier));
   const choices = videos.map((video, at) => names[at] === undefined ? namesFor(video) : []);
   // If two new recordings want one name, neither gets it.
   for (let round = 0; choices.some(({ length }) => round < length); round++) {
     const open = [...choices.keys()].filter((at) => names[at] === undefined);
-    const wanted = Map.groupBy(open, (at) => tableNameKey(choices[at]?.[round] ?? ""));
+    const wanted = Map.groupBy(open, (at) => spellingKey(choices[at]?.[round] ?? ""));
     for (const [at, ...rivals] of wanted.values()) {
       if (at !== undefined && rivals.length === 0) claim(at, choices[at]?.[round]);
     }
@@ -93,9 +94,4 @@ export function sortedByName<One extends { readonly name: string }>(all: readonl
 /** A path from another system may have signs that this one forbids. A leading dot would hide a table. */
 function safeName(name: string): string {
   return name.replace(/[\p{Cc}<>:"|?*]|^\./gu, "_");
-}
-
-/** Returns the form in which a disk that ignores case compares names. */
-export function tableNameKey(name: string): string {
-  return name.normalize().toLowerCase();
 }

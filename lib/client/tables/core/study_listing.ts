@@ -1,19 +1,21 @@
 /** Lists every recording that a study has or should have, with its name and what keeps it from a table. */
 
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
+import { spellingKey } from "../../study/core/path_spelling.ts";
 import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile, RecordingVersions } from "../../study/core/recording_state.ts";
 import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
 import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
-import { type EarlierRecording, matchEarlier } from "./known_recordings.ts";
+import { type EarlierRecording, isOtherContent, matchEarlier } from "./known_recordings.ts";
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
-import { foreignVideoOf, namingOf } from "./video_identity.ts";
+import { foreignVideoOf, namingOf, REPLACED } from "./video_identity.ts";
 
 /** One recording of a study. */
-export interface ListedRecording extends Pick<KnownRecording, "parts" | "label" | "accepted"> {
+export interface ListedRecording
+  extends Pick<KnownRecording, "parts" | "label" | "accepted" | "origin"> {
   readonly name: string;
   readonly video: TrackedVideo;
   /** Absent if it has no records here. */
@@ -75,13 +77,29 @@ export function* listRecordings(
   const listed = withSharedDoubts(found).map((recording, at): ListedRecording => {
     const name = names[at] ?? "";
     const old = recording.earlier ? undefined : gone.get(name);
-    if (old === undefined) return { ...recording, name };
-    // A video that was converted and tracked again takes the place of the old one, if that is gone for sure.
+    const isOther = old?.earlier === undefined ||
+      isOtherContent(recording.video, old.earlier.known);
+    if (isOther) return { ...recording, name };
+    // The same video was submitted again.
     gone.delete(name);
     const problem = old.problem?.type === "unreadable" ? old.problem : recording.problem;
     return { ...recording, name, problem, earlier: old.earlier };
   });
-  return [...listed, ...gone.values()];
+  return [...listed, ...withFreeNames([...gone.values()], names)];
+}
+
+/** A recording that has vanished makes way for another video of its name. */
+function withFreeNames(gone: ListedRecording[], names: readonly string[]): ListedRecording[] {
+  const claimed = new Set(names.map(spellingKey));
+  const taken = new Set([...claimed, ...gone.map(({ name }) => spellingKey(name))]);
+  return gone.map((recording) => {
+    if (!claimed.has(spellingKey(recording.name))) return recording;
+    const usual = `${recording.name} (${REPLACED})`;
+    let name = usual;
+    for (let number = 2; taken.has(spellingKey(name)); number++) name = `${usual} (${number})`;
+    taken.add(spellingKey(name));
+    return { ...recording, name };
+  });
 }
 
 function* examine(
@@ -109,15 +127,17 @@ function* examine(
   const file = state.files.find(({ path }) => path === state.file);
   // The signs that a file and a video do not belong together, by what the user would have to accept.
   const doubts = new Map<string, TableProblem>();
-  if (file && namesake) {
+  // `--use` accepts the video too, so the user must hear of that before choosing a version.
+  const offered = file ?? state.files[0];
+  if (offered && namesake) {
     doubts.set(namesake.fingerprint, {
       type: "video_replaced",
       video: namesake.path,
-      file: file.path,
+      file: offered.path,
     });
   }
   for (const one of state.files.filter(({ isRejected }) => !isRejected)) {
-    const foreign = yield* foreignVideoOf(inventory, study, { video, file: one });
+    const foreign = yield* foreignVideoOf(inventory, one, { video, earlier });
     if (foreign) doubts.set(foreign, { type: "other_video", video: foreign, file: one.path });
   }
   const isChosen = file &&
@@ -125,7 +145,8 @@ function* examine(
   const accepted = isChosen && doubts.size > 0 ? [...doubts.keys()] : known?.accepted;
   const [problem] = [...doubts].flatMap(([key, doubt]) => accepted?.includes(key) ? [] : doubt);
   if (file === undefined) return { ...listed, accepted, problem: problem ?? whyNoneCounts(state) };
-  return { ...listed, file, accepted, problem };
+  const origin = (yield* inventory.ifPresent("outline", file.path))?.origin ?? undefined;
+  return { ...listed, file, origin, accepted, problem };
 }
 
 /** Another video's file can make two trackings look as if they had different body parts. */
@@ -138,9 +159,9 @@ function withSharedDoubts(recordings: readonly UnnamedRecording[]): UnnamedRecor
 }
 
 function whyNoneCounts(
-  { state, versions, superseded, predictions }: RecordingVersions,
+  { state, isInDoubt, versions, superseded, predictions }: RecordingVersions,
 ): TableProblem {
-  if (state === "conflict") return { type: "conflict" };
+  if (state === "conflict") return { type: isInDoubt ? "doubt" : "conflict" };
   const [file] = versions;
   const [left] = superseded;
   if (file !== undefined && left !== undefined) return { type: "lost_version", file, left };

@@ -5,6 +5,8 @@ import { isPoseFile } from "../../study/core/pose_files.ts";
 
 export type TableProblem =
   | { readonly type: "conflict" }
+  /** A file may be a correction or not. Unlike a conflict, that leaves its last table in place. */
+  | { readonly type: "doubt" }
   | { readonly type: "unreadable"; readonly fault: Unreadable }
   | { readonly type: "lost_predictions"; readonly predictions: string }
   /** `left` is the version that would count instead. */
@@ -13,7 +15,7 @@ export type TableProblem =
   | { readonly type: "failed" | "unfinished" | "lost"; readonly job: string | undefined }
   /** The video that has its name is not the one that was tracked. */
   | { readonly type: "video_replaced"; readonly video: string; readonly file: string }
-  /** Its file refers to the video of another recording. */
+  /** Its file was replaced by one that comes from another tracking. */
   | { readonly type: "other_video"; readonly video: string; readonly file: string }
   /** Its video was renamed, and a worker would read the one that now has the old name. */
   | { readonly type: "video_renamed"; readonly video: string; readonly file: string }
@@ -38,6 +40,7 @@ export type ProblemKind =
 
 const KINDS: Readonly<Record<TableProblem["type"], ProblemKind>> = {
   conflict: "conflict",
+  doubt: "conflict",
   unreadable: "unreadable",
   lost_predictions: "lost",
   lost_version: "lost",

@@ -2,6 +2,7 @@
 
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
+import { isPoseFile } from "../../study/core/pose_files.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
@@ -9,11 +10,12 @@ import { isListed } from "../../study/core/study_folders.ts";
 
 /**
  * Any folder may hold results, except those of models, and a link to an archive of videos whose
- * results are known to lie elsewhere.
+ * results are known to lie elsewhere. A damaged pose file has nothing to export, so it matters only
+ * where it may be the remains of a version.
  */
 export function* mayDecideTable(
   inventory: Inventory,
-  { path, kind }: Unreadable,
+  { path, kind, isDamaged }: Unreadable,
   { study: { home, recordings }, record, submitted }: {
     readonly study: SurveyedStudy;
     readonly record: TablesRecord;
@@ -21,6 +23,13 @@ export function* mayDecideTable(
   },
 ): Decision<boolean> {
   const { paths } = inventory;
+  if (isDamaged && isPoseFile(path)) {
+    const folder = paths.dirname(path);
+    return recordings.some(({ state }) =>
+      state.judge.members.map(paths.dirname).includes(folder)
+    ) ||
+      (record.pose_folders?.includes(paths.recordedPath(home, folder)) ?? false);
+  }
   if (kind !== "listing") return true;
   const isInside = (file: string | undefined) =>
     file !== undefined && paths.isWithin(path, paths.resolve(home, file));

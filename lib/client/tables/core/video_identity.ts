@@ -1,8 +1,8 @@
 /** Checks that a recording's name, its video and its poses still belong together (invariant 4). */
 
-import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
-import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
 import { type Decision, type Inventory, remembered } from "../../study/core/inventory.ts";
+import { hasInputOf } from "../../study/core/origin_index.ts";
+import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile } from "../../study/core/recording_state.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
@@ -10,10 +10,9 @@ import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isVideoName } from "../../study/core/video_search.ts";
 import { type EarlierRecording, isOtherContent } from "./known_recordings.ts";
 import { fitsFileName, fitsPath, type NamedVideo, namesFor } from "./recording_names.ts";
-import { inputOf } from "../../study/core/job_record.ts";
 
 /** The label of a recording whose video has made way for another one that was tracked. */
-const REPLACED = "replaced";
+export const REPLACED = "replaced";
 
 /** A recording that is to be named. */
 interface Unnamed {
@@ -121,30 +120,26 @@ const videosByName = remembered(
 );
 
 /**
- * Returns the video that an edited file refers to, if that is another recording's. Two pose files that
- * have exchanged their names would otherwise pass for each other's corrections.
+ * Returns the video of a file that has taken a recorded file's place, if it comes from a tracking that
+ * the study does not have. It would otherwise pass for a correction.
  */
 export function* foreignVideoOf(
   inventory: Inventory,
-  study: SurveyedStudy,
-  { video, file }: { readonly video: TrackedVideo; readonly file: PoseFile },
+  file: PoseFile,
+  { video, earlier }: Pick<Unnamed, "video" | "earlier">,
 ): Decision<string | undefined> {
-  if (!file.isCorrected) return undefined;
-  for (const { record: { base } } of file.tracking.copies) {
-    const signature = yield* inventory.ifPresent("signature", file.path);
-    if (base && signature && sharePoses(signature.sample, base.sample)) return undefined;
+  const { path, tracking } = file;
+  if (!file.isCorrected || tracking.saved.includes(path)) return undefined;
+  const [stored] = (yield* inventory.ifPresent("videoFiles", path)) ?? [];
+  const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
+  const known = earlier?.known;
+  const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
+  // Poses that were tracked once more in place have a new origin.
+  if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
+    return origin === known.origin ? undefined : stored;
   }
-  const [stored, ...others] = (yield* inventory.ifPresent("videoFiles", file.path)) ?? [];
-  if (stored === undefined || others.length > 0) return undefined;
-  const { parts } = foreignPathOf(stored);
-  const likeness = ({ recorded, place = recorded }: TrackedVideo) =>
-    Math.max(...[recorded, place].map((path) => sharedTail(parts, foreignPathOf(path).parts)));
-  const recorded = inputOf(file.tracking.provenance)?.path ?? video.recorded;
-  const own = Math.max(likeness(video), likeness({ ...video, recorded }));
-  if (own === parts.length) return undefined;
-  const name = nameOf(stored);
-  const isForeign = study.recordings.some(({ video: other }) =>
-    (other.recorded.endsWith(name) || other.place?.endsWith(name)) && likeness(other) > own
-  );
-  return isForeign ? stored : undefined;
+  const names = [video.recorded, video.place ?? video.recorded].map(recordingName);
+  const isOwn = !tracking.provenance || names.includes(recordingName(stored ?? "")) ||
+    (yield* hasInputOf(inventory, tracking, path));
+  return isOwn ? undefined : stored;
 }

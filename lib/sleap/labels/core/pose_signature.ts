@@ -32,3 +32,9 @@ export function sharePoses(one: readonly number[], other: readonly number[]): bo
   const shared = one.filter((hash) => other.includes(hash)).length;
   return shared > 0 && shared >= Math.max(one.length, other.length) / 8;
 }
+
+/** Returns whether a file certainly has a pose that its original lacks. A full sample hides larger hashes. */
+export function addsPoses(sample: readonly number[], original: readonly number[]): boolean {
+  const limit = original[SAMPLED_POSES - 1] ?? Infinity;
+  return sample.some((hash) => hash < limit && !original.includes(hash));
+}

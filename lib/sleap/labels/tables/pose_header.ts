@@ -1,9 +1,10 @@
 /** Reads everything but the poses that the tables of a pose file need, as sleap-io reads it. */
 
-import { Dataset, type File, Group } from "h5wasm/node";
+import { type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
-import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
+import { storedProvenance } from "../stored_provenance.ts";
+import { stringAttribute } from "../training_package/label_texts.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
 import { trackNames } from "../training_package/skeleton_list.ts";
 import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
@@ -61,15 +62,13 @@ export function readPoseHeader(
   if (!tracks.every((name) => name !== undefined)) {
     throw new UnusualPoses("the name of a track is not text");
   }
-  const stored = file.keys().includes("provenance_json") ? file.get("provenance_json") : null;
-  const provenance = stored instanceof Dataset ? textsIn(stored)[0] : metadata.get("provenance");
   return {
     format,
     skeleton,
     isLikeFirst: skeletons.map(({ parts }) => pythonJson(parts) === pythonJson(skeleton.parts)),
     tracks,
     video: readVideo(file, path, videoPath),
-    provenanceJson: jsonObject(jsonMembers(provenance ?? "").set("filename", pythonJson(path))),
+    provenanceJson: jsonObject(storedProvenance(file).set("filename", pythonJson(path))),
   };
 }
 

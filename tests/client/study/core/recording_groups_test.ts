@@ -3,7 +3,7 @@
 import { deepEqual } from "node:assert/strict";
 import { groupByRecording } from "../../../../lib/client/study/core/recording_groups.ts";
 
-/** The job, the video's content, its recorded path, and where it is now. Each job has its own folder. */
+/** The job, the video's content, its recorded path, and where it is now. */
 type Row = [job: string, fingerprint: string | undefined, recorded: string, place?: string];
 
 const CASES: [string, Row[], number[][]][] = [
@@ -23,7 +23,7 @@ const CASES: [string, Row[], number[][]][] = [
 for (const [title, rows, groups] of CASES) {
   Deno.test(`recordings: ${title}`, () => {
     const trackings = rows.map(([job, fingerprint, recorded, place], at) => (
-      { at, job, task: `${job}${at}`, folder: job, video: { fingerprint, recorded, place } }
+      { at, job, task: `${job}${at}`, video: { fingerprint, recorded, place } }
     ));
     deepEqual(groupByRecording(trackings).map((group) => group.map(({ at }) => at)), groups);
   });

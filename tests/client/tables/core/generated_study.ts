@@ -125,6 +125,10 @@ export class GeneratedStudy {
       table,
       file: files.get(from) ?? { sha256: from },
     }));
+    for (const table of plan.retirements) {
+      files.set(this.at(`tables-old/${table}`), files.get(this.at(`tables/${table}`)) ?? {});
+      files.delete(this.at(`tables/${table}`));
+    }
     for (const { table, file } of isInterrupted ? moves.slice(0, 1) : moves) {
       files.set(this.at(`tables/${table}`), file);
     }
@@ -203,7 +207,15 @@ export class GeneratedStudy {
       file: FILE,
       sha256,
       signature: { digest: `${id}:${edits}`, sample: [id], isSelection: false },
-      outline: { bodyParts: [part], fps: 30, videoFrames: 9 },
+      outline: {
+        bodyParts: [part],
+        fps: 30,
+        videoFrames: 9,
+        origin: `${id}`,
+        source: trackedAt,
+        hasPredictions: true,
+        hasLabels: false,
+      },
       videoFiles: [trackedAt],
     });
     return sha256;

@@ -29,7 +29,7 @@ export class MemoryDisk {
 
   /** Returns a function that runs decisions on one new inventory. */
   observe(): <Result>(decide: (inventory: Inventory) => Decision<Result>) => Result {
-    const inventory = new Inventory(this.paths);
+    const inventory = new Inventory(this.paths, { isThorough: true });
     const folders = this.#folders();
     const answer = <Kind extends FactKind>(
       { kind, subject }: Question<Kind>,

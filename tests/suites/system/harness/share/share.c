@@ -1,10 +1,12 @@
-// One node's view of a network file system: share SERVER_FOLDER MOUNT_POINT KNOBS_FILE LOCKS
+// One node's view of a network file system: share SERVER_FOLDER MOUNT_POINT KNOBS_FILE LOCKS [fold]
+// With "fold", it ignores case and Unicode form, as the disk of a Mac does.
 // It speaks to /dev/fuse itself. Each mount has its own page cache, as each node has.
 // LOCKS: "shared" (all nodes see them), "local" (nolock, localflock), or the number of an error.
 // KNOBS_FILE is read at each call: "DELAY_MS ERROR". A negative delay hangs, as a hard mount does.
 // As in nfs(5): attributes are kept for 3 s, an open file that this node removes becomes .nfsXXXX,
 // and one that another node removes is stale. Unlike NFS, it does not refresh its cache at a lock.
 #define _GNU_SOURCE
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -44,7 +46,7 @@ static struct {
   int hidden_in;
 } inodes[INODES];
 
-static int device, root, knobs, top;
+static int device, root, knobs, top, folds;
 static const char *locks;
 static pthread_mutex_t table = PTHREAD_MUTEX_INITIALIZER;
 
@@ -91,7 +93,8 @@ static long entry(int folder, const char *name, struct fuse_entry_out *e) {
   pthread_mutex_unlock(&table);
   e->nodeid = fd;
   e->generation = e->attr.ino;
-  e->entry_valid = e->attr_valid = 3;
+  e->attr_valid = 3;
+  e->entry_valid = folds ? 0 : 3;  // The kernel would keep the other spellings of a removed name.
   return sizeof *e;
 }
 
@@ -117,10 +120,32 @@ static long keep_if_open(int folder, const char *name) {
   return 0;
 }
 
+// Gives a name the form in which a Mac compares it, for the letters that tests use.
+static void fold(const char *name, char *key) {
+  for (; *name; name++)
+    if (!strncmp(name, "\u00e9", 2))
+      key = stpcpy(key, "e\u0301"), name++;
+    else
+      *key++ = tolower((unsigned char)*name);
+  *key = 0;
+}
+
+// Returns the spelling under which a folder has a name. It is written to `found` if it differs.
+static char *spelled(int folder, char *name, char *found) {
+  if (!folds) return name;
+  char wanted[800], key[800];
+  fold(name, wanted);
+  DIR *list = fdopendir(openat(folder, ".", O_RDONLY | O_DIRECTORY));
+  for (struct dirent *e; list && (e = readdir(list));)
+    if (fold(e->d_name, key), !strcmp(key, wanted)) name = strcpy(found, e->d_name);
+  if (list) closedir(list);
+  return name;
+}
+
 // Answers one request. Returns the size of the answer, or a negative error number.
 static long serve(struct fuse_in_header *h, void *in, void *out) {
   int fd = fd_of(h->nodeid), op = h->opcode, delay = 0, error = 0;
-  char path[40];
+  char path[40], found[256], other[256];
   struct fuse_attr a;
   long r;
   if (op == FUSE_INIT) {
@@ -157,7 +182,7 @@ static long serve(struct fuse_in_header *h, void *in, void *out) {
   struct fuse_read_in *io = in;
   switch (op) {
     case FUSE_LOOKUP:
-      return entry(fd, in, out);
+      return entry(fd, spelled(fd, in, found), out);
     case FUSE_SETATTR: {
       struct fuse_setattr_in *s = in;
       if (s->valid & FATTR_MODE) TRY(chmod(PATH(fd), s->mode));
@@ -186,13 +211,14 @@ static long serve(struct fuse_in_header *h, void *in, void *out) {
       TRY(linkat(AT_FDCWD, PATH(fd_of(*(uint64_t *)in)), fd, in + 8, AT_SYMLINK_FOLLOW));
       return entry(fd, in + 8, out);
     case FUSE_UNLINK:
+      in = spelled(fd, in, found);
       return keep_if_open(fd, in) ?: TRY(unlinkat(fd, in, 0));
     case FUSE_RMDIR:
-      return TRY(unlinkat(fd, in, AT_REMOVEDIR));
+      return TRY(unlinkat(fd, spelled(fd, in, found), AT_REMOVEDIR));
     case FUSE_RENAME: {
       int to = fd_of(*(uint64_t *)in);
-      char *name = strchr(in + 8, 0) + 1;
-      return keep_if_open(to, name) ?: TRY(renameat(fd, in + 8, to, name));
+      char *name = spelled(to, strchr(in + 8, 0) + 1, other);
+      return keep_if_open(to, name) ?: TRY(renameat(fd, spelled(fd, in + 8, found), to, name));
     }
     case FUSE_OPEN:
     case FUSE_OPENDIR:
@@ -281,13 +307,14 @@ static void *loop(void *unused) {
 }
 
 int main(int count, char **args) {
-  if (count != 5)
-    return fputs("usage: share SERVER_FOLDER MOUNT_POINT KNOBS_FILE LOCKS\n", stderr), 2;
+  if (count != 5 && count != 6)
+    return fputs("usage: share SERVER_FOLDER MOUNT_POINT KNOBS_FILE LOCKS [fold]\n", stderr), 2;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   char options[99];
   pthread_t thread;
   umask(0);
   locks = args[4];
+  folds = count == 6;
   root = open(args[1], O_PATH);
   knobs = open(args[3], O_RDONLY | O_CREAT, 0600);
   device = open("/dev/fuse", O_RDWR);

@@ -47,19 +47,20 @@ export class Share implements AsyncDisposable {
   /** The share's files as its server has them. They never hang or fail here. */
   readonly exported: string;
   readonly #folder: string;
-  readonly #locks: Locks;
+  /** The mount's last arguments. */
+  readonly #options: readonly string[];
   readonly #mounts: Program[] = [];
 
-  private constructor(folder: string, locks: Locks) {
+  private constructor(folder: string, options: readonly string[]) {
     this.mountPoint = join(folder, "mounted");
     this.exported = join(folder, "exported");
     this.#folder = folder;
-    this.#locks = locks;
+    this.#options = options;
   }
 
-  /** Creates an empty share in `folder`. */
-  static async open(folder: string, locks: Locks): Promise<Share> {
-    const share = new Share(folder, locks);
+  /** Creates an empty share in `folder`. With `foldsNames`, it ignores case and Unicode form. */
+  static async open(folder: string, locks: Locks, { foldsNames = false } = {}): Promise<Share> {
+    const share = new Share(folder, [LOCK_ARGUMENTS[locks], ...foldsNames ? ["fold"] : []]);
     await Deno.mkdir(share.mountPoint, { recursive: true });
     await Deno.mkdir(share.exported);
     const source = fileURLToPath(new URL("share.c", import.meta.url));
@@ -75,7 +76,7 @@ export class Share implements AsyncDisposable {
     const mount = new Program({
       within: ["unshare", "--mount", "--uts", "sh", "-ec", BOOT, hostname],
       bin: join(this.#folder, "share"),
-      args: [this.exported, this.mountPoint, this.#knobs, LOCK_ARGUMENTS[this.#locks]],
+      args: [this.exported, this.mountPoint, this.#knobs, ...this.#options],
       env: {},
       cwd,
     });

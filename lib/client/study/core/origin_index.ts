@@ -1,0 +1,143 @@
+/** Tells from a pose file's content which tracking it comes from. Its name and folder play no part. */
+
+import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
+import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
+import type { Decision, Inventory } from "./inventory.ts";
+import { inputOf } from "./job_record.ts";
+import { areRelated, isPoseFile, recordingName, videoNameIn } from "./pose_files.ts";
+import { filesOf, isBeside, nearestTo, type Tracking } from "./tracking.ts";
+
+/**
+ * No record has the origin of a tracking, so it is read from that tracking's own files. Those of the
+ * same video name are read first, so that one Save As does not make a job open every file of a study.
+ */
+export class OriginIndex<One extends Tracking> {
+  /** The recorded files that have changed, and may have been replaced by another tracking's. */
+  readonly suspects = new Set<string>();
+  readonly #inventory: Inventory;
+  readonly #trackings: readonly One[];
+  readonly #byName = new Map<string | undefined, One[]>();
+  /** The number of trackings that `#byName` has. The list may grow. */
+  #named = 0;
+  #byOrigin: Map<string, One[]> | undefined;
+
+  constructor(inventory: Inventory, trackings: readonly One[]) {
+    this.#inventory = inventory;
+    this.#trackings = trackings;
+  }
+
+  /** Returns the tracking of a file that no record names. */
+  *trackingOf(file: string): Decision<One | undefined> {
+    const inventory = this.#inventory;
+    const origin = (yield* inventory.ifPresent("outline", file))?.origin;
+    let found = yield* this.withOriginOf(file);
+    if (found.length === 0 && origin) found = (yield* this.#allByOrigin()).get(origin) ?? [];
+    if (found.length === 0) found = yield* this.#withPosesOf(file);
+    return nearestTo(inventory, found, file);
+  }
+
+  /** Returns the trackings that have a file with the same origin. */
+  *withOriginOf(file: string): Decision<One[]> {
+    const origin = (yield* this.#inventory.ifPresent("outline", file))?.origin;
+    const found: One[] = [];
+    for (const tracking of origin ? yield* this.namesakesOf(file) : []) {
+      if (origin && (yield* this.#originsOf(tracking)).has(origin)) found.push(tracking);
+    }
+    return found;
+  }
+
+  /** Returns the trackings of a video that has the name of the file's video, or of its input. */
+  *namesakesOf(file: string): Decision<One[]> {
+    const inventory = this.#inventory;
+    const byName = this.#byName;
+    for (const tracking of this.#trackings.slice(this.#named)) {
+      const name = yield* this.#videoNameOf(tracking);
+      byName.set(name, [...byName.get(name) ?? [], tracking]);
+      this.#named++;
+    }
+    const source = (yield* inventory.ifPresent("outline", file))?.source;
+    const names = new Set([source && recordingName(source), yield* videoNameIn(inventory, file)]);
+    return [...names].flatMap((name) => name ? byName.get(name) ?? [] : []);
+  }
+
+  /** Merging poses into a project drops their origin, and a tracking may have no file left to show its own. */
+  *#withPosesOf(file: string): Decision<One[]> {
+    const inventory = this.#inventory;
+    const outline = yield* inventory.ifPresent("outline", file);
+    const found: One[] = [];
+    for (const tracking of outline ? yield* this.namesakesOf(file) : []) {
+      const isNear = isBeside(inventory, tracking, file);
+      const hasOrigin = (yield* this.#originsOf(tracking)).size > 0;
+      if (!isNear && (hasOrigin || !outline?.hasPredictions)) continue;
+      const isRelated = yield* this.#sharesPoses(tracking, file);
+      if (isRelated ?? (isNear || (yield* hasInputOf(inventory, tracking, file)))) {
+        found.push(tracking);
+      }
+    }
+    return found;
+  }
+
+  /** Returns `undefined` if nothing is left of the tracking's poses. */
+  *#sharesPoses(tracking: Tracking, file: string): Decision<boolean | undefined> {
+    const signature = yield* this.#inventory.ifPresent("signature", file);
+    if (signature === undefined) return undefined;
+    if (signature.isSelection) return false;
+    const answers = tracking.copies.flatMap(({ record: { base } }) =>
+      base?.sample.length ? sharePoses(base.sample, signature.sample) : []
+    );
+    for (const own of this.#witnessesOf(tracking)) {
+      const isRelated = yield* areRelated(this.#inventory, own, file);
+      if (isRelated !== undefined) answers.push(isRelated);
+    }
+    return answers.length === 0 ? undefined : answers.includes(true);
+  }
+
+  *#allByOrigin(): Decision<Map<string, One[]>> {
+    if (this.#byOrigin !== undefined) return this.#byOrigin;
+    const byOrigin = new Map<string, One[]>();
+    for (const tracking of this.#trackings) {
+      for (const origin of yield* this.#originsOf(tracking)) {
+        byOrigin.set(origin, [...byOrigin.get(origin) ?? [], tracking]);
+      }
+    }
+    return this.#byOrigin = byOrigin;
+  }
+
+  *#originsOf(tracking: Tracking): Decision<Set<string>> {
+    const origins = new Set<string>();
+    for (const file of this.#witnessesOf(tracking)) {
+      const origin = (yield* this.#inventory.ifPresent("outline", file))?.origin;
+      if (origin) origins.add(origin);
+    }
+    return origins;
+  }
+
+  *#videoNameOf(tracking: Tracking): Decision<string | undefined> {
+    const input = inputOf(tracking.provenance)?.path;
+    if (input !== undefined && !isPoseFile(input)) return recordingName(input);
+    for (const file of filesOf(tracking)) {
+      const name = yield* videoNameIn(this.#inventory, file);
+      if (name !== undefined) return name;
+    }
+    return recordingName(tracking.provenance?.request.videos.files[0]?.path ?? input ?? "");
+  }
+
+  #witnessesOf(tracking: Tracking): string[] {
+    return filesOf(tracking).filter((file) => !this.suspects.has(file));
+  }
+}
+
+/** Returns whether a file names the input of a tracking's job as its own input, or else as its video. */
+export function* hasInputOf(
+  inventory: Inventory,
+  { provenance }: Tracking,
+  file: string,
+): Decision<boolean> {
+  const source = (yield* inventory.ifPresent("outline", file))?.source ??
+    (yield* inventory.ifPresent("videoFiles", file))?.[0];
+  if (source === undefined || provenance === undefined) return false;
+  const { parts } = foreignPathOf(source);
+  const { inputs, videos } = provenance.request;
+  return [...inputs.files, ...videos.files]
+    .some(({ path }) => sharedTail(parts, foreignPathOf(path).parts) === parts.length);
+}

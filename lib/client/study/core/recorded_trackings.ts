@@ -1,0 +1,130 @@
+/** Lists the trackings that the records in a tree of folders describe, each with its copies. */
+
+import { copiesListedIn, copiesLyingIn, type RecordedCopy } from "./copy_links.ts";
+import type { Decision, Inventory } from "./inventory.ts";
+import { videoFingerprint } from "./job_record.ts";
+import { OriginIndex } from "./origin_index.ts";
+import { asListed } from "./path_spelling.ts";
+import { haveOtherParts } from "./pose_files.ts";
+import { linkedFolders } from "./record_lookup.ts";
+import { resultsIn } from "./result_search.ts";
+import { type FolderTree, isListed } from "./study_folders.ts";
+import { nearestTo, type OpenTracking, trackingAt } from "./tracking.ts";
+
+/**
+ * Beyond the tree, it reads only the folders that a record names:
+ *
+ *     mice/predictions/a.slp   its folder's record names ../../checked
+ *     mice/proofread/b.slp     its record names ../../usb/b.slp
+ *     checked/a.slp            <- found, as a copy of a.slp
+ *     usb/b.slp                <- found, as the predictions of that copy
+ *     usb/c.slp                not found
+ */
+export function* recordedTrackings(
+  inventory: Inventory,
+  tree: FolderTree,
+): Decision<OpenTracking[]> {
+  const { paths } = inventory;
+  const list = new TrackingList(inventory, tree);
+  const copies = new Map<string, RecordedCopy>();
+  for (const folder of tree.folders) {
+    for (const file of yield* resultsIn(inventory, folder)) {
+      list.add(yield* trackingAt(inventory, file));
+    }
+    for (const [path, copy] of (yield* copiesListedIn(inventory, folder)).byPath) {
+      copies.set(path, copy);
+    }
+    for (const [path, copy] of yield* copiesLyingIn(inventory, folder)) copies.set(path, copy);
+  }
+  for (const copy of copies.values()) (yield* list.ownerOrNew(copy)).copies.push(copy);
+  const results = new Set(
+    list.all.flatMap(({ predictions }) => predictions ?? []).map(paths.dirname),
+  );
+  const named = new Set(inventory.copyFolders);
+  for (const folder of results) {
+    for (const linked of yield* linkedFolders(inventory, folder)) named.add(linked);
+  }
+  for (const folder of named) {
+    const listed = yield* copiesListedIn(inventory, yield* asWalked(inventory, tree, folder));
+    for (const copy of listed.byPath.values().filter(({ path }) => !copies.has(path))) {
+      copies.set(copy.path, copy);
+      const owner = (yield* list.ownerOf(copy)) ?? (yield* list.successorOf(copy));
+      owner?.copies.push(copy);
+    }
+  }
+  for (const { copies } of list.all) copies.sort((one, other) => one.path < other.path ? -1 : 1);
+  return list.all;
+}
+
+/** Returns the path by which the tree has a folder, if it has it under another spelling or link. */
+function* asWalked(inventory: Inventory, tree: FolderTree, folder: string): Decision<string> {
+  const listed = yield* asListed(inventory, tree.top, folder);
+  const real = (yield* inventory.ifPresent("realPath", listed)) ?? listed;
+  return tree.byRealPath.get(real) ?? listed;
+}
+
+class TrackingList {
+  readonly all: OpenTracking[] = [];
+  readonly #inventory: Inventory;
+  readonly #tree: FolderTree;
+  readonly #origins: OriginIndex<OpenTracking>;
+  readonly #byPath = new Map<string | undefined, OpenTracking>();
+  readonly #byRun = new Map<string, OpenTracking[]>();
+  readonly #byVideo = new Map<string, OpenTracking[]>();
+
+  constructor(inventory: Inventory, tree: FolderTree) {
+    this.#inventory = inventory;
+    this.#tree = tree;
+    this.#origins = new OriginIndex(inventory, this.all);
+  }
+
+  add(tracking: OpenTracking, run = tracking.provenance?.job_id): OpenTracking {
+    const video = videoFingerprint(tracking.provenance);
+    this.all.push(tracking);
+    this.#byPath.set(tracking.predictions, tracking);
+    if (run) this.#byRun.set(run, [...this.#byRun.get(run) ?? [], tracking]);
+    if (video) this.#byVideo.set(video, [...this.#byVideo.get(video) ?? [], tracking]);
+    return tracking;
+  }
+
+  /** A copy stands for its tracking if the predictions are archived. */
+  *ownerOrNew(copy: RecordedCopy): Decision<OpenTracking> {
+    return (yield* this.ownerOf(copy)) ?? (yield* this.#atSourceOf(copy)) ??
+      (yield* this.successorOf(copy)) ??
+      this.add(yield* trackingAt(this.#inventory, undefined), copy.record.run);
+  }
+
+  /** Version 0.3.0 has recorded no run, and a path that may lead to the disk that the study was copied from. */
+  *ownerOf(copy: RecordedCopy): Decision<OpenTracking | undefined> {
+    const { run } = copy.record;
+    const same = run === undefined ? [] : this.#byRun.get(run) ?? [];
+    const source = this.#inventory.paths.resolve(copy.folder, copy.record.source);
+    if (same.length > 0) return nearestTo(this.#inventory, same, source);
+    const found = yield* this.#origins.trackingOf(copy.path);
+    return run === undefined || found?.provenance === undefined ? found : undefined;
+  }
+
+  /** The video may have been tracked again after the copy's predictions were removed. */
+  *successorOf({ path, record: { video } }: RecordedCopy): Decision<OpenTracking | undefined> {
+    for (const later of video === undefined ? [] : this.#byVideo.get(video) ?? []) {
+      if (!(yield* haveOtherParts(this.#inventory, path, later.predictions ?? ""))) return later;
+    }
+    return undefined;
+  }
+
+  *#atSourceOf({ path, folder, record }: RecordedCopy): Decision<OpenTracking | undefined> {
+    const inventory = this.#inventory;
+    const { paths } = inventory;
+    const recorded = paths.resolve(folder, record.source);
+    const walked = yield* asWalked(inventory, this.#tree, paths.dirname(recorded));
+    const source = paths.join(walked, paths.basename(recorded));
+    if (source === path) return undefined;
+    const known = this.#byPath.get(source);
+    const tracking = known ?? (yield* trackingAt(inventory, source));
+    const isThere = record.run === undefined
+      ? known !== undefined || (yield* isListed(inventory, source))
+      : tracking.provenance?.job_id === record.run;
+    if (!isThere) return undefined;
+    return known ?? this.add(tracking);
+  }
+}

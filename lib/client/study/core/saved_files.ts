@@ -1,0 +1,116 @@
+/**
+ * Decides what a file is worth that comes from a tracking, but that no record names. A script's output
+ * has the origin of its input too, so origin alone does not make a correction.
+ *
+ *     predictions/a.predictions.slp
+ *     predictions/a.predictions copy.slp   version: beside a recorded file, and shares its poses
+ *     predictions/a without tail.slp       doubtful: a new skeleton changes every pose
+ *     corrected/a.slp                      doubtful: a correction, or a backup
+ *     smoothed/a.slp                       derived: the same skeleton, but other predicted points
+ */
+
+import { addsPoses, sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
+import type { Decision, Inventory } from "./inventory.ts";
+import { areRelated, isPoseFile } from "./pose_files.ts";
+import { correctionOf, folderRecordOf } from "./record_lookup.ts";
+import { wasExported } from "./study_tables.ts";
+import { filesOf, isBeside, type Tracking } from "./tracking.ts";
+
+/** A version competes like a recorded file, a doubtful file needs a choice, and a derived one is only named. */
+export type SavedKind = "version" | "doubtful" | "derived";
+
+export function* judgeSavedFiles(
+  inventory: Inventory,
+  tracking: Tracking,
+): Decision<Map<string, SavedKind>> {
+  const { paths } = inventory;
+  const { saved, downloaded, copies } = tracking;
+  const kinds = new Map<string, SavedKind>();
+  // The corrections that have counted before, by the marks beside the files that they have replaced.
+  const settled = new Map<string, string>();
+  for (const file of saved.length > 0 ? filesOf(tracking) : []) {
+    const { corrected_in, sha256 } = (yield* correctionOf(inventory, file)) ?? {};
+    if (corrected_in && sha256) {
+      settled.set(paths.resolve(paths.dirname(file), corrected_in), sha256);
+    }
+  }
+  const digests = new Set([
+    downloaded,
+    ...copies.flatMap(({ record }) => [record.sha256, record.origin_sha256]),
+    ...settled.values(),
+  ]);
+  for (const file of saved) {
+    const digest = yield* inventory.ifPresent("sha256", file);
+    // A file that cannot be read holds its recording.
+    const isKnown = digest === undefined || digests.has(digest) ||
+      settled.has(file) || (yield* wasExported(inventory, file)) ||
+      (yield* inventory.ifUnknown("signature", file));
+    if (isKnown) kinds.set(file, "version");
+  }
+  const references = filesOf(tracking).filter((file) => !saved.includes(file) || kinds.has(file));
+  for (const file of saved.filter((one) => !kinds.has(one))) {
+    const kind = yield* compare(inventory, file, { tracking, references });
+    const isIgnored = kind === "doubtful" && (yield* ignoringFolder(inventory, file)) !== undefined;
+    kinds.set(file, isIgnored ? "derived" : kind);
+  }
+  return kinds;
+}
+
+/** Returns the folder of copies around a file, if the user has decided against that folder. */
+export function* ignoringFolder(inventory: Inventory, file: string): Decision<string | undefined> {
+  for (const folder of inventory.paths.ancestorsOf(inventory.paths.dirname(file))) {
+    if ((yield* folderRecordOf(inventory, folder)).is_ignored) return folder;
+  }
+  return undefined;
+}
+
+function* compare(
+  inventory: Inventory,
+  file: string,
+  { tracking, references }: { readonly tracking: Tracking; readonly references: readonly string[] },
+): Decision<SavedKind> {
+  const sample = (yield* inventory.ifPresent("signature", file))?.sample ?? [];
+  const shares = tracking.copies.flatMap(({ record: { base } }) =>
+    base?.sample.length ? sharePoses(base.sample, sample) : []
+  );
+  const skeleton = yield* skeletonOf(inventory, file);
+  const videos = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
+  let hasSkeleton = false;
+  // A package, or a project to which further videos were added, has moved on from these predictions.
+  let isProject = videos.some(isPoseFile);
+  for (const reference of references) {
+    const answer = yield* areRelated(inventory, file, reference);
+    if (answer === undefined) continue;
+    shares.push(answer);
+    hasSkeleton ||= skeleton === (yield* skeletonOf(inventory, reference));
+    isProject ||=
+      videos.length > ((yield* inventory.ifPresent("videoFiles", reference))?.length ?? 1);
+  }
+  const isRelated = shares.includes(true);
+  if (isRelated && isBeside(inventory, tracking, file)) return "version";
+  const isScripted = hasSkeleton &&
+    (!isRelated || (yield* movesPredictions(inventory, file, tracking)));
+  return isProject || isScripted ? "derived" : "doubtful";
+}
+
+/** SLEAP makes a label of each pose that a proofreader moves or adds. A script that fills gaps does not. */
+function* movesPredictions(
+  inventory: Inventory,
+  file: string,
+  { predictions = "", downloaded }: Tracking,
+): Decision<boolean> {
+  if (!downloaded || (yield* inventory.ifPresent("sha256", predictions)) !== downloaded) {
+    return false;
+  }
+  if ((yield* skeletonOf(inventory, file)) !== (yield* skeletonOf(inventory, predictions))) {
+    return false;
+  }
+  const own = yield* inventory.ifPresent("signature", file);
+  const original = yield* inventory.ifPresent("signature", predictions);
+  return own !== undefined && original !== undefined && addsPoses(own.sample, original.sample) &&
+    (yield* inventory.ifPresent("outline", file))?.hasLabels === false;
+}
+
+function* skeletonOf(inventory: Inventory, file: string): Decision<string> {
+  return JSON.stringify((yield* inventory.ifPresent("outline", file))?.bodyParts ?? []);
+}

@@ -1,0 +1,52 @@
+/** Finds the pose files of a study that belong to no recording, although they may be results. */
+
+import { ownedFilesIn } from "./file_owners.ts";
+import type { Decision, Inventory } from "./inventory.ts";
+import { isPoseFile } from "./pose_files.ts";
+import type { RecordChange } from "./record_upkeep.ts";
+import { planAdoption } from "./selection_plan.ts";
+import { wholeTree } from "./study_reach.ts";
+import type { SurveyedStudy } from "./study_survey.ts";
+import { trackingAt } from "./tracking.ts";
+
+/** Returns those that come from a tracking without being a version, or have predictions for one video. */
+export function* unlinkedFiles(inventory: Inventory, study: SurveyedStudy): Decision<Set<string>> {
+  const { files, ownerOf } = yield* ownedFilesIn(
+    inventory,
+    yield* wholeTree(inventory, study.home),
+  );
+  const linked = new Set(study.recordings.flatMap(({ state }) => state.judge.members));
+  const unlinked = new Set<string>();
+  for (const file of files) {
+    if (linked.has(file) || study.leftOut.has(file)) continue;
+    const isResult = ownerOf.has(file) || (yield* predictsOneVideo(inventory, file));
+    if (isResult && inventory.paths.isWithin(study.home, file)) unlinked.add(file);
+  }
+  return unlinked;
+}
+
+function* predictsOneVideo(inventory: Inventory, file: string): Decision<boolean> {
+  if (!(yield* inventory.ifPresent("outline", file))?.hasPredictions) return false;
+  const [video, other] = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
+  if (video === undefined || other !== undefined || isPoseFile(video)) return false;
+  return !(yield* inventory.ifPresent("signature", file))?.isSelection;
+}
+
+/** Records the unlinked files that `--use` names. A folder stands for them only if it has no version. */
+export function* planAcceptance(
+  inventory: Inventory,
+  study: SurveyedStudy,
+  named: readonly string[],
+): Decision<RecordChange[]> {
+  const { paths } = inventory;
+  const versions = study.recordings.flatMap(({ state }) => state.files);
+  const open = named.filter((one) => !versions.some(({ path }) => paths.isWithin(one, path)));
+  const { ownerOf } = yield* ownedFilesIn(inventory, yield* wholeTree(inventory, study.home));
+  const changes: RecordChange[] = [];
+  for (const file of open.length > 0 ? yield* unlinkedFiles(inventory, study) : []) {
+    if (!open.some((one) => paths.isWithin(one, file))) continue;
+    const tracking = ownerOf.get(file) ?? (yield* trackingAt(inventory, file));
+    changes.push(...yield* planAdoption(inventory, file, tracking));
+  }
+  return changes;
+}

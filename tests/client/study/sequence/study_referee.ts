@@ -1,0 +1,194 @@
+/**
+ * Judges each export by the poses that the files really have, and answers its questions as their owner
+ * would. It uses none of the study code, and excuses only what docs/studies.md names.
+ */
+
+import { ok } from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname, join, relative, sep } from "node:path";
+import { parse } from "csv-parse/sync";
+import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
+import { type Poses, posesIn, tableIn } from "../study_scene.ts";
+import { isSmoothed, type StudyWorld } from "./study_world.ts";
+
+const MARK = ".sleap-rtc-tables.json";
+
+export function keyOf({ video, model = 0, edits }: Poses): string {
+  return `${video} model ${model} edits [${edits}]`;
+}
+
+const isBelow = (folder: string, path: string) => (path + sep).startsWith(folder + sep);
+const continues = (later: Poses, earlier: Poses) =>
+  later.video === earlier.video && later.model === earlier.model &&
+  earlier.edits.every((edit) => later.edits.includes(edit));
+
+/** A table as it was before an export, and the file that it was made from. */
+interface OldTable {
+  readonly path: string;
+  readonly poses: Poses;
+}
+
+export class StudyReferee {
+  readonly #world: StudyWorld;
+  /** The versions that the owner has decided against. */
+  readonly #rejected = new Set<string>();
+  /** The file from which each version of a table was made, by the index. */
+  readonly #sources = new Map<string, string>();
+  /** The folders in which the owner has decided against files of these videos. */
+  readonly #against = new Map<string, Set<string>>();
+  #before: OldTable[] = [];
+  #retracked = 0;
+
+  constructor(world: StudyWorld) {
+    this.#world = world;
+  }
+
+  beforeExport(): void {
+    this.#before = this.#tables(/[\\/]tables[\\/]/);
+  }
+
+  /** Holds whether or not the export has succeeded. */
+  checkNothingIsLost(): void {
+    const left = [
+      ...this.#tables(/[\\/]tables(-old)?[\\/]/).map(({ poses }) => poses),
+      ...this.#world.files(".slp").map(posesIn),
+    ];
+    for (const { path, poses } of this.#before) {
+      // An owner who saves other poses of the video over a table's file has given the table up.
+      const source = this.#sources.get(keyOf(poses));
+      const isOverwritten = source && existsSync(source) && posesIn(source).video === poses.video;
+      ok(
+        isOverwritten || left.some((one) => continues(one, poses)),
+        `${path} is lost: ${keyOf(poses)}`,
+      );
+    }
+  }
+
+  /** Checks an export that exits with code 0. */
+  checkSuccess(report: ExportReport, mayHaveDropped: boolean): void {
+    const world = this.#world;
+    const home = dirname(report.folder);
+    const tables = world.files(".csv", report.folder).map((path) => ({
+      path,
+      poses: tableIn(path),
+    }));
+    const inner = world.files(MARK, home).map(dirname).filter((folder) => folder !== home);
+    const said = report.warnings.join("\n").toLowerCase().normalize();
+    for (
+      const folder of inner.filter((one) =>
+        !inner.some((other) => other !== one && isBelow(other, one))
+      )
+    ) {
+      ok(
+        said.includes(basename(folder).toLowerCase().normalize()),
+        `the inner study ${folder} is not named`,
+      );
+    }
+    const files = world.files(".slp", home).filter((path) =>
+      !inner.some((one) => isBelow(one, path))
+    );
+    for (const path of files) this.#checkFile(path, tables, report);
+    for (const { path, poses } of tables) {
+      const name = relative(report.folder, path).replace(/\.csv$/, "");
+      const video = world.videoAt(join(home, `${name}.mp4`)) ?? poses.video;
+      ok(video === poses.video, `${path} shows ${poses.video}, but is named after ${video}`);
+      ok(!isSmoothed(poses), `${path} shows a script's copy`);
+      const isCurrent = world.files(".slp").some((file) => keyOf(posesIn(file)) === keyOf(poses));
+      ok(isCurrent, `no file has the poses of ${path}`);
+      const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
+      const twins = tables.filter((one) => one.poses.video === poses.video);
+      ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
+    }
+    for (const { path, poses } of mayHaveDropped || inner.length > 0 ? [] : this.#before) {
+      const isKept = !isBelow(report.folder, path) ||
+        tables.some((one) => one.poses.video === poses.video);
+      ok(isKept, `${poses.video} has silently left the study`);
+    }
+  }
+
+  /** Notes which file each table was made from. */
+  readIndex({ index }: ExportReport): void {
+    const home = dirname(index);
+    for (const row of parse<Record<string, string>>(readFileSync(index), { columns: true })) {
+      const { csv, source_file } = row;
+      if (csv && source_file) {
+        this.#sources.set(keyOf(tableIn(join(home, csv))), join(home, source_file));
+      }
+    }
+  }
+
+  /** Returns the commands with which the owner settles the first problem. */
+  answer(report: ExportReport): string[] {
+    const world = this.#world;
+    const command = `export ${world.nameOf(dirname(report.folder)) || "."}`;
+    const row = report.recordings.find(({ problem }) => problem && problem !== "unfinished");
+    ok(row !== undefined, `the owner cannot settle: ${report.problems}`);
+    const own = report.files.filter(({ recording }) => recording === row.name).map(({ file }) =>
+      file
+    );
+    const versions = own.filter((path) => path.endsWith(".slp"));
+    if (row.problem === "other_video") {
+      const said = report.problems.join("\n");
+      const video = own.findLast((path) =>
+        path.endsWith(".mp4") && said.includes(`${basename(path)} is not the video`)
+      );
+      if (video) {
+        return [
+          `track ${world.nameOf(video)} ${
+            world.nameOf(join(dirname(report.folder), `again${++this.#retracked}`))
+          }`,
+          command,
+        ];
+      }
+      const foreign = report.problems.flatMap((line) =>
+        /(\S+\.slp) has the poses of another/.exec(line)?.[1] ?? []
+      );
+      ok(foreign[0] !== undefined, `the owner cannot settle: ${said}`);
+      return [`delete ${world.nameOf(foreign[0])}`, command];
+    }
+    const rank = (path: string) =>
+      Math.max(0, ...posesIn(path).edits) + (posesIn(path).model ?? 0) / 4;
+    const [best] = versions.filter((path) => !isSmoothed(posesIn(path))).sort((one, other) =>
+      rank(other) - rank(one)
+    );
+    if (best === undefined) return [`${command} --drop ${row.name}`];
+    for (const path of versions.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
+      this.#rejected.add(keyOf(posesIn(path)));
+      for (let folder = dirname(path); isBelow(world.root, folder); folder = dirname(folder)) {
+        this.#against.set(
+          folder,
+          new Set([...this.#against.get(folder) ?? [], posesIn(path).video]),
+        );
+      }
+    }
+    this.#rejected.delete(keyOf(posesIn(best)));
+    return [`${command} --use ${world.nameOf(best)}`];
+  }
+
+  /** A file must be behind a table, be decided against, or be named for a reason that the manual gives. */
+  #checkFile(path: string, tables: readonly OldTable[], report: ExportReport): void {
+    const poses = posesIn(path);
+    const own = tables.filter((table) => table.poses.video === poses.video);
+    const isShown = poses.edits.length === 0
+      ? own.length > 0
+      : own.some((one) => continues(one.poses, poses));
+    if (isShown || this.#rejected.has(keyOf(poses))) return;
+    const account = report.files.find(({ file }) => file.toLowerCase() === path.toLowerCase());
+    if (account?.reason === "other_study") return;
+    const problem = `${path} (${keyOf(poses)}) is ${account?.reason}`;
+    ok(account?.state === "reported" && report.warnings.length > 0, `${problem}, and in no table`);
+    const isIgnored = this.#against.entries().some(([folder, videos]) =>
+      folder !== this.#world.root && videos.size > 1 && isBelow(folder, path)
+    );
+    // Only the files of a tracking that has a table show its origin.
+    const isLinked = report.recordings.some(({ file }) =>
+      file && poses.origin && posesIn(file).origin === poses.origin
+    );
+    ok(isSmoothed(poses) || isIgnored || !isLinked, `${problem}, although its origin is known`);
+  }
+
+  #tables(folder: RegExp): OldTable[] {
+    return this.#world.files(".csv").filter((path) => folder.test(path))
+      .map((path) => ({ path, poses: tableIn(path) }));
+  }
+}

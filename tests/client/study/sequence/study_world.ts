@@ -1,0 +1,115 @@
+/** A study on a real disk, and everything that its owner can do to it, as one-line commands. */
+
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { dirname, join, parse, relative, sep } from "node:path";
+import { UsageError } from "../../../../lib/base/usage_error.ts";
+import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
+import { Laptop, type Poses, posesIn, savePoses, write } from "../study_scene.ts";
+
+/** A script's copy shifts every pose by this fraction of a model's offset. */
+const SMOOTHING = 0.5;
+
+export function isSmoothed({ model = 0 }: Poses): boolean {
+  return !Number.isInteger(model);
+}
+
+export class StudyWorld {
+  readonly root: string;
+  readonly laptop: Laptop;
+  /** Spells a path as a user might type it. */
+  readonly #typed: (name: string) => string;
+  #videos = 0;
+  #edits = 0;
+
+  /** @param scratch A folder outside the study. */
+  constructor(root: string, scratch: string, typed = (name: string) => name) {
+    this.root = root;
+    this.laptop = new Laptop(join(scratch, "home"));
+    this.laptop.hasRoom = false;
+    this.#typed = typed;
+    Deno.mkdirSync(join(root, "models"), { recursive: true });
+  }
+
+  readonly at = (name: string) => join(this.root, name);
+  readonly nameOf = (path: string) => relative(this.root, path).replaceAll(sep, "/");
+
+  /** Returns the absolute paths of the files with this ending. */
+  files(ending: string, top = this.root): string[] {
+    const names = existsSync(top) ? readdirSync(top, { recursive: true, encoding: "utf8" }) : [];
+    return names.filter((name) => name.endsWith(ending)).map((name) => join(top, name))
+      .filter((path) => statSync(path).isFile()).sort();
+  }
+
+  /** A video's content is its ID. */
+  videoAt(path: string): string | undefined {
+    return existsSync(path) ? readFileSync(path, "utf8") : undefined;
+  }
+
+  /** Carries out a command such as `move day1/a.mp4 day2/b.mp4`. A refusal is an ordinary outcome. */
+  async run(command: string): Promise<ExportReport | UsageError | undefined> {
+    const [verb = "", ...words] = command.split(" ");
+    try {
+      if (verb === "export") return await this.#export(words);
+      const [first = "", second = first, third = "0"] = words;
+      const action = this.#actions[verb];
+      if (action === undefined) throw new Error(`Unknown command: ${command}`);
+      await action(first, second, Number(third));
+      return undefined;
+    } catch (error) {
+      if (error instanceof UsageError) return error;
+      throw error;
+    }
+  }
+
+  readonly #actions: Record<string, (first: string, second: string, model: number) => unknown> = {
+    record: (video) => write(this.at(video), `video${++this.#videos}`),
+    /** Like `--resume`, it leaves a video alone if the folder has predictions of that name. */
+    track: async (video, folder, model) => {
+      const stem = join(this.at(folder), parse(video).name);
+      if (existsSync(`${stem}.predictions.slp`)) return;
+      const facts = { model, isBare: true, videoPath: this.at(this.#typed(video)) };
+      await this.laptop.track(stem, this.videoAt(this.at(video)) ?? "", facts);
+    },
+    review: (folder, output) =>
+      this.laptop.review(this.at(this.#typed(folder)), this.at(this.#typed(output))),
+    correct: (file, target) => this.#save(file, target, this.#withEdit),
+    "add-tail": (file, target) =>
+      this.#save(file, target, (poses) => ({ ...this.#withEdit(poses), hasTail: true })),
+    merge: (file, target) =>
+      this.#save(file, target, (poses) => ({ ...this.#withEdit(poses), origin: undefined })),
+    smooth: (file, target) =>
+      this.#save(
+        file,
+        target,
+        (poses) => ({ ...poses, model: Math.floor(poses.model ?? 0) + SMOOTHING }),
+      ),
+    copy: (from, to) => this.#copy(from, to),
+    move: (from, to) => {
+      this.#copy(from, to);
+      rmSync(this.at(from), { recursive: true });
+    },
+    delete: (name) => rmSync(this.at(name), { recursive: true }),
+  };
+
+  readonly #withEdit = (poses: Poses): Poses => ({
+    ...poses,
+    edits: [...poses.edits, ++this.#edits],
+  });
+
+  #save(file: string, target: string, change: (poses: Poses) => Poses): void {
+    savePoses(this.at(target), change(posesIn(this.at(file))));
+  }
+
+  #copy(from: string, to: string): void {
+    Deno.mkdirSync(dirname(this.at(to)), { recursive: true });
+    cpSync(this.at(from), this.at(to), { recursive: true });
+  }
+
+  #export([folder = ".", flag, ...value]: readonly string[]): Promise<ExportReport> {
+    const text = value.join(" ");
+    return this.laptop.tables(this.at(this.#typed(folder)), {
+      use: flag === "--use" ? [this.at(this.#typed(text))] : [],
+      drop: flag === "--drop" ? [text] : [],
+    });
+  }
+}
