@@ -240,7 +240,10 @@ export class PlanReferee {
       // A pool's worker may have come back with an empty folder.
       if (!witness.journal.has(info.id)) continue;
       const merged = { info, record: mergeRecords(known.record, task.record) };
-      if (!keeper.reaches(witness) || !hasOutcome(witness, merged, details.dependencies)) continue;
+      // Some rooms can open a link only through the server.
+      const isInReach = this.#room.canDial(keeper, witness) ||
+        keeper.reaches(witness) && this.#room.links.has(keeper, witness);
+      if (!isInReach || !hasOutcome(witness, merged, details.dependencies)) continue;
       const readyAt = Math.max(since, witness.steadySince);
       const hasReturned = readyAt < keeper.returnedAt && keeper.steadySince === keeper.returnedAt;
       const hasSpread = this.#room.now - SPREAD_MS >
