@@ -68,7 +68,7 @@ function* poseFilesIn(inventory: Inventory, folders: Iterable<string>): Decision
   return files;
 }
 
-/** Takes the strongest evidence first, because each file that is assigned shows its tracking's origin. */
+/** Takes the strongest evidence first, because a file that is assigned by that shows its tracking's origin. */
 class Assignment {
   readonly #inventory: Inventory;
   readonly #recorded: ReadonlyMap<string, OpenTracking>;
@@ -99,23 +99,23 @@ class Assignment {
     for (const file of [...suspects, ...open]) {
       const owner = yield* this.#byDigest(file);
       if (owner === undefined) continue;
-      this.#give(file, owner);
+      yield* this.#give(file, owner);
       open.delete(file);
     }
-    for (const file of [...suspects]) this.#give(file, yield* this.#ownerOfChanged(file));
+    for (const file of [...suspects]) yield* this.#give(file, yield* this.#ownerOfChanged(file));
     const unreadable: Unreadable[] = [];
     for (const file of open) {
       const fault = yield* this.#inventory.ifUnknown("outline", file);
       const owner = fault ? this.#byName(file) : yield* this.#origins.trackingOf(file);
       if (owner === undefined && fault !== undefined) unreadable.push(fault);
-      if (owner && !(yield* isOtherResult(this.#inventory, file, owner))) this.#give(file, owner);
+      if (owner && !(yield* this.#isOtherResult(file, owner))) owner.saved.push(file);
     }
     return unreadable;
   }
 
-  #give(file: string, owner: OpenTracking | undefined): void {
+  *#give(file: string, owner: OpenTracking | undefined): Decision<void> {
     const own = this.#recorded.get(file);
-    this.#origins.suspects.delete(file);
+    if (owner !== undefined) yield* this.#origins.addWitness(file, owner);
     if (owner === undefined || owner === own) return;
     own?.taken.push(file);
     owner.saved.push(file);
@@ -162,6 +162,21 @@ class Assignment {
     return nearestTo(inventory, found, file) ?? own;
   }
 
+  /** The input of a tracker, and the result of an earlier one, have the same poses but no corrections. */
+  *#isOtherResult(file: string, tracking: OpenTracking): Decision<boolean> {
+    const inventory = this.#inventory;
+    const { basename, dirname } = inventory.paths;
+    const inputs =
+      tracking.provenance?.request.inputs.files.filter(({ path }) => isPoseFile(path)) ?? [];
+    const earlier = yield* earlierResults(inventory, dirname(file));
+    if (inputs.length + earlier.size === 0) return false;
+    const digest = (yield* inventory.ifPresent("sha256", file)) ?? "";
+    if (earlier.has(digest) || inputs.some(({ sha256 }) => sha256 === digest)) return true;
+    // The input may have been edited since.
+    return inputs.some(({ path }) => basename(path) === basename(file)) &&
+      !(yield* this.#origins.withOriginOf(file)).includes(tracking);
+  }
+
   /** A file that cannot be read may be a version of the recorded one beside it that it is named after. */
   #byName(file: string): OpenTracking | undefined {
     const { paths } = this.#inventory;
@@ -176,23 +191,6 @@ class Assignment {
 
 function downloadedBytes({ provenance, downloaded }: Tracking): number | undefined {
   return provenance?.results.find(({ sha256 }) => sha256 === downloaded)?.bytes;
-}
-
-/** The input of a tracker, and the result of an earlier one, have the same poses but no corrections. */
-function* isOtherResult(
-  inventory: Inventory,
-  file: string,
-  { provenance }: Tracking,
-): Decision<boolean> {
-  const { paths } = inventory;
-  const inputs = provenance?.request.inputs.files.filter(({ path }) => isPoseFile(path)) ?? [];
-  const earlier = yield* earlierResults(inventory, paths.dirname(file));
-  if (inputs.length + earlier.size === 0) return false;
-  const digest = (yield* inventory.ifPresent("sha256", file)) ?? "";
-  return earlier.has(digest) ||
-    inputs.some(({ path, sha256 }) =>
-      sha256 === digest || paths.basename(path) === paths.basename(file)
-    );
 }
 
 const earlierResults = remembered(function* (inventory, folder: string): Decision<Set<string>> {

@@ -19,7 +19,9 @@ export class OriginIndex<One extends Tracking> {
   readonly #byName = new Map<string | undefined, One[]>();
   /** The number of trackings that `#byName` has. The list may grow. */
   #named = 0;
-  #byOrigin: Map<string, One[]> | undefined;
+  readonly #byOrigin = new Map<string, Set<One>>();
+  /** For each list of trackings, how many of them `#byOrigin` has. */
+  readonly #indexed = new Map<readonly One[], number>();
 
   constructor(inventory: Inventory, trackings: readonly One[]) {
     this.#inventory = inventory;
@@ -29,35 +31,53 @@ export class OriginIndex<One extends Tracking> {
   /** Returns the tracking of a file that no record names. */
   *trackingOf(file: string): Decision<One | undefined> {
     const inventory = this.#inventory;
-    const origin = (yield* inventory.ifPresent("outline", file))?.origin;
     let found = yield* this.withOriginOf(file);
-    if (found.length === 0 && origin) found = (yield* this.#allByOrigin()).get(origin) ?? [];
+    if (found.length === 0) found = yield* this.#lookUp(file, [this.#trackings]);
     if (found.length === 0) found = yield* this.#withPosesOf(file);
     return nearestTo(inventory, found, file);
   }
 
-  /** Returns the trackings that have a file with the same origin. */
+  /** Returns the trackings that have a file with the same origin. It may miss a renamed video's. */
   *withOriginOf(file: string): Decision<One[]> {
+    return yield* this.#lookUp(file, yield* this.#namesakeLists(file));
+  }
+
+  /** Notes that a file comes from a tracking. */
+  *addWitness(file: string, tracking: One): Decision<void> {
+    this.suspects.delete(file);
     const origin = (yield* this.#inventory.ifPresent("outline", file))?.origin;
-    const found: One[] = [];
-    for (const tracking of origin ? yield* this.namesakesOf(file) : []) {
-      if (origin && (yield* this.#originsOf(tracking)).has(origin)) found.push(tracking);
-    }
-    return found;
+    if (origin) this.#byOrigin.set(origin, (this.#byOrigin.get(origin) ?? new Set()).add(tracking));
   }
 
   /** Returns the trackings of a video that has the name of the file's video, or of its input. */
   *namesakesOf(file: string): Decision<One[]> {
+    return (yield* this.#namesakeLists(file)).flat();
+  }
+
+  *#namesakeLists(file: string): Decision<One[][]> {
     const inventory = this.#inventory;
     const byName = this.#byName;
     for (const tracking of this.#trackings.slice(this.#named)) {
       const name = yield* this.#videoNameOf(tracking);
-      byName.set(name, [...byName.get(name) ?? [], tracking]);
+      if (!byName.has(name)) byName.set(name, []);
+      byName.get(name)?.push(tracking);
       this.#named++;
     }
     const source = (yield* inventory.ifPresent("outline", file))?.source;
     const names = new Set([source && recordingName(source), yield* videoNameIn(inventory, file)]);
-    return [...names].flatMap((name) => name ? byName.get(name) ?? [] : []);
+    return [...names].map((name) => name ? byName.get(name) ?? [] : []);
+  }
+
+  *#lookUp(file: string, lists: readonly (readonly One[])[]): Decision<One[]> {
+    const origin = (yield* this.#inventory.ifPresent("outline", file))?.origin;
+    if (!origin) return [];
+    for (const list of lists) {
+      for (const tracking of list.slice(this.#indexed.get(list))) {
+        for (const own of this.#witnessesOf(tracking)) yield* this.addWitness(own, tracking);
+      }
+      this.#indexed.set(list, list.length);
+    }
+    return [...this.#byOrigin.get(origin) ?? []];
   }
 
   /** Merging poses into a project drops their origin, and a tracking may have no file left to show its own. */
@@ -67,8 +87,7 @@ export class OriginIndex<One extends Tracking> {
     const found: One[] = [];
     for (const tracking of outline ? yield* this.namesakesOf(file) : []) {
       const isNear = isBeside(inventory, tracking, file);
-      const hasOrigin = (yield* this.#originsOf(tracking)).size > 0;
-      if (!isNear && (hasOrigin || !outline?.hasPredictions)) continue;
+      if (!isNear && (!outline?.hasPredictions || (yield* this.#hasOrigin(tracking)))) continue;
       const isRelated = yield* this.#sharesPoses(tracking, file);
       if (isRelated ?? (isNear || (yield* hasInputOf(inventory, tracking, file)))) {
         found.push(tracking);
@@ -92,24 +111,11 @@ export class OriginIndex<One extends Tracking> {
     return answers.length === 0 ? undefined : answers.includes(true);
   }
 
-  *#allByOrigin(): Decision<Map<string, One[]>> {
-    if (this.#byOrigin !== undefined) return this.#byOrigin;
-    const byOrigin = new Map<string, One[]>();
-    for (const tracking of this.#trackings) {
-      for (const origin of yield* this.#originsOf(tracking)) {
-        byOrigin.set(origin, [...byOrigin.get(origin) ?? [], tracking]);
-      }
-    }
-    return this.#byOrigin = byOrigin;
-  }
-
-  *#originsOf(tracking: Tracking): Decision<Set<string>> {
-    const origins = new Set<string>();
+  *#hasOrigin(tracking: Tracking): Decision<boolean> {
     for (const file of this.#witnessesOf(tracking)) {
-      const origin = (yield* this.#inventory.ifPresent("outline", file))?.origin;
-      if (origin) origins.add(origin);
+      if ((yield* this.#inventory.ifPresent("outline", file))?.origin) return true;
     }
-    return origins;
+    return false;
   }
 
   *#videoNameOf(tracking: Tracking): Decision<string | undefined> {
