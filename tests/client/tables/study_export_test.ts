@@ -622,6 +622,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     match(requireTables(await run()).warnings.join(), /no record links to a recording: .*filled.a/);
     deepEqual(tables(), PLAIN);
   },
+  async "a conflict stays one until it is settled"({ at, run }) {
+    const moved = write(at("moved/a.slp"), "");
+    renameSync(at(FIRST), moved);
+    await run();
+    savePoses(at(FIRST), { ...posesIn(edit(moved, [1])), model: 0.5 });
+    for (let round = 0; round < 2; round++) equal((await run()).recordings[0]?.problem, "conflict");
+  },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));

@@ -357,11 +357,15 @@ function knownRecordings(
     if (recording.problem?.type === "other_video") continue;
     const [predictions = ""] = recordedFilesOf(file?.tracking ?? state);
     const old = earlier && !isOtherContent(video, earlier.known) ? earlier.known : undefined;
+    const source = file && file.path !== predictions
+      ? paths.recordedPath(home, file.path)
+      : undefined;
     all.set(name, {
       video: video.recorded,
       fingerprint: video.fingerprint ?? old?.fingerprint,
       predictions: paths.recordedPath(home, predictions),
-      source: file && file.path !== predictions ? paths.recordedPath(home, file.path) : undefined,
+      // During a conflict, the file that has counted last remains one of the versions.
+      source: file ? source : old?.source,
       run: file ? file.tracking.provenance?.job_id : old?.run,
       origin: file ? recording.origin : old?.origin,
       parts,
