@@ -131,7 +131,9 @@ export function changeWarnings(
       alike.map(([recording]) => recording),
       ({ video }) => video.recorded,
     );
-    const namesakes = byPath.values().find(({ length }) => length > 1);
+    const namesakes = byPath.values().find((some) =>
+      new Set(some.map(({ video }) => video.fingerprint)).size > 1
+    );
     if (namesakes === undefined) continue;
     warnings.push(
       `${recordingNames(namesakes)} were tracked from different videos at the same path.`,

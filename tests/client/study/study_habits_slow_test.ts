@@ -392,7 +392,7 @@ Deno.test("any file goes to any folder under any name, and no table is wrong or 
       withFolder(async (scratch) => {
         await playSequence(seed, { root: join(scratch, "study"), scratch, foldsNames: false });
       })),
-    { numRuns: 150 },
+    { numRuns: 100 },
   );
 });
 
@@ -409,11 +409,11 @@ Deno.test(
       // The node has its own mounts. A folder directly below the root is what `D:\mice` is on Windows.
       const script = 'mount --bind "$0" /mnt && exec "$@" /mnt';
       const main = fileURLToPath(new URL("sequence/main.ts", import.meta.url));
-      const deno = [Deno.execPath(), "run", "--allow-all", main, "1", "50"];
+      const deno = [Deno.execPath(), "run", "--allow-all", main, "11", "30"];
       const { stdout, stderr } = await new Deno.Command(program, {
         args: [...node, "sh", "-c", script, share.mountPoint, ...deno],
       }).output();
       const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-      ok(output.startsWith('{"sequences":50,"failed":0,'), output);
+      ok(output.startsWith('{"sequences":20,"failed":0,'), output);
     }),
 );

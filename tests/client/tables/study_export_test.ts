@@ -16,7 +16,7 @@ import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
-import { TABLES_RECORD } from "../../../lib/client/study/core/study_records.ts";
+import { FOLDER_RECORD, TABLES_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
@@ -628,6 +628,23 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run();
     savePoses(at(FIRST), { ...posesIn(edit(moved, [1])), model: 0.5 });
     for (let round = 0; round < 2; round++) equal((await run()).recordings[0]?.problem, "conflict");
+  },
+  async "a copied day does not miss the corrections of its original"({ at, run, tables }) {
+    cpSync(at("day1"), at("backup"), { recursive: true });
+    edit(at(FIRST), [1]);
+    for (let round = 0; round < 2; round++) deepEqual(requireTables(await run()).warnings, []);
+    deepEqual([tables()["day1/cage1.csv"], tables()["backup/cage1.csv"]], ["0,1", "0"]);
+  },
+  async "a copy continues its base, however the review has spelt that"(
+    { at, run, review, tables },
+  ) {
+    const saved = edit(at(FIRST), [1], at("day1/predictions/final.slp"));
+    await review();
+    const record = at(`proofread/${FOLDER_RECORD}`);
+    write(record, Deno.readTextFileSync(record).replace("predictions/final", "Predictions/final"));
+    edit(saved, [2]);
+    requireTables(await run());
+    equal(tables()["day1/cage1.csv"], "0,1,2");
   },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });

@@ -5,6 +5,7 @@ import type { RecordedCopy } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
+import { spellingKey } from "./path_spelling.ts";
 import { areRelated, haveOtherParts, originOf, poseDigest } from "./pose_files.ts";
 import {
   correctionOf,
@@ -208,7 +209,9 @@ function ancestorsOf(
       const { base, source } = other.record;
       if (base === undefined) return [];
       const copied = base.file === source ? predictions : paths.resolve(other.folder, base.file);
-      return other === copy || copied === path ? [base.poses, ...base.ancestors] : [];
+      // A review records the spelling that was typed.
+      const isBase = copied !== undefined && spellingKey(copied) === spellingKey(path);
+      return other === copy || isBase ? [base.poses, ...base.ancestors] : [];
     })
   );
 }

@@ -18,7 +18,7 @@ import { inputOf, taskOf } from "./job_record.ts";
 import { listFiles, type ReadVersion, type RecordingFiles } from "./recording_files.ts";
 import { judgeTables } from "./study_tables.ts";
 import { recordedFilesOf, type Tracking } from "./tracking.ts";
-import { trackingsOf } from "./tracking_lookup.ts";
+import { ownedAround, trackingsOf } from "./tracking_lookup.ts";
 import { chooseVersion, type Version } from "./version_choice.ts";
 import { type InputJudge, judgeExports, type PlacedExport } from "./video_exports.ts";
 import { provenanceOf } from "./record_lookup.ts";
@@ -223,6 +223,8 @@ function* correctionSeen(
   if (task === undefined || only.sha256 !== only.tracking.downloaded) return undefined;
   const seen = (yield* inventory.ifPresent("seenResults", parentJobId(task)))?.[task];
   if (!seen?.corrected || seen.predictions === only.path) return undefined;
+  // A copy of the video within the study is another recording, with corrections of its own.
+  if ((yield* ownedAround(inventory, only.path)).ownerOf.has(seen.predictions)) return undefined;
   // A file that is now the result of another task was not a correction of this one.
   const maker = taskOf(yield* provenanceOf(inventory, seen.corrected.file));
   return maker === undefined || maker === task ? seen.corrected : undefined;

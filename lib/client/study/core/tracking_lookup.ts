@@ -17,7 +17,8 @@ function* asInStudy(inventory: Inventory, file: string): Decision<string> {
   return yield* asListed(inventory, top, file);
 }
 
-function* ownedAround(inventory: Inventory, file: string): Decision<OwnedFiles> {
+/** Returns the pose files of the study around a file. */
+export function* ownedAround(inventory: Inventory, file: string): Decision<OwnedFiles> {
   return yield* ownedFilesIn(
     inventory,
     yield* treeAround(inventory, inventory.paths.dirname(file)),
