@@ -646,6 +646,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     requireTables(await run());
     equal(tables()["day1/cage1.csv"], "0,1,2");
   },
+  async "two trackings that exchange their files still compete"({ at, run, track }) {
+    exchange(at(FIRST), await track("day1/cage1", { output: "second", model: 1 }));
+    equal((await run()).recordings[0]?.problem, "conflict");
+  },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));

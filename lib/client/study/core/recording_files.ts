@@ -227,8 +227,10 @@ function* isOfOtherPredictions(
   inventory: Inventory,
   { path, copy, tracking }: Pick<ReadVersion, "path" | "copy" | "tracking">,
 ): Decision<boolean> {
-  const { predictions, provenance } = tracking;
-  if (predictions === undefined || path === predictions) return false;
+  const { predictions, provenance, taken } = tracking;
+  if (predictions === undefined || path === predictions || taken.includes(predictions)) {
+    return false;
+  }
   if (copy?.record.run !== undefined && copy.record.run !== provenance?.job_id) {
     return (yield* poseDigest(inventory, predictions)) !== copy.record.base?.poses;
   }
