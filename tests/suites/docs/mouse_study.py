@@ -47,7 +47,7 @@ trainer_config:
   min_train_steps_per_epoch: {steps}
   max_epochs: 5
   visualize_preds_during_training: true
-  optimizer: {{ lr: 0.002 }}
+  optimizer: {{ lr: 0.002, amsgrad: {amsgrad} }}
 """
 
 
@@ -137,7 +137,12 @@ def write_study() -> None:
         ("centroid", 0.25, 1.5, 15.0, 160),
         ("centered_instance", 0.5, 2.5, 180.0, 100),
     ]:
-        config = CONFIG.format(model=model, scale=scale, sigma=sigma, turn=turn, steps=steps)
+        # The first centroid model converges, so plain Adam may overshoot when it resumes on new
+        # labels, and never find an animal again.
+        amsgrad = "true" if model == "centroid" else "false"
+        config = CONFIG.format(
+            model=model, scale=scale, sigma=sigma, turn=turn, steps=steps, amsgrad=amsgrad
+        )
         Path(f"{model}.yaml").write_text(config)
 
 
