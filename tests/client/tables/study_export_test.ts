@@ -650,6 +650,18 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     exchange(at(FIRST), await track("day1/cage1", { output: "second", model: 1 }));
     equal((await run()).recordings[0]?.problem, "conflict");
   },
+  async "all versions are offered once the predictions have gone, or were replaced"(
+    { at, run, track },
+  ) {
+    const one = edit(at(FIRST), [1], at("one/a.slp"));
+    edit(at(FIRST), [2], at("two/a.slp"));
+    rmSync(at(FIRST));
+    match((await run()).problems.join(), /cage1 has 2 versions/);
+    await run({ use: [one] });
+    await track("day1/cage1", { model: 1 });
+    edit(one, [3], at("three/a.slp"));
+    match((await run()).problems.join(), /cage1 has 3 versions/);
+  },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));

@@ -68,7 +68,7 @@ function* poseFilesIn(inventory: Inventory, folders: Iterable<string>): Decision
   return files;
 }
 
-/** Takes the strongest evidence first, because a file that is assigned by that shows its tracking's origin. */
+/** Takes the strongest evidence first, because each file that is assigned shows its tracking's origin. */
 class Assignment {
   readonly #inventory: Inventory;
   readonly #recorded: ReadonlyMap<string, OpenTracking>;
@@ -108,7 +108,7 @@ class Assignment {
       const fault = yield* this.#inventory.ifUnknown("outline", file);
       const owner = fault ? this.#byName(file) : yield* this.#origins.trackingOf(file);
       if (owner === undefined && fault !== undefined) unreadable.push(fault);
-      if (owner && !(yield* this.#isOtherResult(file, owner))) owner.saved.push(file);
+      if (owner && !(yield* this.#isOtherResult(file, owner))) yield* this.#give(file, owner);
     }
     return unreadable;
   }

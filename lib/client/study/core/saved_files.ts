@@ -102,9 +102,7 @@ function* movesPredictions(
   if (!downloaded || (yield* inventory.ifPresent("sha256", predictions)) !== downloaded) {
     return false;
   }
-  if ((yield* skeletonOf(inventory, file)) !== (yield* skeletonOf(inventory, predictions))) {
-    return false;
-  }
+  if (!(yield* areRelated(inventory, file, predictions))) return false;
   const own = yield* inventory.ifPresent("signature", file);
   const original = yield* inventory.ifPresent("signature", predictions);
   return own !== undefined && original !== undefined && addsPoses(own.sample, original.sample) &&
