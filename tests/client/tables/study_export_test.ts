@@ -662,6 +662,14 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     edit(one, [3], at("three/a.slp"));
     match((await run()).problems.join(), /cage1 has 3 versions/);
   },
+  async "predictions that a review has taken for its copy stay with their own recording"(
+    { laptop, at, run, track },
+  ) {
+    cpSync(at("day1"), at("day2"), { recursive: true });
+    await laptop.review(at("day2"), at("day1/predictions"));
+    const second = await track("day1/cage1", { output: "second", model: 1 });
+    requireTables(await run({ use: [second] }));
+  },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));

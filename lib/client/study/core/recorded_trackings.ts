@@ -36,7 +36,9 @@ export function* recordedTrackings(
     }
     for (const [path, copy] of yield* copiesLyingIn(inventory, folder)) copies.set(path, copy);
   }
-  for (const copy of copies.values()) (yield* list.ownerOrNew(copy)).copies.push(copy);
+  for (const copy of copies.values()) {
+    if (!list.isResult(copy.path)) (yield* list.ownerOrNew(copy)).copies.push(copy);
+  }
   const results = new Set(
     list.all.flatMap(({ predictions }) => predictions ?? []).map(paths.dirname),
   );
@@ -48,6 +50,7 @@ export function* recordedTrackings(
     const listed = yield* copiesListedIn(inventory, yield* asWalked(inventory, tree, folder));
     for (const copy of listed.byPath.values().filter(({ path }) => !copies.has(path))) {
       copies.set(copy.path, copy);
+      if (list.isResult(copy.path)) continue;
       const owner = (yield* list.ownerOf(copy)) ?? (yield* list.successorOf(copy));
       owner?.copies.push(copy);
     }
@@ -85,6 +88,11 @@ class TrackingList {
     if (run) this.#byRun.set(run, [...this.#byRun.get(run) ?? [], tracking]);
     if (video) this.#byVideo.set(video, [...this.#byVideo.get(video) ?? [], tracking]);
     return tracking;
+  }
+
+  /** A file has one owner. Its provenance record outranks the record of a copy at the same path. */
+  isResult(path: string): boolean {
+    return this.#byPath.get(path)?.provenance !== undefined;
   }
 
   /** A copy stands for its tracking if the predictions are archived. */
