@@ -23,6 +23,7 @@ import { keepRenewing } from "../os/folder_claim.ts";
 import { watchInstallation } from "../os/installation.ts";
 import { delay } from "../os/pause.ts";
 import { PLATFORM } from "../os/platform/platform.ts";
+import { loadKeyBlanking } from "../files/transfer/sent_content.ts";
 import { preloadRuntime } from "../os/preloading.ts";
 import { selfCommand, selfFiles } from "../os/self_command.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
@@ -139,6 +140,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   }
   await using _knownRoom = await KnownRoomCache.open(options.home, room.roomId, log);
   await loadAutomerge();
+  await loadKeyBlanking();
   using _guard = guardAgainstStrayFailures(log);
   const backend = await selectBackend(options.rtc, log);
   const meshBackend = await selectMeshBackend(options.rtc, backend, log);

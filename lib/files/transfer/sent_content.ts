@@ -11,6 +11,16 @@ import type { FileDigest } from "./threaded_digest.ts";
 const CONFIG_BYTES_MAX = 1024 * 1024;
 const CONFIG_NAME = /\.(ya?ml|json)$/i;
 
+let blanking: Promise<{ withKeyBlanked(text: string): string }> | undefined;
+
+/**
+ * Most commands that send files need no YAML parser. A worker loads it at its start, because the disk
+ * of its program may hang later.
+ */
+export function loadKeyBlanking(): NonNullable<typeof blanking> {
+  return blanking ??= import("../../sleap/config/wandb.ts");
+}
+
 /**
  * Returns the content to send in place of the file's, or `undefined` if it has no key.
  *
@@ -21,8 +31,7 @@ export async function blankedContent(path: string): Promise<Uint8Array | undefin
   // Latin-1 turns any bytes into text and back.
   const text = Buffer.from(await Deno.readFile(path)).toString("latin1");
   if (!text.includes("api_key")) return undefined;
-  // Most commands that send files need no YAML parser.
-  const { withKeyBlanked } = await import("../../sleap/config/wandb.ts");
+  const { withKeyBlanked } = await loadKeyBlanking();
   const blanked = withKeyBlanked(text);
   return blanked === text ? undefined : Buffer.from(blanked, "latin1");
 }
