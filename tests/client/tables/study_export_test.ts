@@ -670,6 +670,11 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const second = await track("day1/cage1", { output: "second", model: 1 });
     requireTables(await run({ use: [second] }));
   },
+  async "a correction without an origin may name its video in any way"({ at, run, tables }) {
+    savePoses(at(FIRST), { video: "day1cage1", edits: [1], path: "/worker/input.mp4" });
+    requireTables(await run());
+    equal(tables()["day1/cage1.csv"], "0,1");
+  },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));

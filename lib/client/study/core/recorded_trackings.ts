@@ -51,7 +51,10 @@ export function* recordedTrackings(
     for (const copy of listed.byPath.values().filter(({ path }) => !copies.has(path))) {
       copies.set(copy.path, copy);
       if (list.isResult(copy.path)) continue;
-      const owner = (yield* list.ownerOf(copy)) ?? (yield* list.successorOf(copy));
+      // Predictions without any record are recognized by their copy, even after a move.
+      const owner = copy.record.run === undefined && inventory.copyFolders.includes(folder)
+        ? yield* list.ownerOrNew(copy)
+        : (yield* list.ownerOf(copy)) ?? (yield* list.successorOf(copy));
       owner?.copies.push(copy);
     }
   }
@@ -108,6 +111,9 @@ class TrackingList {
     const same = run === undefined ? [] : this.#byRun.get(run) ?? [];
     const source = this.#inventory.paths.resolve(copy.folder, copy.record.source);
     if (same.length > 0) return nearestTo(this.#inventory, same, source);
+    const isInTree = this.#inventory.paths.isWithin(this.#tree.top, source);
+    const named = isInTree && run === undefined ? yield* this.#atSourceOf(copy) : undefined;
+    if (named !== undefined) return named;
     const found = yield* this.#origins.trackingOf(copy.path);
     return run === undefined || found?.provenance === undefined ? found : undefined;
   }

@@ -132,10 +132,11 @@ export function* foreignVideoOf(
   if (!file.isCorrected || tracking.saved.includes(path)) return undefined;
   const [stored] = (yield* inventory.ifPresent("videoFiles", path)) ?? [];
   const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
+  if (!origin) return undefined;
   const known = earlier?.known;
   const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
   // Poses that were tracked once more in place have a new origin.
-  if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
+  if (known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
     return origin === known.origin ? undefined : stored;
   }
   const names = [video.recorded, video.place ?? video.recorded].map(recordingName);
