@@ -140,5 +140,9 @@ Deno.test("an outline has what the file records, and null for the rest", async (
     bodyParts: ["head", "tail"],
     fps: null,
     videoFrames: 100,
+    origin: null,
+    source: null,
+    hasPredictions: true,
+    hasLabels: false,
   });
 });
