@@ -5,7 +5,7 @@
  */
 
 import { dirname, join, resolve } from "node:path";
-import { csvCell } from "../../text/csv.ts";
+import { csvCell, withoutFormula } from "../../text/csv.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
@@ -84,8 +84,7 @@ export async function renewStudyColumns(videos: readonly RecordingState[]): Prom
 }
 
 function stateCells(file: string, video: Proofreading, folder: string): string {
-  // `csvCell` would put an apostrophe before such a name, which a script could then not open.
-  const pathOf = (path: string) => recordedPath(folder, path).replace(/^[=+\-@\t\r]/, "./$&");
+  const pathOf = (path: string) => withoutFormula(recordedPath(folder, path));
   const own = pathOf(file);
   const current = video.file === file ? own : video.file && pathOf(video.file);
   const exports = [video.exports.filter(({ state }) => state === "current"), staleExports(video)]

@@ -1,7 +1,7 @@
 /** Describes each recording of an exported study, for programs and as the rows of its index. */
 
 import { join } from "node:path";
-import { csvCell } from "../../text/csv.ts";
+import { csvCell, withoutFormula } from "../../text/csv.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ExportedRecording } from "./export_types.ts";
@@ -57,10 +57,9 @@ export function indexCsv(
   home: string,
 ): string {
   const paths = localPaths();
-  // `csvCell` would put an apostrophe before such a name, which a script could then not open.
   const pathOf = (path: string | null | undefined) =>
     path && paths.isWithin(home, path)
-      ? paths.recordedPath(home, path).replace(/^[=+\-@\t\r]/, "./$&")
+      ? withoutFormula(paths.recordedPath(home, path))
       : path ?? null;
   const columns: Record<string, (row: IndexRow) => string> = {
     video: ({ name }) => csvCell(name),

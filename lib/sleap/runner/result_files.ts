@@ -32,6 +32,17 @@ export function marksModelFolder(path: string): boolean {
   return /\.ckpt$|(^|\/)training_log\.csv$/.test(path);
 }
 
+/**
+ * Returns whether a training has saved this file's frames or predictions to evaluate its model.
+ *
+ * @param names All names in the file's folder.
+ */
+export function isEvaluationFile(name: string, names: ReadonlySet<string>): boolean {
+  // Before version 0.1, sleap-nn wrote `labels_val_gt_0.slp` and `pred_val_0.slp`.
+  return names.has(MODEL_LOG_NAME) &&
+    /^(labels_(gt|pr)\..*|(labels|pred)_(train|val|test)(_gt)?(_\d+)?\.)slp$/.test(name);
+}
+
 /** Returns whether the file holds predictions that SLEAP can open. */
 export function isPredictionsFile(path: string): boolean {
   return /(?:^|[/.])predictions(?:\.\d+)?(?:\.job-[a-z0-9]+)?\.slp$/.test(path);

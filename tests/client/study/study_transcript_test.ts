@@ -17,6 +17,7 @@ const NAMES = [
   "next_week",
   "renamed_video",
   "lost_origin",
+  "model_folder",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

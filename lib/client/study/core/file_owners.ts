@@ -11,6 +11,7 @@
  * `recording_state.ts` then decides which of them counts.
  */
 
+import { isEvaluationFile } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
 import { hasInputOf, OriginIndex } from "./origin_index.ts";
 import { isPoseFile, recordingName } from "./pose_files.ts";
@@ -61,8 +62,10 @@ export const ownedFilesIn = remembered(
 function* poseFilesIn(inventory: Inventory, folders: Iterable<string>): Decision<string[]> {
   const files: string[] = [];
   for (const folder of folders) {
-    for (const name of [...(yield* visibleIn(inventory, folder)).files].sort()) {
-      if (isPoseFile(name) && !name.startsWith(".")) files.push(inventory.paths.join(folder, name));
+    const names = (yield* visibleIn(inventory, folder)).files;
+    for (const name of [...names].filter(isPoseFile).sort()) {
+      if (name.startsWith(".") || isEvaluationFile(name, names)) continue;
+      files.push(inventory.paths.join(folder, name));
     }
   }
   return files;

@@ -1,10 +1,9 @@
 /** Tells from a pose file's content which tracking it comes from. Its name and folder play no part. */
 
 import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
-import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
-import { areRelated, isPoseFile, recordingName, videoNameIn } from "./pose_files.ts";
+import { isPoseFile, recordingName, sharesPosesWith, videoNameIn } from "./pose_files.ts";
 import { filesOf, isBeside, nearestTo, type Tracking } from "./tracking.ts";
 
 /**
@@ -88,27 +87,14 @@ export class OriginIndex<One extends Tracking> {
     for (const tracking of outline ? yield* this.namesakesOf(file) : []) {
       const isNear = isBeside(inventory, tracking, file);
       if (!isNear && (!outline?.hasPredictions || (yield* this.#hasOrigin(tracking)))) continue;
-      const isRelated = yield* this.#sharesPoses(tracking, file);
+      if ((yield* inventory.ifPresent("signature", file))?.isSelection) break;
+      const known = { others: this.#witnessesOf(tracking), copies: tracking.copies };
+      const isRelated = yield* sharesPosesWith(inventory, file, known);
       if (isRelated ?? (isNear || (yield* hasInputOf(inventory, tracking, file)))) {
         found.push(tracking);
       }
     }
     return found;
-  }
-
-  /** Returns `undefined` if nothing is left of the tracking's poses. */
-  *#sharesPoses(tracking: Tracking, file: string): Decision<boolean | undefined> {
-    const signature = yield* this.#inventory.ifPresent("signature", file);
-    if (signature === undefined) return undefined;
-    if (signature.isSelection) return false;
-    const answers = tracking.copies.flatMap(({ record: { base } }) =>
-      base?.sample.length ? sharePoses(base.sample, signature.sample) : []
-    );
-    for (const own of this.#witnessesOf(tracking)) {
-      const isRelated = yield* areRelated(this.#inventory, own, file);
-      if (isRelated !== undefined) answers.push(isRelated);
-    }
-    return answers.length === 0 ? undefined : answers.includes(true);
   }
 
   *#hasOrigin(tracking: Tracking): Decision<boolean> {

@@ -3,6 +3,7 @@
 import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import type { Decision, Inventory } from "./inventory.ts";
+import type { CopyRecord } from "./study_records.ts";
 
 export function isPoseFile(path: string): boolean {
   return /\.slp$/i.test(path);
@@ -44,6 +45,30 @@ export function* areRelated(
     return sharePoses(first.sample, second.sample);
   }
   return (yield* videoNameIn(inventory, one)) === (yield* videoNameIn(inventory, other));
+}
+
+/**
+ * Returns whether a file has poses of one of `others`, or of the file that a copy was made from.
+ * Returns `undefined` if there is nothing to compare.
+ */
+export function* sharesPosesWith(
+  inventory: Inventory,
+  file: string,
+  { others, copies }: {
+    readonly others: readonly string[];
+    readonly copies: readonly { readonly record: CopyRecord }[];
+  },
+): Decision<boolean | undefined> {
+  const signature = yield* inventory.ifPresent("signature", file);
+  if (signature === undefined) return undefined;
+  const answers = copies.flatMap(({ record: { base } }) =>
+    base?.sample.length ? sharePoses(base.sample, signature.sample) : []
+  );
+  for (const other of others) {
+    const isRelated = yield* areRelated(inventory, file, other);
+    if (isRelated !== undefined) answers.push(isRelated);
+  }
+  return answers.length === 0 ? undefined : answers.includes(true);
 }
 
 /** Returns the body parts of the first of `files` that can be read. */

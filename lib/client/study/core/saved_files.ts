@@ -9,9 +9,9 @@
  *     smoothed/a.slp                       derived: the same skeleton, but other predicted points
  */
 
-import { addsPoses, sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
+import { addsPoses } from "../../../sleap/labels/core/pose_signature.ts";
 import type { Decision, Inventory } from "./inventory.ts";
-import { areRelated, isPoseFile } from "./pose_files.ts";
+import { areRelated, isPoseFile, sharesPosesWith } from "./pose_files.ts";
 import { correctionOf, folderRecordOf } from "./record_lookup.ts";
 import { wasExported } from "./study_tables.ts";
 import { filesOf, isBeside, type Tracking } from "./tracking.ts";
@@ -69,25 +69,20 @@ function* compare(
   file: string,
   { tracking, references }: { readonly tracking: Tracking; readonly references: readonly string[] },
 ): Decision<SavedKind> {
-  const sample = (yield* inventory.ifPresent("signature", file))?.sample ?? [];
-  const shares = tracking.copies.flatMap(({ record: { base } }) =>
-    base?.sample.length ? sharePoses(base.sample, sample) : []
-  );
+  const known = { others: references, copies: tracking.copies };
+  const isRelated = yield* sharesPosesWith(inventory, file, known);
+  if (isRelated && isBeside(inventory, tracking, file)) return "version";
   const skeleton = yield* skeletonOf(inventory, file);
   const videos = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
   let hasSkeleton = false;
   // A package, or a project to which further videos were added, has moved on from these predictions.
   let isProject = videos.some(isPoseFile);
   for (const reference of references) {
-    const answer = yield* areRelated(inventory, file, reference);
-    if (answer === undefined) continue;
-    shares.push(answer);
+    if (!(yield* inventory.ifPresent("signature", reference))) continue;
     hasSkeleton ||= skeleton === (yield* skeletonOf(inventory, reference));
     isProject ||=
       videos.length > ((yield* inventory.ifPresent("videoFiles", reference))?.length ?? 1);
   }
-  const isRelated = shares.includes(true);
-  if (isRelated && isBeside(inventory, tracking, file)) return "version";
   const isScripted = hasSkeleton &&
     (!isRelated || (yield* movesPredictions(inventory, file, tracking)));
   return isProject || isScripted ? "derived" : "doubtful";

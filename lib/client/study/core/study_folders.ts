@@ -1,7 +1,6 @@
 /** Decides which folders belong to a study, and which others may be searched for its files. */
 
 import { isStorageFolder } from "../../../base/system_file.ts";
-import { MODEL_LOG_NAME } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
 import { TABLES_RECORD, TABLES_WORK } from "./study_records.ts";
 
@@ -13,7 +12,7 @@ const FILE_ENDING = /\.[a-z][a-z\d]{0,4}$/i;
 const NO_NAMES: Listing = { files: new Set(), folders: new Set() };
 
 /** Why the files in a folder are no part of the study around it. */
-export type FolderRule = "hidden" | "storage_folder" | "model" | "other_study";
+export type FolderRule = "hidden" | "storage_folder" | "other_study";
 
 /** A folder and its subfolders at all depths, including those that cannot be read. */
 export interface FolderTree {
@@ -93,7 +92,7 @@ interface WalkLimits {
  *
  *     mice/day1/                         entered
  *     mice/latest -> day1                not entered again
- *     mice/models/a/training_log.csv     left out, as a model
+ *     mice/.venv/                        left out, as hidden
  *     mice/pilot/.sleap-rtc-tables.json  left out, as another study
  */
 export function* walkFolders(
@@ -112,9 +111,8 @@ export function* walkFolders(
     if (byRealPath.has(real)) continue;
     byRealPath.set(real, folder);
     const listing = yield* visibleIn(inventory, folder);
-    const rule = folder === top ? undefined : ruleByContent(listing);
-    if (rule !== undefined) {
-      leftOut.set(folder, rule);
+    if (folder !== top && listing.files.has(TABLES_RECORD)) {
+      leftOut.set(folder, "other_study");
       continue;
     }
     folders.push(folder);
@@ -133,9 +131,4 @@ export function* walkFolders(
     }
   }
   return { top, folders, byRealPath, leftOut, isComplete: waiting.length + linked.length === 0 };
-}
-
-function ruleByContent({ files }: Listing): FolderRule | undefined {
-  if (files.has(TABLES_RECORD)) return "other_study";
-  return files.has(MODEL_LOG_NAME) ? "model" : undefined;
 }

@@ -2,7 +2,7 @@
 
 import { videoPattern } from "../../../base/video_type.ts";
 import { nameOf } from "../../../sleap/runner/foreign_path.ts";
-import { isRenderedVideo } from "../../../sleap/runner/result_files.ts";
+import { isEvaluationFile, isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { inputOf } from "../../study/core/job_record.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
@@ -85,12 +85,13 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
   const unlinked = yield* unlinkedFiles(inventory, study);
   let reasonFor: ReturnType<typeof reasonsForOthers> | undefined;
   for (const folder of study.folders) {
-    for (const name of (yield* visibleIn(inventory, folder)).files) {
+    const names = (yield* visibleIn(inventory, folder)).files;
+    for (const name of names) {
       if (!isPoseFile(name) && !isVideoName(name) && !isRenderedVideo(name)) continue;
       const path = paths.join(folder, name);
       if (accounts.has(path)) continue;
       reasonFor ??= reasonsForOthers(study, unlinked);
-      add(path, reasonFor(path, name));
+      add(path, isEvaluationFile(name, names) ? "model" : reasonFor(path, name));
     }
   }
   return [...accounts.values()].sort((one, other) => one.file < other.file ? -1 : 1);

@@ -6,7 +6,16 @@ import { below, pick, type Random } from "../../../../lib/base/random.ts";
 import { posesIn } from "../study_scene.ts";
 import { isSmoothed, type StudyWorld } from "./study_world.ts";
 
-const FOLDERS = ["Day1", "Day1/predictions", "Day2", "Day2/predictions", "results", "vérifié", "."];
+const FOLDERS = [
+  "Day1",
+  "Day1/predictions",
+  "Day2",
+  "Day2/predictions",
+  "results",
+  "vérifié",
+  "models/first",
+  ".",
+];
 const VIDEO_NAMES = ["a", "B", "c"];
 const POSE_NAMES = [...VIDEO_NAMES.map((name) => `${name}.predictions`), "final", "labels.v001"];
 

@@ -27,7 +27,7 @@ export class StudyWorld {
     this.laptop = new Laptop(join(scratch, "home"));
     this.laptop.hasRoom = false;
     this.#typed = typed;
-    Deno.mkdirSync(join(root, "models"), { recursive: true });
+    write(join(root, "models/first/training_log.csv"), "epoch\n");
   }
 
   readonly at = (name: string) => join(this.root, name);
