@@ -1,7 +1,7 @@
 /** Tests when a command gives a worker up, and when it announces a restart. */
 
 import { deepEqual } from "node:assert/strict";
-import { Failure } from "../../../lib/base/failure.ts";
+import { Failure, UnknownRun } from "../../../lib/base/failure.ts";
 import { instant } from "../../../lib/base/time.ts";
 import { type FollowerInput, TaskFollower } from "../../../lib/client/follow/core/task_follower.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
@@ -10,16 +10,29 @@ import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { INFO, run, task } from "../../keeper/core/tasks.ts";
 import { worker } from "../../pool/core/members.ts";
 
-const A = { ...worker("a"), is_admin: true, last_heard_ms: 0 };
+const A = { ...worker("pool-1"), is_admin: true, last_heard_ms: 0 };
 const B = { ...worker("b"), is_admin: false, last_heard_ms: 0 };
+const POOL = {
+  ...B,
+  ...worker("pool", {
+    pool: "Slurm",
+    pool_status: "idle",
+    pool_start_at_ms: null,
+    pool_reason: null,
+    pool_gpus: 1,
+    pool_gpu_memory_mb: null,
+  }),
+};
 const LOST = new Failure("worker_lost", "Cannot connect");
 
-/** What is true in each second. The link to `a` closes at second 11. */
+/** What is true in each second. The link to `A` closes at second 11. */
 interface Network {
   isInView?(second: number): boolean;
   isListed(second: number): boolean;
   isReachable(second: number): boolean;
   readonly hasOtherWorker?: boolean;
+  /** Whether the pool of `A` is listed. It knows no run before it ends. */
+  readonly isPooled?: boolean;
   /** How a new attempt fails. */
   readonly error?: Failure;
 }
@@ -35,7 +48,8 @@ function follow(network: Network): string[] {
     { isFetchOnly: false, reattachMs: 10_000, waitsForWorkers: false },
   );
   const seen: string[] = [];
-  scheduler.step({ type: "task", task: task({ runs: [run(1)] }), hasInputs: false }, instant(0), 0);
+  const running = task({ runs: [run(1, undefined, { worker: A.peer_id })] });
+  scheduler.step({ type: "task", task: running, hasInputs: false }, instant(0), 0);
   for (let second = 0; second < 900; second++) {
     const at = instant(second * 1_000);
     const fail = (error: Failure) =>
@@ -43,7 +57,9 @@ function follow(network: Network): string[] {
     const step = (input: FollowerInput<{ folder: string }>): void => {
       for (const effect of follower.step(input, { at, wallMs: 0 })) {
         if (effect.type === "missed") view.miss(effect.worker, effect.startedAt, at);
+        else if (effect.type === "leave") fail(effect.reason);
         else if (effect.type !== "attach") seen.push(`${second} ${effect.type}`);
+        else if (effect.source.worker === POOL.peer_id) fail(new UnknownRun("No such job"));
         else if (second > 0 && !isReachable(second)) fail(network.error ?? LOST);
         else {
           if (second > 0) seen.push(`${second} follows`);
@@ -52,11 +68,16 @@ function follow(network: Network): string[] {
         }
       }
     };
-    const listed = [...second === 0 || isListed(second) ? [A] : [], ...hasOtherWorker ? [B] : []];
+    const listed = [
+      ...second === 0 || isListed(second) ? [A] : [],
+      ...hasOtherWorker ? [B] : [],
+      ...network.isPooled ? [POOL] : [],
+    ];
     const look = { workers: listed, isServerCopy: false, startedAt: at, heard: new Set([]) };
     const workers = isInView(second) ? view.see(look, at) : void view.lose();
     scheduler.step({ type: "room", workers }, at, 0);
     if (second === 11) step({ type: "link_down" });
+    step({ type: "tick" });
     if (second === 22) fail(LOST);
     step({ type: "due" });
     if (follower.state.name === "ended") return [...seen, `${second} exits`];
@@ -83,6 +104,12 @@ Deno.test("follower: after an outage, a worker gets the time that it needs to re
 
 Deno.test("follower: a worker that is back before its job moves is tried again, and no restart is announced", () => {
   const back = { isListed: from(28), isReachable: from(28), hasOtherWorker: true };
+  deepEqual(follow(back), ["28 follows"]);
+});
+
+Deno.test("follower: a worker that it has left for its pool is tried again before it is given up", () => {
+  const isListed = (second: number) => second < 21 || second >= 28;
+  const back = { isListed, isReachable: from(28), hasOtherWorker: true, isPooled: true };
   deepEqual(follow(back), ["28 follows"]);
 });
 

@@ -317,10 +317,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     const unlisted = runs.flatMap((run) => workersWith(run).map((worker) => ({ run, worker })));
     const listed = this.#sources().filter(({ run }) => run.end?.state !== "lost");
     const sources = (listed.length > 0 ? listed : unlisted)
-      .filter((source) => {
-        const avoided = this.#avoided.get(sourceKey(source));
-        return avoided === undefined || avoided.isMiss === true;
-      });
+      .filter((source) => this.#avoided.get(sourceKey(source))?.refusal === undefined);
     const reaches = sources.map(({ worker }) => this.#room.view.reachOf(worker, now.at));
     if (reaches.includes("untried")) return sources[reaches.indexOf("untried")];
     if (reaches.includes("unconfirmed")) return "wait";
