@@ -18,6 +18,7 @@ const NAMES = [
   "renamed_video",
   "lost_origin",
   "model_folder",
+  "misplaced_files",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

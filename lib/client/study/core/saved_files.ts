@@ -10,6 +10,7 @@
  */
 
 import { addsPoses } from "../../../sleap/labels/core/pose_signature.ts";
+import { copiesLyingIn } from "./copy_links.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { areRelated, isPoseFile, sharesPosesWith } from "./pose_files.ts";
 import { correctionOf, folderRecordOf } from "./record_lookup.ts";
@@ -43,7 +44,8 @@ export function* judgeSavedFiles(
     const digest = yield* inventory.ifPresent("sha256", file);
     // A file that cannot be read holds its recording.
     const isKnown = digest === undefined || digests.has(digest) ||
-      settled.has(file) || (yield* wasExported(inventory, file)) ||
+      settled.has(file) || (yield* wasChosen(inventory, file, tracking)) ||
+      (yield* wasExported(inventory, file)) ||
       (yield* inventory.ifUnknown("signature", file));
     if (isKnown) kinds.set(file, "version");
   }
@@ -54,6 +56,16 @@ export function* judgeSavedFiles(
     kinds.set(file, isIgnored ? "derived" : kind);
   }
   return kinds;
+}
+
+/** A chosen file is recorded as a copy, but is not listed as one if it has replaced other predictions. */
+function* wasChosen(
+  inventory: Inventory,
+  file: string,
+  { provenance, copies: [sibling] }: Tracking,
+): Decision<boolean> {
+  const copy = (yield* copiesLyingIn(inventory, inventory.paths.dirname(file))).get(file);
+  return copy !== undefined && copy.record.run === (provenance?.job_id ?? sibling?.record.run);
 }
 
 /** Returns the folder of copies around a file, if the user has decided against that folder. */

@@ -76,7 +76,10 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
   for (const { name, namesake, problem } of plan.recordings) {
     add(namesake, problem ? "no_table" : "video", name);
   }
-  for (const { name, video } of plan.dropped) add(video.place, "dropped", name);
+  for (const { name, video, state } of plan.dropped) {
+    add(video.place, "dropped", name);
+    for (const { path } of state?.files ?? []) add(path, "unlinked");
+  }
   for (const path of plan.record.dropped_paths ?? []) {
     add(paths.resolve(study.home, path), "dropped");
   }
