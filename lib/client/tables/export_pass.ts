@@ -150,7 +150,7 @@ export class ExportPasses implements AsyncDisposable {
       const outcomes = await Promise.allSettled(formats.map(async (format, at) => {
         const labels = at === 0 ? first : second.labels;
         const draft = await writeDraft(recording, format, { home, labels, signal });
-        this.#drafts.set(draftKey(recording.file, format), draft);
+        this.#drafts.set(draftKey(recording, format), draft);
       }));
       const failure = outcomes.find((outcome) => outcome.status === "rejected");
       if (failure !== undefined) throw failure.reason;

@@ -10,7 +10,6 @@ import {
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { ExportNames } from "../../study/core/path_rules.ts";
 import { provenanceAt } from "../../study/core/record_lookup.ts";
-import type { PoseFile } from "../../study/core/recording_state.ts";
 import {
   isWorkPlace,
   tableName,
@@ -41,8 +40,9 @@ export type Draft =
   | { readonly type: "unusual" }
   | { readonly type: "failed"; readonly reason: string };
 
-export function draftKey({ path, sha256 }: PoseFile, format: ExportFormat): string {
-  return `${format} ${sha256} ${path}`;
+/** One file may count for two recordings, if a folder was copied together with its choices. */
+export function draftKey({ name, file }: ReadyRecording, format: ExportFormat): string {
+  return JSON.stringify([name, format, file.sha256, file.path]);
 }
 
 export interface TableContext {
@@ -103,7 +103,7 @@ export function* chooseTables(
   const { formats } = context.record;
   const { name, earlier, video } = recording;
   const isRenamed = earlier !== undefined && earlier.name !== name;
-  const draftOf = (format: ExportFormat) => context.drafts.get(draftKey(recording.file, format));
+  const draftOf = (format: ExportFormat) => context.drafts.get(draftKey(recording, format));
   // An analysis file holds its video's path, so it is written anew for a video that has moved.
   const namesVideo = (format: ExportFormat) =>
     format === "h5" && video.place !== undefined && draftOf(format)?.type !== "unusual";

@@ -152,7 +152,8 @@ export class StudyReferee {
       rank(other) - rank(one)
     );
     if (best === undefined) return [`${command} --drop ${row.name}`];
-    for (const path of versions.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
+    const rivals = [...versions, ...this.#offeredBeside(best, report)];
+    for (const path of rivals.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
       this.#rejected.add(keyOf(posesIn(path)));
       for (let folder = dirname(path); isBelow(world.root, folder); folder = dirname(folder)) {
         this.#against.set(
@@ -163,6 +164,14 @@ export class StudyReferee {
     }
     this.#rejected.delete(keyOf(posesIn(best)));
     return [`${command} --use ${world.nameOf(best)}`];
+  }
+
+  /** Two copies of a video may share a version, so one choice can answer several questions. */
+  #offeredBeside(file: string, { problems }: ExportReport): string[] {
+    const names = (question: string, path: string) => question.includes(`--use ${path}`);
+    const questions = problems.join("\n").replaceAll("'", "").split(/\n(?! )/)
+      .filter((question) => names(question, file));
+    return this.#world.files(".slp").filter((path) => questions.some((one) => names(one, path)));
   }
 
   /** A file must be behind a table, be decided against, or be named for a reason that the manual gives. */

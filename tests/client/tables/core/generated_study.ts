@@ -154,10 +154,10 @@ export class GeneratedStudy {
   }
 
   #writeDrafts({ toWrite }: ExportPlan, max: number): void {
-    for (const [{ file }, formats] of [...toWrite].slice(0, max)) {
-      const sha256 = this.disk.files.get(file.path)?.signature?.digest ?? "";
+    for (const [recording, formats] of [...toWrite].slice(0, max)) {
+      const sha256 = this.disk.files.get(recording.file.path)?.signature?.digest ?? "";
       for (const format of formats) {
-        this.#drafts.set(draftKey(file, format), {
+        this.#drafts.set(draftKey(recording, format), {
           type: "written",
           path: sha256,
           sha256,
