@@ -12,6 +12,7 @@ import { type Publication, publicationId } from "../../../../lib/protocol/job/pu
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { START_DATE_MS } from "../../../support/clocks.ts";
 import { Violation } from "../referee/violation.ts";
+import { REGISTERED_MS } from "./network_referee.ts";
 import type { History, PlanReferee } from "./plan_referee.ts";
 import { report } from "./plan_violation.ts";
 import { hostId, SimHost, type SimRun } from "./sim_host.ts";
@@ -60,6 +61,11 @@ export function replaceWorkers(world: ReplacedWorld): void {
   const old = room.hosts.filter(({ role, state }) => role === "worker" && state === "on");
   const first = pick(old, room.random);
   if (first === undefined) return;
+  // A socket that has died silently during the faults keeps its worker from meeting the new ones.
+  const { server } = room;
+  const isRegistered = (host: SimHost) =>
+    server.workers.some((seat) => seat.host === host && server.responds(seat));
+  for (const end = room.now + REGISTERED_MS; room.now < end && !old.every(isRegistered);) wait(1);
   keepers.get(first)?.publish(PUBLICATION);
   wait(room.between(0, 20));
   while (old.length > 0) {

@@ -92,7 +92,9 @@ export class AdminReferee {
   /** A fence lasts until the leader hears the server or its successor. */
   #noteFence(life: WorkerLife): void {
     const { network, server } = this.#world();
-    const isCutOff = !life.view.hasServer || !network.passesBothWays(life.name, SERVER);
+    // A server that has lost power has no socket for the leader, which learns that only later.
+    const isCutOff = !life.view.hasServer || !network.passesBothWays(life.name, SERVER) ||
+      server.presenceOf(life.peerId) === undefined;
     const isReplaced = server.up && this.#admin !== life.peerId;
     if (isCutOff && isReplaced && this.#admin !== null) this.#fenced.set(life, this.#admin);
     const successor = this.#fenced.get(life);
