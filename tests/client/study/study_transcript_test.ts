@@ -18,6 +18,7 @@ const NAMES = [
   "renamed_video",
   "lost_origin",
   "model_folder",
+  "copied_day",
   "copied_choice",
   "misplaced_files",
 ];

@@ -90,6 +90,8 @@ function* reachOf(inventory: Inventory, folder: string): Decision<string> {
   for (const other of new Set(related)) {
     const common = paths.commonFolder([folder, other]);
     if (common === undefined || !around.includes(common)) continue;
+    // The relative paths in the records of a copied folder may lead anywhere.
+    if ((yield* inventory.fact("folder", other)).state === "absent") continue;
     if (yield* maySearch(inventory, common)) shared.push(common);
   }
   const reach = outermost(paths, shared);

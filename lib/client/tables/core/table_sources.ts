@@ -41,8 +41,8 @@ export type Draft =
   | { readonly type: "failed"; readonly reason: string };
 
 /** One file may count for two recordings, if a folder was copied together with its choices. */
-export function draftKey({ name, file }: ReadyRecording, format: ExportFormat): string {
-  return JSON.stringify([name, format, file.sha256, file.path]);
+export function draftKey({ state, file }: ReadyRecording, format: ExportFormat): string {
+  return JSON.stringify([state.predictions, format, file.sha256, file.path]);
 }
 
 export interface TableContext {
