@@ -48,6 +48,8 @@ const UNREACHABLE = refusal(new Failure("worker_lost", "Cannot connect"));
 
 interface Scene {
   readonly record: Partial<TaskRecord>;
+  /** The downloaded results of its dependencies. */
+  readonly accepted?: Task["accepted"];
   readonly online?: readonly SeenWorker[];
   /** How the first attempt ends, if it differs from the others. */
   readonly firstAnswer?: readonly Input[];
@@ -71,9 +73,9 @@ function schedulerWith(tasks: readonly Task[], workers: readonly SeenWorker[]): 
 
 /** Follows a task for five minutes. Returns its exit, and the record that it leaves. */
 function follow(scene: Scene) {
-  const { record, online = [A], answer = SAVED, rules, canRun = false, day = 1 } = scene;
+  const { record, accepted, online = [A], answer = SAVED, rules, canRun = false, day = 1 } = scene;
   const answers = [scene.firstAnswer ?? answer];
-  const scheduler = schedulerWith([task(record)], online);
+  const scheduler = schedulerWith([{ ...task(record), ...accepted && { accepted } }], online);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
     {
@@ -113,6 +115,17 @@ const CASES: [string, Scene, RegExp][] = [
   ["a cancelled task", { record: { request: "cancel" } }, /^job_cancelled/],
   ["a task that cannot start", { record: { failure: "No model" } }, /^job_failed.*No model/],
   ["a task without runs left", { record: { runs: [run(3, "lost")] }, online: [] }, /^job_failed/],
+  [
+    "a run that is presumed lost, and may have read other results than the downloaded ones",
+    {
+      record: {
+        runs: [run(1, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } })],
+        failure: "Its workers no longer have it",
+      },
+      accepted: [sha256Schema.parse("2".repeat(64))],
+    },
+    /^job_failed/,
+  ],
   ["a broken GPU, and no other", { record: { runs: [BROKEN_GPU] } }, /^job_failed.*No other/],
   ["a broken GPU, and another", { record: { runs: [BROKEN_GPU] }, canRun: true }, /^waiting/],
   ["a lost worker, and no other", { record: { runs: [run(1)] }, online: [] }, /^worker_lost/],

@@ -479,7 +479,10 @@ export class TaskFollower<Result extends { readonly folder: string }> {
   }
 
   #sources(): RunSource[] {
-    const sources = sourcesOf(this.#task, this.#room).filter(({ run }) => !this.#isOutdated(run));
+    // A run that is only presumed lost may still deliver a result, so its origins matter too.
+    const sources = sourcesOf(this.#task, this.#room).filter(({ run }) =>
+      hasRunEnded(run) ? !this.#isOutdated(run) : !isOutdated(run, this.#task)
+    );
     const run = newestRun(this.#task.record);
     // Try the worker of a lost run anyway: it may have the files, or the error names it.
     const isWorthAsking = this.#rules.isFetchOnly && sources.length === 0 && run !== undefined;
