@@ -3,7 +3,8 @@
  * numbers continue those of `plan_referee.ts`.
  *
  * 13. While no host or route changes, a task gets at most one run for each group of workers, plus one
- *     for each real loss. No run is ended for a run or result that is outside its group.
+ *     for each real loss of a run or of a keeper's inputs. No run is ended for a run or result that is
+ *     outside its group.
  * 14. A worker that was cut off from all others and from the server starts no run.
  * 15. A command gives a worker up only just after a failed attempt, and not for its own outage. It
  *     announces no restart while the run's worker has been missing for less than the job waits.
@@ -29,6 +30,8 @@ export class NetworkReferee {
   readonly #room: SimRoom;
   readonly #startedAt = new Map<SimRun, SimTime>();
   readonly #replaced = new Set<SimRun>();
+  /** When a keeper last gave up the inputs of each task. */
+  readonly #evictedAt = new Map<string, SimTime>();
   /** When each client last failed to dial each worker. */
   readonly #missedAt = new Map<string, SimTime>();
   /** Since when each process has reached nobody. */
@@ -70,6 +73,10 @@ export class NetworkReferee {
     this.#missedAt.set(`${client.name} ${worker.name}`, this.#room.now);
   }
 
+  evicted({ id }: TaskInfo): void {
+    this.#evictedAt.set(id, this.#room.now);
+  }
+
   /** @param runs The task's runs that count, the last of which has just started. */
   started(run: SimRun, runs: readonly SimRun[]): void {
     const room = this.#room;
@@ -81,7 +88,8 @@ export class NetworkReferee {
     const workers = room.hosts.filter(({ isClient, state }) => !isClient && state === "on");
     const groups = new Set(workers.map((one) => workers.find((first) => this.#isWith(one, first))));
     const what = `gets ${steady.length} runs in ${groups.size} groups, while nothing changes`;
-    check(steady.length <= groups.size + losses.length, 13, run, what);
+    const evictions = Number((this.#evictedAt.get(run.info.id) ?? -Infinity) > room.changedAt);
+    check(steady.length <= groups.size + losses.length + evictions, 13, run, what);
   }
 
   /**

@@ -311,6 +311,7 @@ export class PlanReferee {
   evicting(host: SimHost, info: TaskInfo): void {
     const room = this.#room;
     const history = this.of(info);
+    this.network.evicted(info);
     const others = room.hosts.filter((one) =>
       one !== host && isLasting(one.role) && (one.inputs.has(info.id) || history.releasers.has(one))
     );
