@@ -22,7 +22,7 @@ import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { resultRuns, runKey, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
-import { sha256Schema } from "../../../lib/protocol/name/name.ts";
+import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "../../keeper/core/tasks.ts";
 import { idOf, poolEntry } from "../../pool/core/members.ts";
@@ -48,8 +48,8 @@ const UNREACHABLE = refusal(new Failure("worker_lost", "Cannot connect"));
 
 interface Scene {
   readonly record: Partial<TaskRecord>;
-  /** The downloaded results of its dependencies. */
-  readonly accepted?: Task["accepted"];
+  /** A task whose results it reads. */
+  readonly dependency?: Task;
   readonly online?: readonly SeenWorker[];
   /** How the first attempt ends, if it differs from the others. */
   readonly firstAnswer?: readonly Input[];
@@ -73,9 +73,12 @@ function schedulerWith(tasks: readonly Task[], workers: readonly SeenWorker[]): 
 
 /** Follows a task for five minutes. Returns its exit, and the record that it leaves. */
 function follow(scene: Scene) {
-  const { record, accepted, online = [A], answer = SAVED, rules, canRun = false, day = 1 } = scene;
+  const { record, dependency, online = [A], answer = SAVED, rules, canRun = false, day = 1 } =
+    scene;
   const answers = [scene.firstAnswer ?? answer];
-  const scheduler = schedulerWith([{ ...task(record), ...accepted && { accepted } }], online);
+  const dependencies = dependency ? [dependency] : [];
+  const followed = task(record, { after: dependencies.map(({ info }) => info.id) });
+  const scheduler = schedulerWith([...dependencies, followed], online);
   const follower = new TaskFollower<{ folder: string }>(
     INFO.id,
     {
@@ -122,7 +125,12 @@ const CASES: [string, Scene, RegExp][] = [
         runs: [run(1, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } })],
         failure: "Its workers no longer have it",
       },
-      accepted: [sha256Schema.parse("2".repeat(64))],
+      dependency: task({
+        runs: [run(1, undefined, {
+          end: { state: "succeeded", at_ms: 0, digest: sha256Schema.parse("2".repeat(64)) },
+          is_fetched: true,
+        })],
+      }, { id: jobIdSchema.parse("job-bbbbbbbbbbbb") }),
     },
     /^job_failed/,
   ],
