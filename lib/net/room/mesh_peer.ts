@@ -15,6 +15,7 @@ import type { Hello } from "../../protocol/link/hello.ts";
 import { roleOf, USER_CANNOT_WORK } from "../../protocol/member/invite_role.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
+import type { FromServer } from "../../protocol/signal/signal_message.ts";
 import { portProperties } from "../../protocol/worker/port.ts";
 import type { Needs } from "../../protocol/worker/queue_message.ts";
 import type { Shares } from "../../protocol/worker/shares.ts";
@@ -82,6 +83,7 @@ export class MeshPeer {
     systemClock,
     () => this.#runner.push({ type: "unknown_said" }),
   );
+  readonly #serverStatus = new ServerStatus(() => this.#signaling.isRegistered, () => this.view);
   #hasStarted = false;
   /** False if the mesh is turned off, so that workers have no links to each other. */
   #isMeshed = true;
@@ -89,140 +91,32 @@ export class MeshPeer {
   #failedAttempts = 0;
 
   constructor(backend: LinkBackend, options: MeshPeerOptions) {
-    const { room, identity, peerId, incarnation, iceServers, log } = options;
+    const { room, identity, peerId, incarnation, gpus, handlers, log } = options;
     const metadata = withPort(options.metadata, options.port);
-    const { roomId, secret } = room;
-    const signer = nodeSigner(identity);
-    const random = systemRandom;
-    const node = new MeshNode({
-      gpus: options.gpus,
-      roomId,
-      peerId,
-      incarnation,
-      metadata,
-      signer,
-      random,
-    });
-    const memory = new RoomMemory(room, identity.home, log);
-    const { membership } = memory;
-    this.#memory = memory;
-    this.#memberSync = new MemberSync({ ...room, machine: identity }, memory, log);
+    const self = { roomId: room.roomId, peerId, incarnation, metadata };
     this.#options = options;
-    this.#node = node;
-    this.#membership = membership;
-    this.#hub = new LinkHub(backend, {
-      self: {
-        ...identity,
-        roomId,
-        secret,
-        peerId,
-        role: "worker",
-        incarnation,
-        metadata,
-        membership,
-      },
-      relay: new ServerRelay(room, (message) => this.#signaling.send(message)),
-      meshBackend: options.meshBackend ?? backend,
-      port: options.port,
-      admitsCaller: (hello) => memory.admitsCaller(hello),
-      carriersTo: (peerId) => node.carriersTo(peerId),
-      iceServers,
-      log,
-      handlers: {
-        signal: (linkId, signal) => this.#runner.push({ type: "link_signal", linkId, signal }),
-        opened: (link, hello) => this.#opened(link, hello),
-        message: (link, hello, text) => this.#dispatch.onMessage(link, hello, text),
-        data: (link, hello, index, offset, bytes) => {
-          if (!this.#reader.admitsData(link, hello, bytes.length)) return;
-          if (hello.role !== "client") return this.#hub.carried(link, index, bytes);
-          options.handlers.clientSent(hello.peer_id, index, offset, bytes);
-        },
-        closed: (link, peerId, hello, reason) => {
-          this.#runner.push({ type: "link_closed", linkId: link.id, peerId, reason });
-          options.handlers.records?.closed(link);
-          options.handlers.tasks?.closed(link);
-          if (hello?.role === "client") options.handlers.clientLeft(peerId, link);
-        },
-      },
+    this.#node = new MeshNode({
+      ...self,
+      gpus,
+      signer: nodeSigner(identity),
+      random: systemRandom,
     });
-    this.#redial = new WorkerRedial(peerId, this.#hub, memory);
-    this.#runner = new MeshRunner(node, {
-      clock: systemClock,
-      log,
-      begin: (role, attempt) => this.#hub.begin(role, attempt),
-      link: (linkId) => this.#hub.get(linkId),
-      refuseOwn: (linkId, reason) => {
-        this.#ownRequests.get(linkId)?.(reason);
-        return this.#ownRequests.has(linkId);
-      },
-      tellServer: (message) => this.#signaling.send(message),
-      superseded: (message) => this.#superseded(message),
-      stepped: () => options.handlers.stepped?.(),
-    });
-    const standing = new ServerStatus(() => this.#signaling.isRegistered, () => this.view);
+    this.#memory = new RoomMemory(room, identity.home, log);
+    this.#membership = this.#memory.membership;
+    this.#memberSync = new MemberSync({ ...room, machine: identity }, this.#memory, log);
+    this.#hub = this.#createHub(backend, metadata);
+    this.#redial = new WorkerRedial(peerId, this.#hub, this.#memory);
+    this.#runner = this.#createRunner();
     this.#dispatch = new LinkDispatch({
-      standing,
+      standing: this.#serverStatus,
       reader: this.#reader,
       hub: this.#hub,
       runner: this.#runner,
-      handlers: options.handlers,
+      handlers,
       learn: (removals) => this.#applyRemovals(removals),
     });
-    this.#signaling = new SignalClient({
-      server: room.server,
-      authority: room.authority,
-      roomId,
-      token: room.token,
-      registry: room.registry,
-      peerId,
-      role: "worker",
-      incarnation,
-      identity,
-      metadata: () => node.presence,
-      pinnedKey: () => memory.pinnedKey,
-      log,
-      handlers: {
-        received: (message) => {
-          memory.hear(message);
-          standing.hear(message);
-          if (message.type === "peer_joined") this.#memberSync.joined(message.peer.peer_id);
-          // A server that names a time to retry is not down, so a first start keeps waiting for it.
-          if (message.type === "server_draining" && !memory.wasAdmitted) this.#failedAttempts = 0;
-          if (message.type === "members_removed") return this.#applyRemovals(message.removals);
-          if (message.type === "link_relayed") {
-            return this.#hub.relayed(message.link_id, message.ticket);
-          }
-          if (message.type === "registered_auth") {
-            // A server from before roles admits any invite as a worker.
-            if (roleOf(message.pass) === "user") {
-              return this.#refused("ROOM_REFUSED", USER_CANNOT_WORK);
-            }
-            this.#redial.registered();
-            if (this.#isWaitingForRoom) {
-              log.write("info", "The room was restored", { event: "room_restored" });
-            }
-            this.#isWaitingForRoom = false;
-            this.#isMeshed = message.registry ?? true;
-            this.#memberSync.request();
-            memory.addWorkers([{ peer_id: peerId, metadata: node.presence }]);
-            this.#hub.announcedIceServers = iceServersOf(room.server, message.link_help);
-            this.#applyRemovals(message.removals ?? []);
-          }
-          this.#runner.push({ type: "server_said", message });
-          if (message.type === "registered_auth") {
-            this.#start(message.room_name, message.max_workers);
-          }
-        },
-        lost: (reason, next, isMissing) => this.#serverLost(reason, next, isMissing),
-        refused: (code, message) => this.#refused(code, message),
-      },
-    });
-    // Set this first, so that a worker with a recovered job is never published as free.
-    if (options.doing !== undefined) this.tell(options.doing);
-    this.#runner.push({ type: "started" });
-    memory.addWorkers([{ peer_id: peerId, metadata }]);
-    const { removals } = membership;
-    if (removals.length > 0) this.#runner.push({ type: "members_removed", peerIds: [], removals });
+    this.#signaling = this.#connectToServer();
+    this.#startNode(metadata);
   }
 
   /** The room's public key. */
@@ -332,6 +226,123 @@ export class MeshPeer {
     await this.#memberSync.stop();
   }
 
+  #createHub(backend: LinkBackend, metadata: Metadata): LinkHub {
+    const { room, identity, peerId, incarnation, meshBackend = backend, port, iceServers, log } =
+      this.#options;
+    const { roomId, secret } = room;
+    const hello = { roomId, secret, peerId, role: "worker", incarnation, metadata } as const;
+    return new LinkHub(backend, {
+      self: { ...identity, ...hello, membership: this.#membership },
+      relay: new ServerRelay(room, (message) => this.#signaling.send(message)),
+      meshBackend,
+      port,
+      admitsCaller: (hello) => this.#memory.admitsCaller(hello),
+      carriersTo: (peerId) => this.#node.carriersTo(peerId),
+      iceServers,
+      log,
+      handlers: {
+        signal: (linkId, signal) => this.#runner.push({ type: "link_signal", linkId, signal }),
+        opened: (link, hello) => this.#opened(link, hello),
+        message: (link, hello, text) => this.#dispatch.onMessage(link, hello, text),
+        data: (link, hello, index, offset, bytes) => {
+          if (!this.#reader.admitsData(link, hello, bytes.length)) return;
+          if (hello.role !== "client") return this.#hub.carried(link, index, bytes);
+          this.#options.handlers.clientSent(hello.peer_id, index, offset, bytes);
+        },
+        closed: (link, peerId, hello, reason) => this.#closed(link, peerId, hello, reason),
+      },
+    });
+  }
+
+  #createRunner(): MeshRunner {
+    const { log, handlers } = this.#options;
+    return new MeshRunner(this.#node, {
+      clock: systemClock,
+      log,
+      begin: (role, attempt) => this.#hub.begin(role, attempt),
+      link: (linkId) => this.#hub.get(linkId),
+      refuseOwn: (linkId, reason) => {
+        this.#ownRequests.get(linkId)?.(reason);
+        return this.#ownRequests.has(linkId);
+      },
+      tellServer: (message) => this.#signaling.send(message),
+      superseded: (message) => this.#superseded(message),
+      stepped: () => handlers.stepped?.(),
+    });
+  }
+
+  #connectToServer(): SignalClient {
+    const { room, identity, peerId, incarnation, log } = this.#options;
+    return new SignalClient({
+      server: room.server,
+      authority: room.authority,
+      roomId: room.roomId,
+      token: room.token,
+      registry: room.registry,
+      peerId,
+      role: "worker",
+      incarnation,
+      identity,
+      metadata: () => this.#node.presence,
+      pinnedKey: () => this.#memory.pinnedKey,
+      log,
+      handlers: {
+        received: (message) => this.#serverSaid(message),
+        lost: (reason, next, isMissing) => this.#serverLost(reason, next, isMissing),
+        refused: (code, message) => this.#refused(code, message),
+      },
+    });
+  }
+
+  #startNode(metadata: Metadata): void {
+    const { doing, peerId } = this.#options;
+    // Set this first, so that a worker with a recovered job is never published as free.
+    if (doing !== undefined) this.tell(doing);
+    this.#runner.push({ type: "started" });
+    this.#memory.addWorkers([{ peer_id: peerId, metadata }]);
+    const { removals } = this.#membership;
+    if (removals.length > 0) this.#runner.push({ type: "members_removed", peerIds: [], removals });
+  }
+
+  #serverSaid(message: FromServer): void {
+    this.#memory.hear(message);
+    this.#serverStatus.hear(message);
+    switch (message.type) {
+      case "registered_auth":
+        return this.#registered(message);
+      case "members_removed":
+        return this.#applyRemovals(message.removals);
+      case "link_relayed":
+        return this.#hub.relayed(message.link_id, message.ticket);
+      case "peer_joined":
+        this.#memberSync.joined(message.peer.peer_id);
+        break;
+      case "server_draining":
+        // A server that names a time to retry is not down, so a first start keeps waiting for it.
+        if (!this.#memory.wasAdmitted) this.#failedAttempts = 0;
+        break;
+    }
+    this.#runner.push({ type: "server_said", message });
+  }
+
+  #registered(message: Extract<FromServer, { type: "registered_auth" }>): void {
+    const { room, peerId, log } = this.#options;
+    // A server from before roles admits any invite as a worker.
+    if (roleOf(message.pass) === "user") return this.#refused("ROOM_REFUSED", USER_CANNOT_WORK);
+    this.#redial.registered();
+    if (this.#isWaitingForRoom) {
+      log.write("info", "The room was restored", { event: "room_restored" });
+    }
+    this.#isWaitingForRoom = false;
+    this.#isMeshed = message.registry ?? true;
+    this.#memberSync.request();
+    this.#memory.addWorkers([{ peer_id: peerId, metadata: this.#node.presence }]);
+    this.#hub.announcedIceServers = iceServersOf(room.server, message.link_help);
+    this.#applyRemovals(message.removals ?? []);
+    this.#runner.push({ type: "server_said", message });
+    this.#start(message.room_name, message.max_workers);
+  }
+
   #start(roomName: string | undefined, workersMax: number | undefined): void {
     if (this.#hasStarted) return;
     this.#hasStarted = true;
@@ -354,6 +365,14 @@ export class MeshPeer {
     if (link.hello === undefined) return;
     this.#options.handlers.records?.opened(link, hello);
     this.#options.handlers.tasks?.opened(link, hello);
+  }
+
+  #closed(link: PeerLink, peerId: PeerId, hello: Hello | undefined, reason: string): void {
+    const { handlers } = this.#options;
+    this.#runner.push({ type: "link_closed", linkId: link.id, peerId, reason });
+    handlers.records?.closed(link);
+    handlers.tasks?.closed(link);
+    if (hello?.role === "client") handlers.clientLeft(peerId, link);
   }
 
   /**
