@@ -94,7 +94,7 @@ export class RoomKeeper implements KeptTasks {
   #successors: SuccessorWait | undefined;
   #ticking = Promise.resolve();
 
-  private constructor(options: RoomKeeperOptions) {
+  constructor(options: RoomKeeperOptions) {
     const { self, folder, log, room: { roomId } } = options;
     const store = new TaskStore(folder, log, options.inputsBytesMax);
     this.#options = options;
@@ -174,18 +174,16 @@ export class RoomKeeper implements KeptTasks {
    *
    * @throws {Error} If the folder cannot be read.
    */
-  static async open(options: RoomKeeperOptions): Promise<RoomKeeper> {
-    const keeper = new RoomKeeper(options);
-    await keeper.#results.clear();
+  async recover(): Promise<void> {
+    await this.#results.clear();
     await recoverTasks({
-      self: options.self,
-      roomId: options.room.roomId,
-      store: keeper.#store,
-      keeper: keeper.#keeper,
-      admission: keeper.admission,
-      index: (task) => keeper.#index(task),
+      self: this.#options.self,
+      roomId: this.#options.room.roomId,
+      store: this.#store,
+      keeper: this.#keeper,
+      admission: this.admission,
+      index: (task) => this.#index(task),
     });
-    return keeper;
   }
 
   /** Whether it remembers any task. Clients ask only such workers for their jobs. */

@@ -57,12 +57,24 @@ export class FailoverService implements TaskListener {
   #room: KeeperMesh | undefined;
   #watching = Promise.resolve();
 
-  private constructor(options: FailoverOptions, keeper: RoomKeeper, webhook: LabWebhook) {
+  constructor(options: FailoverOptions) {
+    const { jobService } = options;
     const tasks = new BackgroundTasks(options.log);
+    const keeper = new RoomKeeper({
+      ...options,
+      uploads: jobService.uploads,
+      relieveQuota: (missingBytes) => jobService.cleaner.relieveQuota(missingBytes),
+      finished: (jobId, isWhole) => this.#webhook.announce(jobId, isWhole),
+    });
     this.keeper = keeper;
     this.#options = options;
     this.#tasks = tasks;
-    this.#webhook = webhook;
+    this.#webhook = new LabWebhook({
+      ...options,
+      url: options.webhook === undefined ? undefined : new URL(options.webhook),
+      tasksOf: (jobId) => keeper.tasksOf(jobId),
+      send: (worker, message) => keeper.exchange.send(worker, message),
+    });
     this.#runs = new GuardedRuns({ ...options, clock: systemClock });
     this.#source = new CopySource(this.#runs, options.cache, keeper.publications);
     this.#requests = new CopyRequests({
@@ -81,23 +93,10 @@ export class FailoverService implements TaskListener {
    *
    * @throws {Error} If the worker's folder cannot be read.
    */
-  static async open(options: FailoverOptions): Promise<FailoverService> {
-    await removeOwnEntries(options.folder, GATHERED_FOLDER);
-    const webhook = new LabWebhook({
-      ...options,
-      url: options.webhook === undefined ? undefined : new URL(options.webhook),
-      tasksOf: (jobId) => keeper.tasksOf(jobId),
-      send: (worker, message) => keeper.exchange.send(worker, message),
-    });
-    const keeper: RoomKeeper = await RoomKeeper.open({
-      ...options,
-      uploads: options.jobService.uploads,
-      relieveQuota: (missingBytes) => options.jobService.cleaner.relieveQuota(missingBytes),
-      finished: (jobId, isWhole) => webhook.announce(jobId, isWhole),
-    });
-    const service = new FailoverService(options, keeper, webhook);
-    await service.#runs.load(service.#tasks);
-    return service;
+  async recover(): Promise<void> {
+    await removeOwnEntries(this.#options.folder, GATHERED_FOLDER);
+    await this.keeper.recover();
+    await this.#runs.load(this.#tasks);
   }
 
   /** The properties that advertise this worker's runs and tasks to the room. */

@@ -86,11 +86,6 @@ export class WorkerSlots {
     return Math.min(Math.max(1, availableParallelism() - this.#slots.length), CPU_SLOTS_MAX);
   }
 
-  /** On Linux, `availableParallelism` respects both the CPU affinity and a cgroup's quota. */
-  get coresPerSlot(): number {
-    return Math.max(1, Math.floor(availableParallelism() / this.#slots.length));
-  }
-
   positionsOf(jobId: JobId): number[] {
     return this.work?.flatMap(({ current_job: job }, at) => job?.job_id === jobId ? at : []) ?? [];
   }
@@ -152,6 +147,11 @@ export class WorkerSlots {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#slots.map(({ watch }) => watch?.[Symbol.asyncDispose]()));
   }
+}
+
+/** On Linux, `availableParallelism` respects both the CPU affinity and a cgroup's quota. */
+export function coresPerSlot(slotCount: number): number {
+  return Math.max(1, Math.floor(availableParallelism() / slotCount));
 }
 
 function propertiesOf(slot: Slot, status: GpuStatus | undefined): Properties {

@@ -104,10 +104,11 @@ export class KeeperScene implements AsyncDisposable {
   /** Starts a keeper in a worker's folder. */
   static async open(folder: string): Promise<KeeperScene> {
     const finished: Task[] = [];
-    const keeper: RoomKeeper = await RoomKeeper.open({
+    const keeper: RoomKeeper = new RoomKeeper({
       ...keeperOptions(folder),
       finished: (jobId, isWhole) => void finished.push(...isWhole ? keeper.tasksOf(jobId) : []),
     });
+    await keeper.recover();
     return new KeeperScene(keeper, finished);
   }
 

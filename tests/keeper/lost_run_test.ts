@@ -47,7 +47,8 @@ Deno.test("a worker corrects the loss as soon as the run succeeds", () =>
   withFolder(async (folder) => {
     const options = keeperOptions(folder);
     const jobService = { uploads: options.uploads } as FailoverOptions["jobService"];
-    const service = await FailoverService.open({ ...options, home: folder, jobService });
+    const service = new FailoverService({ ...options, home: folder, jobService });
+    await service.recover();
     try {
       const ann = selfOf("ann", "a", "client");
       await new KeeperScene(service.keeper).offer(ann, ID, { record: RECORD });
@@ -66,10 +67,11 @@ for (const state of ["failed", "cancelled"] as const) {
   Deno.test(`a ${state} job finishes again when its lost first run succeeds`, () =>
     withFolder(async (folder) => {
       const endings: string[] = [];
-      const keeper: RoomKeeper = await RoomKeeper.open({
+      const keeper: RoomKeeper = new RoomKeeper({
         ...keeperOptions(folder),
         finished: (jobId) => void endings.push(...keeper.tasksOf(jobId).map(taskState)),
       });
+      await keeper.recover();
       await using scene = new KeeperScene(keeper);
       const ann = selfOf("ann", "a", "client");
       await scene.offer(ann, ID, {

@@ -26,7 +26,8 @@ import {
   untestedShortcutWarning,
 } from "../../worker/trainer/trainer_limits.ts";
 import { withReportedVersion } from "../../worker/trainer/version_query.ts";
-import { runWorker, type WorkerReady } from "../../worker/worker.ts";
+import { runWorker } from "../../worker/worker.ts";
+import type { WorkerOptions, WorkerReady } from "../../worker/worker_options.ts";
 import { printError } from "../command/command.ts";
 import { openLog } from "../option/log_option.ts";
 import { type RoomFlags, roomLayer } from "../option/room_option.ts";
@@ -58,118 +59,175 @@ export async function serveConfiguredRoom(
   return await serveRoom(flags, config, io, () => Promise.resolve({ room }), room);
 }
 
+type ServedFlags = Omit<WorkerFlags, keyof RoomFlags> & Partial<RoomFlags>;
+
+/** Returns the worker's room. Its `info` is added to the JSON ready line. */
+type RoomOpener = (
+  log: Log,
+  worker: PeerId,
+  atExit: AtExit,
+) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>;
+
+interface WorkerCommand {
+  readonly flags: ServedFlags;
+  readonly config: Config;
+  readonly io: Io;
+}
+
+/** The options that follow from this computer's installation, before anything is logged. */
+type Installation = Pick<
+  WorkerOptions,
+  "home" | "identity" | "leaving" | "runners" | "executables" | "mounts"
+>;
+
+/** Those, and what the worker has claimed on this computer. */
+type Machine = Installation & Pick<WorkerOptions, "name" | "folder" | "sandbox" | "log"> & {
+  readonly gpus: Awaited<ReturnType<typeof gpuSetup>>;
+};
+
+/** The options that only repeat a flag or a setting. */
+type WorkerSettings = Omit<
+  WorkerOptions,
+  keyof Machine | "room" | "slots" | "ready" | "signal" | "secondInterrupt" | "waits"
+>;
+
 /**
  * Runs a worker until it is stopped.
  *
- * @param openRoom Called once the worker's setup is known to be valid. Its `info` is added to
- * the JSON ready line.
+ * @param openRoom Called once the worker's setup is known to be valid.
  * @param existingRoom The same room, if it can be asked for its workers before that.
  */
 export async function serveRoom(
-  flags: Omit<WorkerFlags, keyof RoomFlags> & Partial<RoomFlags>,
+  flags: ServedFlags,
   config: Config,
   io: Io,
-  openRoom: (
-    log: Log,
-    worker: PeerId,
-    atExit: AtExit,
-  ) => Promise<{ readonly room: RoomAccess; readonly info?: object; onReady?(): void }>,
+  openRoom: RoomOpener,
   existingRoom?: RoomAccess,
 ): Promise<number> {
+  const command = { flags, config, io };
   const home = installationFolder(io.env);
   const identity = await loadIdentity(home);
   const leaving = shutdownPolicyOf(flags);
   await offerTrainer(flags, config, io);
-  const setup = await runnerSetup(flags.runners, config, io.env);
-  using _trainers = await holdManagedTrainers(setup.executables, io.env);
+  const { runners, executables } = await runnerSetup(flags.runners, config, io.env);
+  using _trainers = await holdManagedTrainers(executables, io.env);
   const mounts = await openMounts(config);
+  const installation = { home, identity, leaving, runners, executables, mounts };
+
   const { log, stop } = await openLog(flags, io, "info");
   using _guard = guardAgainstBrokenConnections(log);
   using _trimming = keepNativeHeapTrimmed();
   try {
-    await logPermissions(log);
-    await enableWakeLock(log);
-    const smallAllocation = smallAllocationWarning(io.env);
-    if (smallAllocation !== undefined) log.write("warning", smallAllocation);
+    await prepareProcess(log, io);
     const locks = join(home, "gpus");
     await using gpus = await gpuSetup(flags.gpus, config, { env: io.env, locks, log });
-    const listWorkers = existingRoom && (async () => {
-      const options = { identity, log, signal: io.interruption() };
-      return (await discoverWorkers(existingRoom, {}, options)).list.workers;
-    });
-    const request = { gpus: flags.gpus, config, home, identity, listWorkers };
-    const { name, folder } = await claimPlace(request, log);
-    await io.reportServiceWorker?.({ name, folder });
-    const secrets = { folders: [home, folder], files: secretFiles(flags, io.env) };
-    const sandbox = await openSandbox(config, { env: io.env, log }, {
-      self: selfPlaces(io.env),
-      commands: setup.executables.commands,
-      gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
-      secrets,
-    });
+    const machine = await claimMachine(command, { ...installation, gpus, log }, existingRoom);
     const signal = io.interruption();
     const waits = new ShutdownWaits(systemClock, log);
-    const serve = async () => {
-      await using services = new AsyncDisposableStack();
-      const atExit: AtExit = (subject, stop, limitMs) =>
-        services.defer(() => waits.step(subject, stop(), limitMs));
-      const query = { log, signal, spareFolder: home };
-      const executables = await withReportedVersion(setup.executables, query);
-      const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
-      for (const warning of [limits, ...trainersOf(executables).map(untestedShortcutWarning)]) {
-        if (warning !== undefined) log.write("warning", warning);
-      }
-      const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
-      const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name), atExit);
-      // A hung driver must not keep the process alive. Disposing of the GPUs again does nothing.
-      atExit("the GPU driver to close", () => gpus[Symbol.asyncDispose]());
-      await runWorker({
-        room,
-        identity,
-        rtc: config.get("rtc")?.value ?? "auto",
-        name,
-        folder,
-        home,
-        sandbox,
-        slots: gpus.slots,
-        tags: config.get("worker.tags")?.value ?? [],
-        runners: setup.runners,
-        executables: { ...executables, hidesGpus },
-        keepDays: config.get("worker.keep_results_days")?.value,
-        // A pool posts the webhook for its workers, which read the same settings.
-        webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
-        isInPool: flags.startedBy !== undefined,
-        isTrainerTried: !flags.untried,
-        keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
-        usesShortcuts: config.get("worker.shortcuts")?.value !== false,
-        mounts,
-        maps: config.get("maps")?.value ?? [],
-        iceServers: config.get("ice_servers")?.value ?? [],
-        ...(flags.cacheMax === undefined ? {} : { cacheBytesMax: flags.cacheMax }),
-        inputsBytesMax: flags.inputsMax,
-        leaving,
-        manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
-        directPort: flags.noDirect ? undefined : flags.directPort,
-        ready: (ready) => {
-          onReady?.();
-          io.reportService?.({ phase: { type: "ready" } });
-          printReady({ ...ready, ...info }, name, flags.json, io);
-        },
-        log,
-        signal,
-        secondInterrupt: io.secondInterrupt(),
-        waits,
-        abandon: ({ kind, message }) => {
-          printError(cleanText(message), io);
-          return Deno.exit(exitCodeOf(kind));
-        },
-      });
-    };
-    await waits.guard(serve(), signal);
+    await waits.guard(serve(command, { ...machine, signal, waits }, openRoom), signal);
     return EXIT.ok;
   } finally {
     stop();
   }
+}
+
+async function prepareProcess(log: Log, io: Io): Promise<void> {
+  await logPermissions(log);
+  await enableWakeLock(log);
+  const smallAllocation = smallAllocationWarning(io.env);
+  if (smallAllocation !== undefined) log.write("warning", smallAllocation);
+}
+
+/** Chooses the worker's name and folder, and opens the sandbox that hides them from jobs. */
+async function claimMachine(
+  { flags, config, io }: WorkerCommand,
+  known: Omit<Machine, "name" | "folder" | "sandbox">,
+  room: RoomAccess | undefined,
+): Promise<Machine> {
+  const { home, identity, executables, gpus, log } = known;
+  const listWorkers = room && (async () => {
+    const options = { identity, log, signal: io.interruption() };
+    return (await discoverWorkers(room, {}, options)).list.workers;
+  });
+  const request = { gpus: flags.gpus, config, home, identity, listWorkers };
+  const { name, folder } = await claimPlace(request, log);
+  await io.reportServiceWorker?.({ name, folder });
+  const sandbox = await openSandbox(config, { env: io.env, log }, {
+    self: selfPlaces(io.env),
+    commands: executables.commands,
+    gpus: gpus.slots.flatMap(({ device }) => device?.gpu ?? []),
+    secrets: { folders: [home, folder], files: secretFiles(flags, io.env) },
+  });
+  return { ...known, name, folder, sandbox };
+}
+
+/** Everything here may wait for a disk, a driver or the network, so it runs under the shutdown's guard. */
+async function serve(
+  { flags, config, io }: WorkerCommand,
+  { gpus, ...machine }: Machine & Pick<WorkerOptions, "signal" | "waits">,
+  openRoom: RoomOpener,
+): Promise<void> {
+  const { identity, name, log, waits } = machine;
+  await using services = new AsyncDisposableStack();
+  const atExit: AtExit = (subject, stop, limitMs) =>
+    services.defer(() => waits.step(subject, stop(), limitMs));
+  const executables = await examineTrainers(machine);
+  const hidesGpus = flags.gpus.length === 0 && config.get("worker.gpu_memory_mb")?.value === 0;
+  const { room, info, onReady } = await openRoom(log, identity.peerIdOf(name), atExit);
+  // A hung driver must not keep the process alive. Disposing of the GPUs again does nothing.
+  atExit("the GPU driver to close", () => gpus[Symbol.asyncDispose]());
+  await runWorker({
+    ...machine,
+    ...settingsOf(flags, config),
+    room,
+    slots: gpus.slots,
+    executables: { ...executables, hidesGpus },
+    manager: new LifetimeWatch({ ...flags, clock: systemClock, log }),
+    secondInterrupt: io.secondInterrupt(),
+    ready: (ready) => {
+      onReady?.();
+      io.reportService?.({ phase: { type: "ready" } });
+      printReady({ ...ready, ...info }, name, flags.json, io);
+    },
+    abandon: ({ kind, message }) => {
+      printError(cleanText(message), io);
+      return Deno.exit(exitCodeOf(kind));
+    },
+  });
+}
+
+/** Asks wrapper scripts for their versions, and warns of what each version cannot do. */
+async function examineTrainers(
+  { executables: found, home, log, signal }: Pick<
+    WorkerOptions,
+    "executables" | "home" | "log" | "signal"
+  >,
+): Promise<WorkerOptions["executables"]> {
+  const executables = await withReportedVersion(found, { log, signal, spareFolder: home });
+  const limits = trainerLimitWarning(executables.programs["sleap-nn"]?.version);
+  for (const warning of [limits, ...trainersOf(executables).map(untestedShortcutWarning)]) {
+    if (warning !== undefined) log.write("warning", warning);
+  }
+  return executables;
+}
+
+function settingsOf(flags: ServedFlags, config: Config): WorkerSettings {
+  return {
+    rtc: config.get("rtc")?.value ?? "auto",
+    tags: config.get("worker.tags")?.value ?? [],
+    keepDays: config.get("worker.keep_results_days")?.value,
+    // A pool posts the webhook for its workers, which read the same settings.
+    webhook: flags.startedBy === undefined ? config.get("worker.webhook")?.value : undefined,
+    isInPool: flags.startedBy !== undefined,
+    isTrainerTried: !flags.untried,
+    keepsStandbys: !flags.noStandby && config.get("worker.standby")?.value !== false,
+    usesShortcuts: config.get("worker.shortcuts")?.value !== false,
+    maps: config.get("maps")?.value ?? [],
+    iceServers: config.get("ice_servers")?.value ?? [],
+    ...flags.cacheMax !== undefined && { cacheBytesMax: flags.cacheMax },
+    inputsBytesMax: flags.inputsMax,
+    directPort: flags.noDirect ? undefined : flags.directPort,
+  };
 }
 
 function printReady(info: WorkerReady, name: string, isJson: boolean, io: Io): void {

@@ -33,6 +33,7 @@ import type { Waiting } from "../../protocol/worker/queue_message.ts";
 import type { RoomAccess } from "../../settings/config.ts";
 import type { PeerIdentity } from "../../settings/credentials.ts";
 import type { JobEffect } from "../core/jobs/job_effect.ts";
+import type { JobInquiry } from "../core/jobs/pending_request.ts";
 import { TimelineRecorder } from "./timeline_recorder.ts";
 
 const STATES = {
@@ -118,13 +119,9 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
     this.#step({ type: "woke" });
   }
 
-  /** Returns the reason to refuse a job if someone other than its owner holds the worker. */
-  refusalOf(client: PeerId, spec: JobSpec): string | undefined {
-    if (this.#hold === undefined) return undefined;
-    const { person, untilMs } = this.#hold;
-    const pass = this.#links.values().find(({ hello }) => hello?.peer_id === client)?.hello?.pass;
-    if (personOf(mandatedOwner(spec) ?? { client_id: client, pass }) === person) return undefined;
-    return `${person} holds the worker for another ${formatDuration(untilMs - clock.wallMs())}`;
+  /** Returns why a free slot belongs to someone else: they hold the worker, or it is their turn. */
+  refusalOf(client: PeerId, { job_id, spec }: JobInquiry, slot: number): string | undefined {
+    return this.#holdRefusal(client, spec) ?? this.#room?.peer.refusalOf(client, job_id, slot);
   }
 
   /** Ends the hold on this worker if its member has been removed. */
@@ -188,6 +185,14 @@ export class WorkerAccounting implements RecordListener, AsyncDisposable {
     await this.#ledgerFiles[Symbol.asyncDispose]();
     this.#recorder.write("info", "The worker stopped", { event: "worker_stopped" });
     await this.#timelineFile[Symbol.asyncDispose]();
+  }
+
+  #holdRefusal(client: PeerId, spec: JobSpec): string | undefined {
+    if (this.#hold === undefined) return undefined;
+    const { person, untilMs } = this.#hold;
+    const pass = this.#links.values().find(({ hello }) => hello?.peer_id === client)?.hello?.pass;
+    if (personOf(mandatedOwner(spec) ?? { client_id: client, pass }) === person) return undefined;
+    return `${person} holds the worker for another ${formatDuration(untilMs - clock.wallMs())}`;
   }
 
   #wasHigh(jobId: JobId): boolean {
