@@ -19,32 +19,35 @@ export interface ClusterOptions {
   readonly port: number;
 }
 
-/** A server's cluster membership. Disposing of it releases the lease. */
-export interface ClusterMember extends AsyncDisposable {
+/** A server's cluster membership. The caller must call `rooms.join`, and `rooms.leave` in the end. */
+export interface ClusterMember {
   readonly rooms: ClusterRooms;
   readonly tunnels: RelayTunnels;
 }
 
+/** The port for the other servers. */
+export interface ClusterPort extends AsyncDisposable {
+  /** @param upgrade Accepts an end of a relayed link that another server forwards. */
+  createMember(ports: RoomDriverPorts, upgrade: ListenerHandlers["upgrade"]): ClusterMember;
+}
+
 /**
- * Opens the port for the other servers. The caller must then call `rooms.join`.
- *
- * @param upgrade Accepts an end of a relayed link that another server forwards.
  * @throws {StoreUnavailable} If Redis does not respond.
  * @throws {SetupError} If the port cannot be opened.
  */
-export async function openClusterMember(
+export async function openClusterPort(
   { url, leaseMs, port, ...options }: ClusterOptions,
-  ports: RoomDriverPorts,
-  upgrade: ListenerHandlers["upgrade"],
-): Promise<ClusterMember> {
-  const { limits, log, meter } = ports;
+  { limits, log, meter }: Pick<RoomDriverPorts, "limits" | "log" | "meter">,
+): Promise<ClusterPort> {
   const redis = new RedisClient(url);
   await redis.ask(["PING"], z.string()).finally(() => redis.close());
   const hostname = options.hostname ?? await addressTowards(url);
   const connectionsMax = 2 * limits.relaysMax;
+  // The member needs the port's address, so it comes later. A link that arrives first waits for it.
+  const served = Promise.withResolvers<ListenerHandlers["upgrade"]>();
   const listener = await listen({ ...limits, hostname, port, connectionsMax, isProxied: true }, {
     answer: () => new Response(null, { status: 404 }),
-    upgrade,
+    upgrade: (...request) => void served.promise.then((upgrade) => upgrade(...request)),
     onRefused: (code) => meter.count({ kind: "refused", by: "connection", code }),
   }, log).catch((cause: unknown) => {
     throw new SetupError(
@@ -57,13 +60,13 @@ export async function openClusterMember(
   log.write("info", "Joining the cluster; this takes one lease period if Redis is new", {
     address,
   });
-  const rooms = new ClusterRooms({ url, leaseMs, address }, ports);
   return {
-    rooms,
-    tunnels: new RelayTunnels((ticket) => rooms.relayAddress(ticket), limits, log),
-    async [Symbol.asyncDispose]() {
-      await rooms.leave();
-      await listener.close(limits.stopMs);
+    createMember(ports, upgrade) {
+      const rooms = new ClusterRooms({ url, leaseMs, address }, ports);
+      const tunnels = new RelayTunnels((ticket) => rooms.relayAddress(ticket), limits, log);
+      served.resolve(upgrade);
+      return { rooms, tunnels };
     },
+    [Symbol.asyncDispose]: () => listener.close(limits.stopMs),
   };
 }

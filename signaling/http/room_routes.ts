@@ -28,27 +28,48 @@ import {
 const ROOM_ID_ATTEMPTS_MAX = 3;
 
 export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Authority): void {
-  const { rooms, store, identity, clock, randomBytes, log, meter, limits } = ports;
-  const creations = new Buckets(limits.creations);
-  const pending = new PendingCreations();
-  const extensions = new Buckets(limits.extensions);
-  const nowSeconds = () => Math.floor(clock.wallMs() / SECOND_MS);
+  const routes = new RoomRoutes(ports, authority);
+  app.post("/anonymous-signin", (c) => routes.signIn(c));
+  app.post("/create-room", (c) => routes.create(c));
+  app.post("/restore-room", (c) => routes.restore(c));
+  app.post("/extend-room", (c) => routes.extend(c));
+  app.post("/delete-peer", (c) => routes.deletePeer(c));
+  app.post("/delete-peers-and-room", (c) => routes.deleteRoom(c));
+}
 
-  app.post("/anonymous-signin", async (c) => {
-    limitCreations(c);
+class RoomRoutes {
+  readonly #ports: AppPorts;
+  readonly #authority: Authority;
+  /** Sign-ins and new rooms, by address. */
+  readonly #creations: Buckets;
+  /** By room. */
+  readonly #extensions: Buckets;
+  readonly #pending = new PendingCreations();
+
+  constructor(ports: AppPorts, authority: Authority) {
+    this.#ports = ports;
+    this.#authority = authority;
+    this.#creations = new Buckets(ports.limits.creations);
+    this.#extensions = new Buckets(ports.limits.extensions);
+  }
+
+  async signIn(c: Context<AppEnv>): Promise<Response> {
+    const { identity } = this.#ports;
+    this.#limitCreations(c);
     return c.json(await orServerBusy(identity.anonymousSignIn()));
-  });
+  }
 
-  app.post("/create-room", async (c) => {
-    const owner = await authority.subject(await requestCredentials(c, undefined));
+  async create(c: Context<AppEnv>): Promise<Response> {
+    const { store, randomBytes, log, meter } = this.#ports;
+    const owner = await this.#authority.subject(await requestCredentials(c, undefined));
     const wanted = await decodeBody(c, createRoomSchema);
-    using creation = pending.begin();
-    const settings = await checkRoomQuota(c, { owner, creation }, wanted);
+    using creation = this.#pending.begin();
+    const settings = await this.#checkRoomQuota(c, { owner, creation }, wanted);
     // A caller that generates the token keeps it off the network entirely.
     const token = wanted.token_key === undefined ? newToken(randomBytes) : undefined;
     const token_key = wanted.token_key ?? roomKeyOf(token ?? "").publicKey;
     for (let attempt = 0; attempt < ROOM_ID_ATTEMPTS_MAX; attempt++) {
-      const legacy = token === undefined ? undefined : ports.legacy;
+      const legacy = token === undefined ? undefined : this.#ports.legacy;
       const room_id = legacy?.newRoomId(randomBytes) ?? newRoomId(randomBytes);
       const room: StoredRoom = { ...settings, room_id, name: wanted.name ?? room_id, token_key };
       if (!await orServerBusy(store.createRoom(room, room.created_at))) continue;
@@ -57,17 +78,18 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
       return c.json({ room_id, token, name: room.name, expires_at: room.expires_at });
     }
     throw new Error(`No unused room ID found after ${ROOM_ID_ATTEMPTS_MAX} attempts`);
-  });
+  }
 
-  app.post("/restore-room", async (c) => {
+  async restore(c: Context<AppEnv>): Promise<Response> {
+    const { store, log, meter } = this.#ports;
     const credentials = await requestCredentials(c, undefined);
-    const owner = await authority.subject(credentials);
+    const owner = await this.#authority.subject(credentials);
     const { room_id, token_key, signature, ...wanted } = await decodeBody(c, restoreRoomSchema);
     if (!isSignedBy(token_key, restorationBytes(room_id, credentials.bearer ?? ""), signature)) {
       throw new HttpRefusal(400, "BAD_REQUEST", "The request was not signed with the room's key");
     }
-    using creation = pending.begin();
-    const settings = await checkRoomQuota(c, { owner, creation }, wanted);
+    using creation = this.#pending.begin();
+    const settings = await this.#checkRoomQuota(c, { owner, creation }, wanted);
     const now = settings.created_at;
     if (await orServerBusy(wasDeleted({ roomId: room_id, roomKey: token_key }, store, now))) {
       throw new HttpRefusal(410, "ROOM_DELETED", `Room ${room_id} was deleted by its owner`);
@@ -88,18 +110,19 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
       log.write("info", "A room was restored", { room_id, expires_at: room.expires_at });
     }
     return c.json({ room_id, name: room.name, expires_at: room.expires_at });
-  });
+  }
 
-  app.post("/extend-room", async (c) => {
+  async extend(c: Context<AppEnv>): Promise<Response> {
+    const { rooms, store, clock, log, limits } = this.#ports;
     const { room_id, token, by_seconds } = await decodeBody(c, extendRoomSchema);
     const bySeconds = by_seconds ?? limits.roomTtlSeconds;
-    requireTtl("by_seconds", bySeconds);
-    const room = await authority.requireMember(room_id, await requestCredentials(c, token));
+    this.#requireTtl("by_seconds", bySeconds);
+    const room = await this.#authority.requireMember(room_id, await requestCredentials(c, token));
     if (!isExpiring(room)) return c.json({ room_id, expires_at: null });
-    if (!extensions.take(room_id, clock.now())) {
-      throw tooMany("extensions of this room", extensions.waitMs(room_id, clock.now()));
+    if (!this.#extensions.take(room_id, clock.now())) {
+      throw tooMany("extensions of this room", this.#extensions.waitMs(room_id, clock.now()));
     }
-    const now = nowSeconds();
+    const now = this.#nowSeconds();
     const gone = new HttpRefusal(403, "ROOM_REFUSED", `Room ${room_id} no longer exists`);
     // Any member may, since anyone can create a permanent room.
     if (by_seconds === null) {
@@ -115,40 +138,42 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
     rooms.setExpiry(room_id, expires_at);
     const added_seconds = (expires_at ?? Infinity) - room.expires_at;
     return c.json({ room_id, expires_at, ...(added_seconds < bySeconds && { added_seconds }) });
-  });
+  }
 
-  app.post("/delete-peer", async (c) => {
+  async deletePeer(c: Context<AppEnv>): Promise<Response> {
+    const { rooms } = this.#ports;
     const { peer_id, token, ...named } = await decodeBody(c, deletePeerSchema);
-    const room_id = named.room_id ?? await findRoomId(peer_id);
-    await authority.requireOwner(room_id, await requestCredentials(c, token));
+    const room_id = named.room_id ?? await this.#findRoomId(peer_id);
+    await this.#authority.requireOwner(room_id, await requestCredentials(c, token));
     const removed = rooms.removePeer(room_id, peer_id, "The peer was removed from the room");
     if (!await orServerBusy(removed)) {
       const text = `Peer ${peer_id} is not in the room`;
       throw new HttpRefusal(404, "PEER_NOT_FOUND", text);
     }
     return c.json({ status: `Peer ${peer_id} was removed` });
-  });
+  }
 
-  app.post("/delete-peers-and-room", async (c) => {
+  async deleteRoom(c: Context<AppEnv>): Promise<Response> {
     const { peer_id, token, ...named } = await decodeBody(c, deleteRoomSchema);
-    const room_id = named.room_id ?? await findRoomId(peer_id);
-    const room = await authority.requireOwner(room_id, await requestCredentials(c, token));
-    await removeStoredRoom(room, ports);
+    const room_id = named.room_id ?? await this.#findRoomId(peer_id);
+    const room = await this.#authority.requireOwner(room_id, await requestCredentials(c, token));
+    await removeStoredRoom(room, this.#ports);
     return c.json({ status: `Room ${room_id} and its peers were removed` });
-  });
+  }
 
   /** @throws {HttpRefusal} If the limits allow no further room. */
-  async function checkRoomQuota(
+  async #checkRoomQuota(
     c: Context<AppEnv>,
     { owner, creation }: { readonly owner: string; readonly creation: Creation },
     wanted: Pick<z.infer<typeof createRoomSchema>, "ttl_seconds" | "max_workers">,
   ): Promise<Omit<StoredRoom, "room_id" | "name" | "token_key">> {
+    const { store, limits } = this.#ports;
     const ttlSeconds = wanted.ttl_seconds === undefined
       ? limits.roomTtlSeconds
       : wanted.ttl_seconds;
-    requireTtl("ttl_seconds", ttlSeconds ?? 0);
-    limitCreations(c);
-    const now = nowSeconds();
+    this.#requireTtl("ttl_seconds", ttlSeconds ?? 0);
+    this.#limitCreations(c);
+    const now = this.#nowSeconds();
     const stored = await orServerBusy(creation.count(limits.roomsMax, () => store.countRooms(now)));
     const isFull = stored >= limits.roomsMax &&
       stored - await orServerBusy(store.countRooms(now, DELETED_OWNER)) >= limits.roomsMax;
@@ -168,25 +193,32 @@ export function addRoomRoutes(app: Hono<AppEnv>, ports: AppPorts, authority: Aut
   }
 
   /** Returns the peer's room. An unknown peer gets a random ID, so it fails like a wrong token. */
-  async function findRoomId(peerId: PeerId | undefined): Promise<RoomId> {
+  async #findRoomId(peerId: PeerId | undefined): Promise<RoomId> {
+    const { rooms, randomBytes } = this.#ports;
     const roomId = peerId === undefined ? undefined : await orServerBusy(rooms.roomOf(peerId));
     return roomId ?? newRoomId(randomBytes);
   }
 
-  function limitCreations(c: Context<AppEnv>): void {
+  #limitCreations(c: Context<AppEnv>): void {
+    const { clock } = this.#ports;
     const { address } = c.env;
-    if (creations.take(address, clock.now())) return;
-    const waitMs = creations.waitMs(address, clock.now());
+    if (this.#creations.take(address, clock.now())) return;
+    const waitMs = this.#creations.waitMs(address, clock.now());
     throw tooMany("sign-ins and new rooms from this address", waitMs);
   }
 
-  function requireTtl(field: string, seconds: number): void {
+  #requireTtl(field: string, seconds: number): void {
+    const { limits } = this.#ports;
     if (seconds <= limits.roomTtlSecondsMax) return;
     const days = Math.floor(limits.roomTtlSecondsMax * SECOND_MS / DAY_MS);
     const text =
       `${field}: Must be at most ${limits.roomTtlSecondsMax} seconds (${days} days), not ` +
       `${seconds}`;
     throw new HttpRefusal(400, "BAD_REQUEST", text);
+  }
+
+  #nowSeconds(): number {
+    return Math.floor(this.#ports.clock.wallMs() / SECOND_MS);
   }
 }
 

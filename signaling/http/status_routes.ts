@@ -73,7 +73,8 @@ export function addStatusRoutes(
     ) =>
       void log.write("warning", "Could not count the stored rooms", { error: causeChain(error) })
     );
-    return c.body(await metrics.text(stored), 200, { "content-type": metrics.contentType });
+    const text = await metrics.text(rooms.counts(), stored);
+    return c.body(text, 200, { "content-type": metrics.contentType });
   });
 
   // Built at the first request and cached, since it takes a few milliseconds and never changes.

@@ -8,7 +8,7 @@ import type { Identity } from "./identity.ts";
 const WAITING_MAX = 10_000;
 
 /** Reports connected users to the provider. A failure is logged and disconnects nobody. */
-export class UserPresence {
+export class ConnectedUsers {
   readonly #identity: Pick<Identity, "keep" | "forget">;
   readonly #log: Log;
   readonly #peers = new Map<string, number>();

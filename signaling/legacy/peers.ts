@@ -50,7 +50,7 @@ export interface LegacyPeer {
 export interface LegacyPorts extends
   Pick<
     SocketHubPorts,
-    "gate" | "clock" | "log" | "meter" | "limits" | "userPresence" | "keepRoom"
+    "gate" | "clock" | "log" | "meter" | "limits" | "connectedUsers" | "keepRoom"
   > {
   /** If false, the adapter only tells the original's peers why they are refused. */
   readonly isEnabled: boolean;
@@ -163,7 +163,7 @@ export class LegacyPeers implements LegacyAdapter {
   }
 
   async #register(socket: Socket, registration: LegacyRegistration): Promise<void> {
-    const { gate, clock, meter, userPresence, keepRoom } = this.#ports;
+    const { gate, clock, meter, connectedUsers, keepRoom } = this.#ports;
     const admission = await admitLegacyPeer(registration, socket.caller.address, gate);
     const early = this.#pending.get(socket);
     if (early === undefined) return;
@@ -177,7 +177,7 @@ export class LegacyPeers implements LegacyAdapter {
     this.#bySocket.set(socket, peer);
     this.#rooms.set(room_id, (this.#rooms.get(room_id) ?? new Map()).set(peer_id, peer));
     socket.username = admission.username;
-    if (socket.username !== undefined) userPresence.arrived(socket.username);
+    if (socket.username !== undefined) connectedUsers.arrived(socket.username);
     if (role === "worker") keepRoom(room_id);
     meter.count({ kind: "legacy_used", feature: "socket register", client: socket.caller.program });
     this.#welcome(peer, registration.token);

@@ -56,7 +56,6 @@ const CLIENTS_MAX = 32;
 /** Counts events, and renders the metrics on request. */
 export class Metrics implements Meter {
   readonly #registry = new Registry();
-  readonly #live: () => LiveCounts;
   readonly #gauges: ((live: LiveCounts) => void)[] = [];
   readonly #clients = new Set<string>();
   /** Plain numbers for the hottest path, since prom-client hashes the labels at every increment. */
@@ -146,9 +145,7 @@ export class Metrics implements Meter {
     registers: [this.#registry],
   });
 
-  /** @param live Returns the gauges' values. Called once per scrape. */
-  constructor(live: () => LiveCounts) {
-    this.#live = live;
+  constructor() {
     // Prometheus sees no increase in the first sample of a series.
     for (const way of DISCOVERY_WAYS) this.#discoverySeconds.zero({ way });
     this.#gauge("rooms", "Rooms with connected peers", ({ rooms }) => rooms);
@@ -192,11 +189,9 @@ export class Metrics implements Meter {
   }
 
   /** Renders all metrics. Without `storedRooms`, that gauge has no sample. */
-  async text(storedRooms?: number): Promise<string> {
+  async text(live: LiveCounts, storedRooms?: number): Promise<string> {
     if (storedRooms === undefined) this.#storedRooms.remove();
     else this.#storedRooms.set(storedRooms);
-    // Read once for all gauges, because it iterates over every socket.
-    const live = this.#live();
     for (const refresh of this.#gauges) refresh(live);
     this.#reportMessages();
     return await this.#registry.metrics();

@@ -14,7 +14,7 @@ import { ServedRooms } from "../guard/served_rooms.ts";
 import type { FromServer } from "../../lib/protocol/signal/signal_message.ts";
 import { Buckets } from "../../lib/base/bucket.ts";
 import type { Caller } from "../guard/caller.ts";
-import type { UserPresence } from "../identity/user_presence.ts";
+import type { ConnectedUsers } from "../identity/connected_users.ts";
 import type { LiveCounts } from "../metrics/metrics.ts";
 import { CLOSE_CODE, type Registration, type SocketId } from "../rooms/room_event.ts";
 import type { ContactLog } from "../guard/contact_log.ts";
@@ -40,7 +40,7 @@ export interface LiveRooms extends RoomQueries {
 
 export interface SocketHubPorts extends Omit<RoomDriverPorts, "sockets"> {
   /** Notified when a signed-in peer connects or disconnects. */
-  readonly userPresence: Pick<UserPresence, "arrived" | "left">;
+  readonly connectedUsers: Pick<ConnectedUsers, "arrived" | "left">;
   readonly contacts: Pick<ContactLog, "note">;
   readonly legacy?: LegacyAdapter;
   /** Returns the total CPU time of the server's process. */
@@ -99,7 +99,7 @@ export class SocketHub implements LiveRooms {
       serialize: (message) => this.#serialize(message),
       admit: (registration, nonce, address) => this.#admit(registration, nonce, address),
       registered: (socket, room, registration) => {
-        if (socket.username !== undefined) ports.userPresence.arrived(socket.username);
+        if (socket.username !== undefined) ports.connectedUsers.arrived(socket.username);
         if (registration.role === "worker") this.#served.workerJoined(socket.id, room.room_id);
         this.#contacts.registered(socket.id, room, registration);
         const connectedAt = Math.floor(ports.clock.wallMs() / SECOND_MS);
@@ -277,7 +277,7 @@ export class SocketHub implements LiveRooms {
     const left = (this.#socketsByAddress.get(address) ?? 1) - 1;
     if (left > 0) this.#socketsByAddress.set(address, left);
     else this.#socketsByAddress.delete(address);
-    if (socket.username !== undefined) this.#ports.userPresence.left(socket.username);
+    if (socket.username !== undefined) this.#ports.connectedUsers.left(socket.username);
     this.#ports.meter.count({ kind: "socket_closed" });
     this.#rooms.step({ kind: "closed", socket: socket.id });
   }

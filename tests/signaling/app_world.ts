@@ -64,7 +64,7 @@ export class AppWorld {
   readonly roomOfPeers = new Map<string, RoomId>();
   readonly asked: Filters[] = [];
   readonly dated: [string, number | null][] = [];
-  readonly metrics = new Metrics(() => COUNTS);
+  readonly metrics = new Metrics();
   nowMs = START_SECONDS * 1_000;
 
   constructor(options: { limits?: Partial<SignalingLimits>; store?: Store } = {}) {

@@ -7,7 +7,8 @@ import { isLegacyRoom } from "../../../lib/protocol/signal/legacy_room.ts";
 import { roomKeyOf } from "../../../lib/protocol/member/room_key.ts";
 import { fetchWorkers } from "../../../lib/remote/room/room_api.ts";
 import { workerListSchema } from "../../../lib/protocol/worker/query.ts";
-import { type SignalingOptions, startSignaling } from "../../../signaling/server.ts";
+import { startSignaling } from "../../../signaling/server.ts";
+import type { SignalingOptions } from "../../../signaling/server_options.ts";
 import { createRoom, enter, eventually, type OpenRoom, PeerKey, wrongToken } from "../lab_peer.ts";
 
 type Frame = Record<string, unknown>;

@@ -7,7 +7,7 @@ import { Metrics } from "../../../signaling/metrics/metrics.ts";
 const QUERIES = board.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 
 Deno.test("dashboard: every query reads only metrics that the server exports", async () => {
-  const metrics = new Metrics(() => ({
+  const text = await new Metrics().text({
     rooms: 0,
     registryRooms: 0,
     workers: 0,
@@ -16,8 +16,8 @@ Deno.test("dashboard: every query reads only metrics that the server exports", a
     bufferedBytes: 0,
     servers: 1,
     relayedLinks: 0,
-  }));
-  const declared = [...(await metrics.text()).matchAll(/^# TYPE (\w+) (\w+)$/gm)];
+  });
+  const declared = [...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)];
   const exported = declared.map(([, name, type]) => type === "histogram" ? `${name}_bucket` : name);
   for (const query of QUERIES) {
     const names = query.match(/\b(sleap_rtc|process)_\w+/g) ?? assert.fail(query);

@@ -17,7 +17,7 @@ const LIVE = {
 
 /** Parses Prometheus text into a map from labeled names to values. */
 async function read(metrics: Metrics): Promise<Map<string, number>> {
-  const lines = (await metrics.text()).split("\n").filter((line) => /^[a-z]/.test(line));
+  const lines = (await metrics.text(LIVE)).split("\n").filter((line) => /^[a-z]/.test(line));
   return new Map(lines.map((line) => {
     const at = line.lastIndexOf(" ");
     return [line.slice(0, at), Number(line.slice(at + 1))];
@@ -25,7 +25,7 @@ async function read(metrics: Metrics): Promise<Map<string, number>> {
 }
 
 Deno.test("metrics: counters and gauges are exported under names with units", async () => {
-  const metrics = new Metrics(() => LIVE);
+  const metrics = new Metrics();
   metrics.count({ kind: "socket_opened" });
   metrics.count({ kind: "frame_received", type: "ping", bytes: 15 });
   metrics.count({ kind: "frame_received", type: "ping", bytes: 15 });
@@ -80,7 +80,7 @@ Deno.test("metrics: counters and gauges are exported under names with units", as
 });
 
 Deno.test("metrics: untrusted labels create a bounded number of series", async () => {
-  const metrics = new Metrics(() => LIVE);
+  const metrics = new Metrics();
   for (let index = 0; index < 1_000; index++) {
     metrics.count({ kind: "legacy_used", feature: "GET /discover-workers", client: `c${index}` });
   }
@@ -91,7 +91,7 @@ Deno.test("metrics: untrusted labels create a bounded number of series", async (
 });
 
 Deno.test("metrics: message counters keep their totals across scrapes", async () => {
-  const metrics = new Metrics(() => LIVE);
+  const metrics = new Metrics();
   for (const total of [2, 4]) {
     for (const _ of [1, 2]) {
       metrics.count({ kind: "frame_sent", type: "pong", bytes: 15 });

@@ -51,7 +51,7 @@ async function overloadedHub() {
     randomBytes,
     log: { write: (level: LogLevel, text: string) => void logged.push(`${level}: ${text}`) },
     meter: SILENT_METER,
-    userPresence: { arrived: () => {}, left: () => {} },
+    connectedUsers: { arrived: () => {}, left: () => {} },
     limits,
     relay: { open: () => undefined, size: 0 },
     contacts: { note: () => {} },

@@ -43,7 +43,7 @@ async function world(verify: (idToken: string) => Promise<TokenCheck>) {
     randomBytes,
     log: SILENT_LOG,
     meter: SILENT_METER,
-    userPresence: {
+    connectedUsers: {
       arrived: (subject) => void told.push(`+${subject}`),
       left: (subject) => void told.push(`-${subject}`),
     },

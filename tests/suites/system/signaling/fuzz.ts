@@ -104,7 +104,7 @@ class FuzzServer {
       },
     };
     const authThrottle = new AuthThrottle(limits);
-    const metrics = new Metrics(() => this.#hub.counts());
+    const metrics = new Metrics();
     const contacts = new ContactLog({ store, clock: systemClock, log });
     const parts = { store, contacts, identity: NOBODY, clock: systemClock, authThrottle };
     this.#hub = new SocketHub({
@@ -113,7 +113,7 @@ class FuzzServer {
       randomBytes,
       log,
       meter: metrics,
-      userPresence: { arrived: () => {}, left: () => {} },
+      connectedUsers: { arrived: () => {}, left: () => {} },
       limits,
       relay: { open: () => undefined, size: 0 },
       contacts,
