@@ -48,7 +48,8 @@ import { explainJob, type Explanation } from "../client/tasks/job_explanation.ts
 import { findView, isJobOf, subscribedJobs, viewWithId } from "../client/tasks/job_listing.ts";
 import { jobLog, type LogLine, type LogOptions } from "../client/tasks/job_log.ts";
 import type { JobQuality } from "../client/tasks/job_quality.ts";
-import { findTasks, knownTasks, subscribeToJobs, taskIds } from "../client/tasks/job_tasks.ts";
+import { findTasks, knownTasks, subscribeToJobs } from "../client/tasks/job_tasks.ts";
+import { taskIds } from "../client/tasks/task_traits.ts";
 import { type LastDownload, lastDownload } from "../client/tasks/last_download.ts";
 import type { ListedFlags } from "../client/tasks/listed_flags.ts";
 import { findMissingModels, missingFromDownload } from "../client/tasks/missing_models.ts";

@@ -1,18 +1,18 @@
 /** The `train` command: trains a model on a worker and downloads the results. */
 
 import { merge, object } from "@optique/core/constructs";
-import { message } from "@optique/core/message";
+import { message, text } from "@optique/core/message";
 import { multiple, optional } from "@optique/core/modifiers";
 import type { InferValue } from "@optique/core/parser";
 import { argument, option } from "@optique/core/primitives";
-import { float, integer, string } from "@optique/core/valueparser";
+import { string } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import { resolve } from "node:path";
-import { SLOTS_MAX } from "../base/limits.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { shellWord } from "../os/shell_word.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
+import { SWEPT_OPTIONS } from "../sleap/runner/training_option.ts";
 import { defineCommand } from "./command/command.ts";
 import { describedJob, submissionOptions } from "./job/job_submission.ts";
 import { sendJob } from "./job_dispatch.ts";
@@ -20,20 +20,14 @@ import { legacyOption, withLegacy } from "./legacy/option.ts";
 import { logOptions } from "./option/log_option.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { trainerVersionOption, trainRunnerOption } from "./option/runner_option.ts";
-import { batchSizeValue, wordValue } from "./option/typed_value.ts";
+import { trainingFlags } from "./option/training_option.ts";
+import { wordValue } from "./option/typed_value.ts";
 import { EXIT, WORKER_EXITS } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { unattended, unattendedOptions } from "./detach/unattended_option.ts";
 
-/** Has its own error message, because the parser's would round the minimum to 0. */
-const LEARNING_RATE = {
-  min: 1e-10,
-  max: 1,
-  errors: {
-    belowMinimum: (value: number) => message`Must be greater than 0, not ${String(value)}.`,
-  },
-};
+const SWEPT_KEYS = [...SWEPT_OPTIONS.keys()].join(", ");
 
 const parser = merge(
   object("Training", {
@@ -56,22 +50,7 @@ const parser = merge(
     writeConfig: optional(option("--write-config", path({ metavar: "FOLDER", type: "directory" }), {
       description: message`Save the default configurations for editing, and do not train`,
     })),
-    epochs: optional(option("--epochs", integer({ min: 1, max: 10_000, metavar: "N" }), {
-      description: message`Maximum number of epochs`,
-    })),
-    batchSize: optional(option("--batch-size", batchSizeValue, {
-      description:
-        message`Examples per batch; auto starts again with half as many if the GPU runs out of memory`,
-    })),
-    gpus: optional(option("--gpus", integer({ min: 1, max: SLOTS_MAX, metavar: "N" }), {
-      description:
-        message`Number of GPUs to use on one worker (default: 1); the batch size is per GPU`,
-    })),
-    learningRate: optional(
-      option("--learning-rate", float({ ...LEARNING_RATE, metavar: "RATE" }), {
-        description: message`Learning rate`,
-      }),
-    ),
+    ...trainingFlags(),
     valLabels: multiple(option("--val-labels", path({ metavar: "FILE", type: "file" }), {
       description:
         message`Validation labels (.pkg.slp or .slp), instead of splitting the training labels; may be repeated`,
@@ -89,8 +68,11 @@ const parser = merge(
       message`Train several models in order on one GPU, even if more GPUs are free`,
     ),
     sweep: multiple(option("--sweep", string({ metavar: "KEY=A,B" }), {
-      description:
-        message`Train with each value and rank the models; KEY is learning-rate, batch-size, epochs or a configuration key; repeat for all combinations`,
+      description: [
+        text(
+          `Train with each value and rank the models; KEY is ${SWEPT_KEYS} or a configuration key; repeat for all combinations`,
+        ),
+      ],
     })),
     ...submissionOptions,
   }),

@@ -6,7 +6,7 @@ import type { PreparedJob } from "../planning/input_option.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
 import { editYaml } from "../sleap/config/yaml_text.ts";
 import type { RunnerPaths } from "../sleap/runner/runner_command.ts";
-import { modelsOf } from "../sleap/runner/sleap_nn.ts";
+import { modelsOf } from "../sleap/runner/sleap_nn_models.ts";
 import { isLegacy, predictionArgs, trainingArgs } from "../sleap/runner/sleap_nn_command.ts";
 import { trackingSchema, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import type { ZipEntry } from "./zip_file.ts";

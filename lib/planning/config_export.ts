@@ -8,14 +8,20 @@ import { editYaml } from "../sleap/config/yaml_text.ts";
 import { InputBundle } from "../sleap/labels/input_bundle.ts";
 import { inspectPackage } from "../sleap/labels/training_package.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
+import {
+  configOverrides,
+  trainingFieldsOf,
+  type TrainingValues,
+} from "../sleap/runner/training_option.ts";
 import { defaultsFor } from "./config_option.ts";
 import { additionalLabels, labelsInfo } from "./further_labels.ts";
 import { asUsageError } from "./input_option.ts";
-import type { TrainingOptions } from "./training_request.ts";
+import type { TrainingOptions } from "./training_inputs.ts";
 
 /** The options of a training that affect its default configurations, or rule them out. */
 export type ConfigExport =
-  & Pick<TrainingOptions, "file" | "type" | "epochs" | "batchSize" | "learningRate">
+  & TrainingValues
+  & Pick<TrainingOptions, "file" | "type">
   & Partial<Pick<TrainingOptions, "configs" | "resume" | "runner" | "moreFiles" | "valLabels">>;
 
 /**
@@ -27,7 +33,7 @@ export async function writeDefaultConfigs(
   options: ConfigExport,
   folder: string,
 ): Promise<string[]> {
-  const { file, type, epochs, batchSize, learningRate, runner = "sleap-nn" } = options;
+  const { file, type, runner = "sleap-nn" } = options;
   if ([options.configs ?? [], options.resume ?? []].flat().length > 0) {
     throw new UsageError("--write-config saves the defaults. Remove --config and --resume.");
   }
@@ -41,16 +47,8 @@ export async function writeDefaultConfigs(
     const validation = await additionalLabels(options.valLabels ?? [], "validation", first);
     return await defaultsFor(labelsInfo(first, more, validation), type);
   });
-  const edits = Object.entries({
-    "max_epochs": epochs,
-    "optimizer.lr": learningRate,
-    "train_data_loader.batch_size": batchSize,
-    "val_data_loader.batch_size": batchSize,
-  }).flatMap(([key, value]) =>
-    typeof value === "number"
-      ? { path: ["trainer_config", ...key.split(".")], yaml: String(value) }
-      : []
-  );
+  const edits = configOverrides(trainingFieldsOf(options))
+    .map(([key, yaml]) => ({ path: key.split("."), yaml }));
   const files = configs.map(({ modelType, text }) => ({
     path: join(folder, `${modelType}.yaml`),
     text,

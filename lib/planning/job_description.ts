@@ -11,12 +11,11 @@ import { PIPELINE_TYPES } from "../sleap/config/model_pipeline.ts";
 import { QUALITY_FLAG_KINDS } from "../sleap/quality/video_quality.ts";
 import { EXPORT_FORMATS } from "../sleap/runner/prediction_export.ts";
 import { predictionShape } from "../sleap/runner/tracking_option.ts";
+import { describedShape } from "../sleap/runner/training_option.ts";
 
 const path = z.string().min(1);
 const paths = z.array(path).readonly();
-const batchSize = z.union([z.int().min(1), z.literal("auto")], {
-  error: 'Must be a whole number of 1 or more, or "auto"',
-});
+const trainingShape = describedShape();
 
 const commonSchema = z.object({
   runName: z.string().optional(),
@@ -44,10 +43,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     trainerVersion: trainerVersionSchema.optional(),
     configs: paths.default([]),
     type: z.enum(PIPELINE_TYPES).optional(),
-    epochs: z.int().min(1).optional(),
-    gpus: z.int().min(1).optional(),
-    batchSize: batchSize.optional(),
-    learningRate: z.number().positive().optional(),
+    ...trainingShape,
     valLabels: paths.default([]),
     resume: z.union([path.transform((one) => [one]), paths]).default([]),
     predict: z.boolean().default(false),
@@ -64,7 +60,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     after: jobIdSchema.optional(),
     trainerVersion: trainerVersionSchema.optional(),
     runner: z.string().default("sleap-nn"),
-    batchSize: batchSize.optional(),
+    batchSize: trainingShape.batchSize,
     ...predictionShape("key"),
     exports: z.array(z.enum(EXPORT_FORMATS)).readonly().default([]),
     options: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional())

@@ -10,22 +10,17 @@ import { isSecondStep, modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { DEFAULT_SEED } from "../sleap/config/saved_training.ts";
 import { readTrainingConfig } from "../sleap/config/training_config.ts";
 import { editYaml, valueAt } from "../sleap/config/yaml_text.ts";
-import { modelsOf } from "../sleap/runner/sleap_nn.ts";
+import { modelsOf } from "../sleap/runner/sleap_nn_models.ts";
 import { isLegacy, overriddenKeys } from "../sleap/runner/sleap_nn_command.ts";
 import { type Training, trainingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { TRAINED_FOLDER } from "../sleap/runner/training_field.ts";
+import { SWEPT_OPTIONS } from "../sleap/runner/training_option.ts";
 import { checkedSpec } from "./input_option.ts";
 import type { JobPart } from "./job_part.ts";
 import type { TrainedModels } from "./result_place.ts";
 
 /** Maximum number of trainings in a sweep. A result layout must be able to name them all. */
 export const SWEEP_RUNS_MAX = 24;
-/** The options of `train` that can be swept, and their fields in a job. */
-const OPTION_FIELDS = new Map([
-  ["learning-rate", "learning_rate"],
-  ["batch-size", "batch_size"],
-  ["epochs", "max_epochs"],
-]);
 const CONFIG_KEY = /^(data|model|trainer)_config(\.\w+)+$/;
 /** A configuration fills in one head and one backbone. */
 const CHOSEN_SECTION = /^model_config\.(head_configs|backbone_config)\.\w+(?=\.)/;
@@ -74,7 +69,7 @@ export function sweepParts(spec: JobSpec, sweeps: readonly string[]): JobPart[] 
     ? [spec]
     : singleModels(training).map((one) => checkedSpec({ ...seeded(one), run_name: spec.run_name }));
   // Options come first, so that a configuration key that they override is noticed.
-  const isOption = ([first]: readonly Setting[]) => Number(OPTION_FIELDS.has(first?.key ?? ""));
+  const isOption = ([first]: readonly Setting[]) => Number(SWEPT_OPTIONS.has(first?.key ?? ""));
   const axes = sweeps.map(parseSweep).toSorted((one, other) => isOption(other) - isOption(one));
   const repeated = axes.find(([one], at) => axes.findIndex(([to]) => to?.key === one?.key) < at);
   if (repeated) throw new UsageError(`--sweep names ${repeated[0]?.key} twice. Join its values.`);
@@ -192,10 +187,10 @@ function predictionPart(training: Training, models: readonly Training[]): JobPar
 function parseSweep(typed: string): Setting[] {
   const [, given = "", list = ""] = /^\s*(?:--)?([^=]*?)\s*=(.*)$/s.exec(typed) ?? [];
   const option = given.replaceAll("_", "-");
-  const key = OPTION_FIELDS.has(option) ? option : given;
-  if (!OPTION_FIELDS.has(key) && !CONFIG_KEY.test(key)) {
+  const key = SWEPT_OPTIONS.has(option) ? option : given;
+  if (!SWEPT_OPTIONS.has(key) && !CONFIG_KEY.test(key)) {
     throw new UsageError(
-      `--sweep ${typed}: Write KEY=A,B. KEY is ${[...OPTION_FIELDS.keys()].join(", ")}, or a ` +
+      `--sweep ${typed}: Write KEY=A,B. KEY is ${[...SWEPT_OPTIONS.keys()].join(", ")}, or a ` +
         "key of the configuration, such as model_config.backbone_config.unet.filters.",
     );
   }
@@ -213,9 +208,10 @@ function parseSweep(typed: string): Setting[] {
 }
 
 function withSetting(spec: JobSpec, { key, value }: Setting): JobSpec {
-  const field = OPTION_FIELDS.get(key);
-  if (field !== undefined) {
-    const isAuto = field === "batch_size" && spec["auto_batch_size"] === true;
+  const option = SWEPT_OPTIONS.get(key);
+  if (option !== undefined) {
+    const { field, autoField } = option;
+    const isAuto = autoField !== undefined && spec[autoField] === true;
     if (isAuto || spec[field] !== undefined) throw new Error(`--${key} sets that too. Remove it.`);
     if (!Number.isFinite(Number(value))) throw new Error(`${value} is not a number.`);
     return checkedSpec({ ...spec, [field]: Number(value) });

@@ -5,7 +5,8 @@
 
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { join, relative } from "node:path";
-import { prepareTraining, type TrainingOptions } from "../../lib/planning/training_request.ts";
+import { type TrainingOptions } from "../../lib/planning/training_inputs.ts";
+import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { SAMPLE_CONFIG } from "../sleap/config/sample_config.ts";
 import { withFolder } from "../support/condition.ts";
 import { configOf, isUsageError, notesOf, samplePackage, TRAINING } from "./request_scene.ts";

@@ -2,7 +2,8 @@
 
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { prepareTraining, type TrainingOptions } from "../../lib/planning/training_request.ts";
+import { type TrainingOptions } from "../../lib/planning/training_inputs.ts";
+import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { withFolder } from "../support/condition.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";
 import { configOf, isUsageError, notesOf, samplePackage, TRAINING } from "./request_scene.ts";

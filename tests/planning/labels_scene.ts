@@ -13,7 +13,8 @@ import {
 } from "@talmolab/sleap-io.js";
 import { inputFiles } from "../../lib/remote/run/job_request.ts";
 import type { PreparedJob } from "../../lib/planning/input_option.ts";
-import { prepareTraining, type TrainingOptions } from "../../lib/planning/training_request.ts";
+import { type TrainingOptions } from "../../lib/planning/training_inputs.ts";
+import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { notesOf, TRAINING } from "./request_scene.ts";
 
 /** What a labels file has. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { exitCodeOf } from "../../lib/cli/terminal/exit_code.ts";
 import type { PreparedJob } from "../../lib/planning/input_option.ts";
-import type { TrainingOptions } from "../../lib/planning/training_request.ts";
+import type { TrainingOptions } from "../../lib/planning/training_inputs.ts";
 import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 
 /** The default options of `train`, which tests override. */

@@ -3,7 +3,8 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { prepareTraining, type TrainingOptions } from "../../lib/planning/training_request.ts";
+import { type TrainingOptions } from "../../lib/planning/training_inputs.ts";
+import { prepareTraining } from "../../lib/planning/training_request.ts";
 import { deliverVideos, type DeliveryOptions } from "../../lib/planning/video_delivery.ts";
 import { withFolder } from "../support/condition.ts";
 import { writeOutsideLabels } from "../support/outside_labels.ts";

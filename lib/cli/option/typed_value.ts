@@ -5,6 +5,7 @@ import { choice, integer, type NonEmptyString, type ValueParser } from "@optique
 import { type Parsed, refuse } from "../../base/parsed.ts";
 import { GIGABYTE, MEGABYTE, parseGpuMemory, parseSize } from "../../base/quantity.ts";
 import { UsageError } from "../../base/usage_error.ts";
+import { BATCH_SIZE_MAX } from "../../sleap/runner/training_option.ts";
 
 /** Wraps `parse` as an Optique value parser. */
 export function typedValue<T>(
@@ -44,13 +45,18 @@ export function wordValue<const T extends string>(
   return choice(words, { metavar, caseInsensitive: true });
 }
 
+/** A whole number from 1 to `max`, or `auto`. */
+export function countOrAuto(max: number): ValueParser<"sync", number | "auto"> {
+  return typedValue<number | "auto">("N|auto", 1, (typed) => {
+    if (typed.trim().toLowerCase() === "auto") return { ok: true, value: "auto" };
+    const size = integer({ min: 1, max }).parse(typed);
+    if (size.success) return { ok: true, value: size.value };
+    return refuse(typed, `is not valid. Give a number from 1 to ${max}, or auto.`);
+  });
+}
+
 /** A batch size, or `auto`. */
-export const batchSizeValue = typedValue<number | "auto">("N|auto", 1, (typed) => {
-  if (typed.trim().toLowerCase() === "auto") return { ok: true, value: "auto" };
-  const size = integer({ min: 1, max: 256 }).parse(typed);
-  if (size.success) return { ok: true, value: size.value };
-  return refuse(typed, "is not valid. Give a number from 1 to 256, or auto.");
-});
+export const batchSizeValue = countOrAuto(BATCH_SIZE_MAX);
 
 /** GPU memory in MB. */
 export const gpuMemoryValue = typedValue("SIZE", 0, parseGpuMemory);

@@ -39,7 +39,7 @@ import type { JobContext } from "../connection/job_context.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { VideoPlace } from "../local/video_place.ts";
-import { mayRestart } from "../tasks/job_tasks.ts";
+import { mayRestart } from "../tasks/task_traits.ts";
 import { isOwnTask, runRecord } from "../tasks/run_record.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import {

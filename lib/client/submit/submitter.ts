@@ -39,7 +39,7 @@ import type { Delivery } from "../follow/delivery.ts";
 import { placeFields } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
-import { reportWithdrawals } from "../tasks/job_tasks.ts";
+import { reportWithdrawals } from "../tasks/task_reports.ts";
 import { batchRole, saveStudy } from "../tasks/study_videos.ts";
 import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";

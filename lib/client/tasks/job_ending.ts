@@ -30,17 +30,9 @@ import { isCapable } from "../../protocol/worker/capability.ts";
 import { askOldKeepers } from "../compat/old_keepers.ts";
 import { type JobContext, type Observer, operationSignal } from "../connection/job_context.ts";
 import { findModel, type JobModel, type MissingModels } from "../view/job_models.ts";
-import {
-  findTasks,
-  isBatch,
-  isShard,
-  knownTasks,
-  mayRestart,
-  releaseShards,
-  reportWithdrawals,
-  taskIds,
-  unfinished,
-} from "./job_tasks.ts";
+import { findTasks, knownTasks } from "./job_tasks.ts";
+import { releaseShards, reportWithdrawals } from "./task_reports.ts";
+import { isBatch, isShard, mayRestart, taskIds, unfinished } from "./task_traits.ts";
 import { findJobModels, findMissingModels } from "./missing_models.ts";
 
 /** How long to wait for a batch's running tasks to end. After that, their keepers keep trying. */

@@ -30,7 +30,8 @@ import type { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
 import type { Submission } from "../view/submission_record.ts";
 import { batchVideos, submittedVideos, type VideoEntry } from "./batch_videos.ts";
-import { findTasks, isBatch } from "./job_tasks.ts";
+import { findTasks } from "./job_tasks.ts";
+import { isBatch } from "./task_traits.ts";
 import { RunPeek } from "./run_peek.ts";
 import { studyVideos } from "./study_videos.ts";
 

@@ -2,31 +2,19 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId } from "../../base/id.ts";
-import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import type { ProgressWatcher } from "../../remote/run/event.ts";
-import { withdrawalNotice } from "../../keeper/core/job_summary.ts";
 import { sourcesOf, workersToAsk } from "../../keeper/core/run_sources.ts";
 import type { KeptTask } from "../../keeper/core/task_decision.ts";
-import {
-  isFinished,
-  newestRun,
-  runChange,
-  type Task,
-  taskState,
-  validResults,
-} from "../../keeper/core/task_record.ts";
+import { isFinished, newestRun, taskState } from "../../keeper/core/task_record.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { shownOwner } from "../../protocol/name/peer_name.ts";
-import { adoptOldJob, importOldCopy, isOldJob } from "../compat/old_jobs.ts";
+import type { ProgressWatcher } from "../../remote/run/event.ts";
+import { adoptOldJob, importOldCopy } from "../compat/old_jobs.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import { activeRuns } from "../view/active_runs.ts";
-
-/** The longest that a command delays its end to tell a keeper about failures. */
-const FAILURE_REPORT_MS = 10 * SECOND_MS;
 
 /** Where a task's log and files are now. */
 export interface RunPlace {
@@ -90,31 +78,6 @@ export async function findTasks(
   return knownTasks(id, keeper);
 }
 
-/** Returns whether these are the tasks of a whole batch. */
-export function isBatch(id: JobId, [first]: readonly Task[]): boolean {
-  return first !== undefined && first.info.id !== jobOfRunId(id) && first.info.part === undefined;
-}
-
-/** Returns whether a task predicts a range of a video, which only the merge reads. */
-export function isShard({ info }: Task): boolean {
-  return info.part?.role === "shard";
-}
-
-/** Returns whether a task gets another run if its worker is lost. */
-export function mayRestart(task: Task): boolean {
-  return task.info.runs_max > 1 && !isOldJob(task);
-}
-
-/** Returns the IDs of tasks. */
-export function taskIds(tasks: readonly Task[]): JobId[] {
-  return tasks.map(({ info }) => info.id);
-}
-
-/** Returns the tasks that are queued or running. */
-export function unfinished<One extends Task>(tasks: readonly One[]): One[] {
-  return tasks.filter((task) => !isFinished(taskState(task)));
-}
-
 /**
  * Returns a task's authoritative run, and the live workers that have it.
  *
@@ -133,44 +96,4 @@ export async function locateRun(id: JobId, context: JobContext): Promise<RunPlac
     mayRun: !isFinished(taskState(task)) &&
       (run === undefined || (isKept && run.number < task.info.runs_max)),
   };
-}
-
-/** Marks shards as downloaded, so that workers can delete them. No client really downloads them. */
-export function releaseShards(tasks: readonly Task[], keeper: LocalKeeper): void {
-  for (const task of tasks.every(isShard) ? [] : tasks.filter(isShard)) {
-    const { info } = task;
-    const [run] = validResults(task);
-    if (run === undefined || keeper.scheduler.isAwaited(info.id)) continue;
-    keeper.record(info.id, runChange(run, { is_fetched: true }));
-  }
-}
-
-/**
- * Tells the keepers of these tasks' jobs about tasks that were cancelled before their handover.
- *
- * @returns The tasks whose records carry the news.
- */
-export function reportWithdrawals(ids: readonly JobId[], keeper: LocalKeeper): JobId[] {
-  const notices = [...new Set(ids.map(parentJobId))]
-    .flatMap((jobId) => withdrawalNotice(keeper.tasksOf(jobId)) ?? []);
-  for (const { id, change } of notices) keeper.record(id, change);
-  return notices.map(({ id }) => id);
-}
-
-/**
- * Waits until a keeper has the records of a job's tasks that have failed on this computer. It would
- * otherwise wait for them, and never report the job's end.
- */
-export async function awaitFailureReports(
-  jobId: JobId,
-  keeper: LocalKeeper,
-  signal: AbortSignal,
-): Promise<void> {
-  const isUnreported = (id: JobId) =>
-    keeper.scheduler.operationsOf(id).some(({ type }) => type === "replicate");
-  const failed = taskIds(keeper.tasksOf(jobId).filter((task) => taskState(task) === "failed"));
-  await keeper.waitFor("a worker to record the failures", () => !failed.some(isUnreported), {
-    limitMs: FAILURE_REPORT_MS,
-    signal,
-  });
 }

@@ -44,7 +44,7 @@ export const jobFields = {
 };
 
 /** Number of GPUs that the job uses on one worker. Defaults to 1. Not every runner accepts it. */
-export const gpusField = { gpus: z.int().min(1).max(SLOTS_MAX).optional() };
+const gpusField = { gpus: z.int().min(1).max(SLOTS_MAX).optional() };
 
 /** A job specification. Its runner validates the remaining fields. */
 export const jobSpecSchema = z.looseObject({

@@ -13,7 +13,7 @@ import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import { evenSample } from "../../sleap/labels/videos/resolver.ts";
-import { epochLimits } from "../../sleap/runner/sleap_nn.ts";
+import { epochLimits } from "../../sleap/runner/sleap_nn_models.ts";
 import { trainingSchema } from "../../sleap/runner/sleap_nn_job.ts";
 import {
   inputFiles,

@@ -15,16 +15,12 @@ import {
   trackingOptionArgs,
 } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
+import { BATCH_SIZE_KEYS, configOverrides } from "./training_option.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import { offlineOverrides } from "../config/wandb.ts";
 
 /** sleap-nn's default, for training and prediction. */
 export const DEFAULT_BATCH_SIZE = 4;
-
-const BATCH_SIZE_KEYS = [
-  "trainer_config.train_data_loader.batch_size",
-  "trainer_config.val_data_loader.batch_size",
-];
 
 /** One of the models that a job trains. */
 export interface ModelRun {
@@ -120,15 +116,7 @@ function jobOverrides(spec: Training, paths: RunnerPaths, model: ModelRun): Over
     const validatedOn = trainedOn.map((_, index) => spec.val_packages?.[index] ?? first);
     overrides.push(["data_config.val_labels_path", labels(validatedOn)]);
   }
-  if (spec.max_epochs !== undefined) {
-    overrides.push(["trainer_config.max_epochs", String(spec.max_epochs)]);
-  }
-  if (spec.batch_size !== undefined) {
-    overrides.push(...BATCH_SIZE_KEYS.map((key): Override => [key, String(spec.batch_size)]));
-  }
-  if (spec.learning_rate !== undefined) {
-    overrides.push(["trainer_config.optimizer.lr", String(spec.learning_rate)]);
-  }
+  overrides.push(...configOverrides(spec));
   for (const [key, files] of Map.groupBy(model.files, ({ key }) => key)) {
     const [first = "", ...others] = files.map(({ path }) => hydraText(paths.inputOf(path)));
     overrides.push([key, others.length === 0 ? first : `[${[first, ...others].join(",")}]`]);

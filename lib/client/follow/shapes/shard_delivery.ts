@@ -4,7 +4,8 @@ import { type Failure, TrainerFailure } from "../../../base/failure.ts";
 import { newestRun, type Task, taskState } from "../../../keeper/core/task_record.ts";
 import type { TaskState } from "../../../protocol/job/task.ts";
 import { withdrawTasks } from "../../tasks/job_ending.ts";
-import { isShard, releaseShards, taskIds, unfinished } from "../../tasks/job_tasks.ts";
+import { releaseShards } from "../../tasks/task_reports.ts";
+import { isShard, taskIds, unfinished } from "../../tasks/task_traits.ts";
 import { queueEventOf } from "../task_driver.ts";
 import { StageDelivery } from "./stage_delivery.ts";
 

@@ -5,7 +5,7 @@ import type { FinishedRun } from "../../../remote/run/following.ts";
 import { wasStopped } from "../../../keeper/core/job_summary.ts";
 import { newestRun, type Task, taskState } from "../../../keeper/core/task_record.ts";
 import { withdrawTasks } from "../../tasks/job_ending.ts";
-import { taskIds, unfinished } from "../../tasks/job_tasks.ts";
+import { taskIds, unfinished } from "../../tasks/task_traits.ts";
 import { joinResults } from "../part_results.ts";
 import type { TaskOutcome } from "../task_driver.ts";
 import { withIncomplete } from "./incomplete_job.ts";

@@ -5,7 +5,7 @@ import { Failure } from "../../../base/failure.ts";
 import type { JobId } from "../../../base/id.ts";
 import type { FinishedRun } from "../../../remote/run/following.ts";
 import { type Task, taskState } from "../../../keeper/core/task_record.ts";
-import { unfinished } from "../../tasks/job_tasks.ts";
+import { unfinished } from "../../tasks/task_traits.ts";
 import { joinResults, saveSweep } from "../part_results.ts";
 import type { TaskOutcome } from "../task_driver.ts";
 import { type EndedParts, SplitDelivery } from "./split_delivery.ts";
