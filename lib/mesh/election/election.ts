@@ -23,6 +23,7 @@
  *    would outbid it. Links need not be transitive, so the wait also ends after `RELINK_MS`.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { PeerId } from "../../base/id.ts";
 import { memoizeLast } from "../../base/memo.ts";
 import { addMs, earliest, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
@@ -323,9 +324,22 @@ export class Election {
       if (now < earliest(successor.until, successor.linkedUntil ?? FAR_FUTURE)) return [];
     }
     if (now < addMs(this.#claimedAt, this.#timing.checkMs)) return [];
+    return this.#claim(now);
+  }
+
+  /** It asserts only what this worker has decided, so that no peer's message can make it throw. */
+  #claim(now: Instant): ElectionDecision[] {
+    const highest = this.#term.held;
+    const term = this.#term.next();
+    assert(this.#quorum !== "none", "only a group with a quorum claims a term");
+    assert(term > highest, "a claim's term is above every term seen");
+    assert(now >= addMs(this.#claimedAt, this.#timing.checkMs), "claims are checkMs apart");
+    assert(
+      this.#quorum === "majority" || this.#server !== undefined,
+      "a claim without a majority needs the server",
+    );
     this.#claimedAt = now;
     this.#successor = undefined;
-    const term = this.#term.next();
     this.#following = { peerId: this.#self, term };
     return [{ type: "claim", term, tookMs: this.#elapsedMs(now) }];
   }

@@ -3,15 +3,16 @@
  * proofs, and discards everything that their authors wrote.
  */
 
+import { assert } from "../../base/assert.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Equivocation, SignedChange } from "../../protocol/link/mesh_message.ts";
 import type { Author } from "./author.ts";
 import { ROOT_OBJECT } from "./automerge.ts";
 import type { ChangeInfo } from "./change_info.ts";
-import { validateChange } from "./change_validation.ts";
 import { ChangeLog } from "./change_log.ts";
 import { structureError } from "./change_structure.ts";
-import { signChange } from "./change_writer.ts";
+import { validateChange } from "./change_validation.ts";
+import { signChange, writingActor } from "./change_writer.ts";
 import { equivocationProofError, Equivocators } from "./equivocation.ts";
 import type { RoomDocuments } from "./room_documents.ts";
 import type { RoomDraft } from "./room_draft.ts";
@@ -75,9 +76,16 @@ export class ChangeIntake {
     const { peerId } = this.#reader;
     // A banned worker's document is gone, and a new one would reuse its sequence numbers.
     if (this.hasEquivocated(peerId)) return undefined;
-    const isSnapshot = generation > this.#documents.of(peerId).generation;
+    const stored = this.#documents.of(peerId).generation;
+    const isSnapshot = generation > stored;
     const info = this.#documents.edit(peerId, generation, (document) => document.change(write));
     if (info === undefined) return undefined;
+    // Peers can change which generation is stored, but not these, which follow from our own calls.
+    assert(generation === stored || generation === stored + 1, "a worker skips no generation");
+    assert(
+      info.actor === writingActor(this.#reader, generation),
+      "a worker signs only its own actor",
+    );
     const change = signChange(this.#reader, generation, info.chunk);
     this.#record(change, info, isSnapshot);
     return change;
