@@ -8,6 +8,7 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS, HOUR_MS, instant, MINUTE_MS } from "../../lib/base/time.ts";
 import { cleanupCognitoCommand } from "../../lib/cli/cleanup_cognito.ts";
 import { CognitoIdentity } from "../../signaling/identity/cognito.ts";
+import { cleanUsers } from "../../signaling/identity/user_cleanup.ts";
 import { CognitoPool } from "../../signaling/identity/user_pool.ts";
 import { startProxy } from "../net/paths/fake_proxy.ts";
 import { startCognito } from "../signaling/identity/cognito_stand_in.ts";
@@ -233,11 +234,21 @@ Deno.test("cleanup-cognito deletes real anonymous sign-ins, and keeps connected 
 
 Deno.test("cleanup-cognito deletes nobody while its clock disagrees with Cognito's", async () => {
   const { endpoint, deleted, stop } = startFakeCognito({ pages: [PEOPLE] });
+  // By this clock, the young and the connected user are a year old.
   const clock = { wallMs: () => Date.now() + 365 * DAY_MS };
   const settings = { region: "eu-west-1", userPoolId: POOL, endpoint, attemptsMax: 1 };
   const pool = new CognitoPool(settings, clock);
   try {
-    await rejects(pool.listUsers(undefined), /clock is .* ahead of Cognito's/);
+    const options = {
+      olderThanMs: DAY_MS,
+      isDryRun: false,
+      takesUuids: false,
+      clock,
+      random: { next: () => 0 },
+      wait: () => Promise.resolve(),
+      signal: new AbortController().signal,
+    };
+    await rejects(cleanUsers(pool, options), /clock is .* ahead of Cognito's/);
     deepEqual(deleted, []);
   } finally {
     pool.close();
