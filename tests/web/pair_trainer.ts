@@ -3,21 +3,13 @@
 import { join } from "node:path";
 import { poseTrainer } from "../suites/system/harness/pose_trainer.ts";
 import type { Stage } from "../suites/system/harness/stage.ts";
+import { type StandInParts, writeStandIn } from "../suites/system/harness/stand_in_script.ts";
 
 /** The models of a pair, and their epochs. */
 const EPOCHS = { centroid: 4, centered_instance: 6 } as const;
 
-const PROGRAM = `#!/bin/sh
-here=\${0%/*}
-epochs=$(sed -n 's/.*max_epochs: \\([0-9]*\\).*/\\1/p' "$5/$3")
-type=$(sed -n 's/.*head_configs: //p' "$5/$3")
-for argument in "$@"; do
-  case "$argument" in
-    ++trainer_config.ckpt_dir=*) output=\${argument#*=} ;;
-    ++trainer_config.max_epochs=*) epochs=\${argument#*=} ;;
-    ++trainer_config.run_name=*) name=\${argument#*=} ;;
-  esac
-done
+const PAIR_TRAINING: StandInParts = {
+  setup: `type=$(sed -n 's/.*head_configs: //p' "$config")
 output="$output/$name"
 mkdir -p "$output"
 cp "$here/saved/metrics.val.0.json" "$output"
@@ -26,15 +18,12 @@ number=1
 [ -e "$SLEAP_RTC_LIVE/1.json" ] && number=2
 for file in "$here"/live/1.*; do cp "$file" "$SLEAP_RTC_LIVE/$number.\${file##*/1.}"; done
 start=900
-[ "$type" = centroid ] && start=500
-echo "epoch,train_loss,val_loss" >"$output/training_log.csv"
-for epoch in $(seq 0 $((epochs - 1))); do
-  while [ "$epoch" = 3 ] && [ -e "$here/$type.held" ]; do sleep 0.1; done
-  echo "$epoch,0.$((start - 60 * epoch)),0.$((start + 50 - 50 * epoch))" >>"$output/training_log.csv"
-  echo weights >"$output/best.ckpt"
-  sleep 0.1
-done
-`;
+[ "$type" = centroid ] && start=500`,
+  columns: "epoch,train_loss,val_loss",
+  row: "$epoch,0.$((start - 60 * epoch)),0.$((start + 50 - 50 * epoch))",
+  beforeEpoch: `while [ "$epoch" = 3 ] && [ -e "$here/$type.held" ]; do sleep 0.1; done`,
+  afterEpoch: `echo weights >"$output/best.ckpt"`,
+};
 
 /** The trainer of one stage. */
 export interface PairTrainer {
@@ -51,7 +40,7 @@ export async function pairTrainer(stage: Stage): Promise<PairTrainer> {
   const path = (name: string) => join(stage.folder, name);
   // Its metrics and previews are reused.
   const trainer = [...await poseTrainer(stage, ""), "--untried"];
-  await Deno.writeTextFile(path("sleap-nn"), PROGRAM);
+  await writeStandIn(stage.folder, PAIR_TRAINING);
   const config = async (type: keyof typeof EPOCHS) => {
     await Deno.writeTextFile(
       path(`${type}.yaml`),

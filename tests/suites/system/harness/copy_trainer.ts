@@ -8,34 +8,19 @@ import { digestFile } from "../../../../lib/files/transfer/file_digest.ts";
 import type { FileEntry } from "../../../../lib/protocol/job/manifest.ts";
 import { writeSamplePackage } from "../../../../lib/sleap/labels/training_package/label_writer.ts";
 import { slowTraining } from "./slow_trainer.ts";
+import { writeStandIn } from "./stand_in_script.ts";
 
 /** Epochs of a training; each takes a tenth of a second. */
 export const EPOCHS = 20;
 
-const PROGRAM = `#!/bin/sh
-for argument in "$@"; do
-  case "$argument" in
-    ++trainer_config.ckpt_dir=*) output=\${argument#*=} ;;
-    ++data_config.train_labels_path=*) package=\${argument#*=[} ;;
-  esac
-done
-echo "epoch,train_loss,val_loss,learning_rate" >"$output/training_log.csv"
-epoch=0
-while [ "$epoch" -lt ${EPOCHS} ]; do
-  echo "$epoch,0.$((900 - epoch)),0.$((950 - epoch)),0.0001" >>"$output/training_log.csv"
-  epoch=$((epoch + 1))
-  sleep 0.1
-done
-cp "\${package%]}" "$output/best.ckpt"
-`;
-
 const NOISE_BYTES = 65_536;
 
 /** Writes the trainer into `folder`. Returns the worker arguments that select it. */
-export async function copyTrainer(folder: string): Promise<readonly string[]> {
-  const path = join(folder, "sleap-nn");
-  await Deno.writeTextFile(path, PROGRAM, { mode: 0o755 });
-  return ["--runner", "sleap-nn", "--sleap-nn", path];
+export function copyTrainer(folder: string): Promise<readonly string[]> {
+  return writeStandIn(folder, {
+    setup: `epochs=${EPOCHS}`,
+    finish: `cp "$package" "$output/best.ckpt"`,
+  });
 }
 
 /** Writes a configuration into `folder`. Returns the `train` arguments that use it. */

@@ -7,15 +7,15 @@
 import { join } from "node:path";
 import { encodePicture } from "../../../../lib/sleap/labels/training_package/picture.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
-import { slowTrainer } from "./slow_trainer.ts";
+import { SLOW_TRAINING } from "./slow_trainer.ts";
 import type { Stage } from "./stage.ts";
+import { writeStandIn } from "./stand_in_script.ts";
 
 /** The width of the preview image of an epoch, which is counted from 1. */
 export const previewWidth = (epoch: number): number => 100 + epoch;
 
 /** Returns the arguments of a worker that has this trainer. Each training prints `line`. */
 export async function poseTrainer(stage: Stage, line: string): Promise<readonly string[]> {
-  const program = join(stage.folder, "sleap-nn");
   const model = join(stage.folder, "saved");
   const live = join(stage.folder, "live");
   for (const folder of [live, join(model, "viz")]) await Deno.mkdir(folder, { recursive: true });
@@ -39,26 +39,20 @@ export async function poseTrainer(stage: Stage, line: string): Promise<readonly 
     join(live, "1.validation.0000.png"),
     join(model, "viz", "validation.0000.png"),
   );
-  const trainer = await slowTrainer(stage);
-  const predict = `#!/bin/sh
-if [ "$1" = track ]; then
-  case "$*" in *broken.mp4*) echo "Cannot read the video" >&2; exit 3 ;; esac
-  call="$*"
-  while [ "$1" != -o ]; do shift; done
-  cp '${fixture("predictions.slp")}' "$2"
-  for canned in '${stage.folder}'/canned/*; do
-    case "$call" in *"\${canned##*/}"*) cp "$canned"/* "\${2%/*}" ;; esac
-  done
-  exit
-fi
-`;
-  const script = (await Deno.readTextFile(program)).replace("#!/bin/sh\n", () => predict)
-    .replace(
-      "\nepoch=0\n",
-      () =>
-        `\ncp -R '${model}/.' "$output"\ncp '${live}'/*.png '${live}/1.json' "$SLEAP_RTC_LIVE"\necho '${line}'\nepoch=0\n`,
-    );
-  await Deno.writeTextFile(program, script);
+  const trainer = await writeStandIn(stage.folder, {
+    ...SLOW_TRAINING,
+    predict: `case "$*" in *broken.mp4*) echo "Cannot read the video" >&2; exit 3 ;; esac
+call="$*"
+while [ "$1" != -o ]; do shift; done
+cp '${fixture("predictions.slp")}' "$2"
+for canned in '${stage.folder}'/canned/*; do
+  case "$call" in *"\${canned##*/}"*) cp "$canned"/* "\${2%/*}" ;; esac
+done`,
+    setup: `${SLOW_TRAINING.setup}
+cp -R '${model}/.' "$output"
+cp '${live}'/*.png '${live}/1.json' "$SLEAP_RTC_LIVE"
+echo '${line}'`,
+  });
   // A sandbox would hide the files that it copies.
   return [...trainer, "--sandbox", "off"];
 }

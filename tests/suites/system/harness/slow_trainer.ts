@@ -7,39 +7,25 @@
 
 import { join } from "node:path";
 import type { Stage } from "./stage.ts";
+import { type StandInParts, writeStandIn } from "./stand_in_script.ts";
 
-const PROGRAM = `#!/bin/sh
-[ -f "$5/$3" ] && epochs=$(sed -n 's/.*max_epochs: \\([0-9]*\\).*/\\1/p' "$5/$3")
-for argument in "$@"; do
-  case "$argument" in
-    ++trainer_config.ckpt_dir=*) output=\${argument#*=} ;;
-    ++trainer_config.max_epochs=*) epochs=\${argument#*=} ;;
-    ++trainer_config.run_name=trial) is_trial=1 ;;
-    ++trainer_config.run_name=fail) echo "CUDA out of memory" >&2; exit 3 ;;
-  esac
-done
-echo "epoch,train_loss,val_loss,learning_rate" >"$output/training_log.csv"
-epoch=0
-for checkpoint in "\${SLEAP_RTC_RESUME:-/none}"/*.ckpt; do
+export const SLOW_TRAINING = {
+  setup: `[ "$name" = fail ] && { echo "CUDA out of memory" >&2; exit 3; }`,
+  resume: `for checkpoint in "\${SLEAP_RTC_RESUME:-/none}"/*.ckpt; do
   [ -e "$checkpoint" ] || continue
   tail -n +2 "$checkpoint" >>"$output/training_log.csv"
   echo weights >"$output/best.ckpt"
   epoch=$(($(wc -l <"$checkpoint") - 1))
-done
-while [ "$epoch" -lt "$epochs" ]; do
-  echo "$epoch,0.$((900 - epoch)),0.$((950 - epoch)),0.0001" >>"$output/training_log.csv"
-  echo weights >"$output/best.ckpt"
-  echo "Epoch $epoch"
-  epoch=$((epoch + 1))
+done`,
+  afterEpoch: `echo weights >"$output/best.ckpt"
+  echo "Epoch $((epoch - 1))"
   if [ -n "$SLEAP_RTC_CHECKPOINTS" ] && [ $((epoch % 5)) = 0 ]; then
     cp "$output/training_log.csv" "$SLEAP_RTC_CHECKPOINTS/part"
     mv "$SLEAP_RTC_CHECKPOINTS/part" "$SLEAP_RTC_CHECKPOINTS/slow.$epoch.ckpt"
     rm -f "$SLEAP_RTC_CHECKPOINTS/slow.$((epoch - 5)).ckpt"
-  fi
-  sleep 0.1
-done
-while [ -z "$is_trial" ] && [ -e "\${0%/*}/held" ]; do sleep 0.1; done
-`;
+  fi`,
+  finish: `while [ "$name" != trial ] && [ -e "$here/held" ]; do sleep 0.1; done`,
+} satisfies StandInParts;
 
 /** The smallest configuration that `train` accepts. */
 const CONFIG = `data_config: {}
@@ -50,10 +36,8 @@ trainer_config: {}
 `;
 
 /** Installs the trainer, and returns the worker arguments that select it. */
-export async function slowTrainer({ folder }: Pick<Stage, "folder">): Promise<readonly string[]> {
-  const path = join(folder, "sleap-nn");
-  await Deno.writeTextFile(path, PROGRAM, { mode: 0o755 });
-  return ["--runner", "sleap-nn", "--sleap-nn", path];
+export function slowTrainer({ folder }: Pick<Stage, "folder">): Promise<readonly string[]> {
+  return writeStandIn(folder, SLOW_TRAINING);
 }
 
 /**
