@@ -24,20 +24,21 @@ const REMARKS = { none: "", unknown: " (may be too good)", some: " (too good)" }
  */
 export function pageMetricsOf(rows: readonly ModelMetrics[]): PageMetrics[] {
   const sets = distinctSets(rows);
-  const [first, second] = sets;
+  const [first] = sets;
+  const hasSeveral = sets.length > 1;
   const total = overallFigures(rows);
   if (first === undefined || total === undefined) return [];
   const { test, validation_overlap: overlap } = first;
   const tested = test ? [shown("test labels", test, test.files, "none")] : [];
   if (first.validation_set === null) return [{ setName: "", figures: [] }, ...tested];
   const each = sets.map((row) => {
-    const name = second ? setName(row, sets) ?? `validation set ${row.validation_set}` : "";
+    const name = hasSeveral ? setName(row, sets) ?? `validation set ${row.validation_set}` : "";
     const files = row.validation_file === null ? [] : [row.validation_file];
     return shown(name, { ...row, frames: row.validation_frames }, files, overlap);
   });
   const pooled = { ...withoutParts(total, sets), missed_files: missedSetNames(sets) };
   const all = shown("all files", pooled, total.validation_files, overlap);
-  return [...second ? [all] : [], ...each, ...tested];
+  return [...hasSeveral ? [all] : [], ...each, ...tested];
 }
 
 function shown(

@@ -63,27 +63,24 @@ export class MovedFolders {
     results: readonly ExpectedResult[],
   ): Promise<Relocation | undefined> {
     const moves = this.#read().filter(isValid);
-    let relocate = relocationOf(moves, submittedAtMs);
-    const isGone = (folder: string) => !mayExistSync(relocate?.(folder) ?? folder);
     const gone = [...Map.groupBy(results, ({ predictions }) => dirname(predictions))]
-      .filter(([folder]) => isGone(folder));
-    if (gone.length === 0) return relocate;
-    const seen = this.#seen.read(job);
+      .filter(([folder]) => isGone(folder, relocationOf(moves, submittedAtMs)));
+    const seen = gone.length > 0 ? this.#seen.read(job) : {};
     let probes = 0;
     for (const [folder, own] of gone) {
       for (const { task, predictions } of own) {
-        if (!isGone(folder)) break;
+        // One move may explain several folders.
+        if (!isGone(folder, relocationOf(moves, submittedAtMs))) break;
         const sighted = seen[task]?.predictions;
         const near = probes++ < PROBES_MAX ? belowStartFolder(predictions) : [];
         const found = await firstResultOf(job, [...sighted ? [sighted] : [], ...near]);
         if (found === undefined) continue;
         const found_at_ms = Math.max(systemClock.wallMs(), submittedAtMs);
         moves.unshift({ ...moveBetween(folder, dirname(found)), found_at_ms });
-        relocate = relocationOf(moves, submittedAtMs);
         await this.#save(moves.slice(0, MOVES_MAX));
       }
     }
-    return relocate;
+    return relocationOf(moves, submittedAtMs);
   }
 
   #read(): Move[] {
@@ -103,6 +100,10 @@ export class MovedFolders {
   }
 }
 
+function isGone(folder: string, relocate: Relocation | undefined): boolean {
+  return !mayExistSync(relocate?.(folder) ?? folder);
+}
+
 /** A move that was undone no longer applies. */
 function isValid({ from, to }: Move): boolean {
   return !isVisibleSync(from) && mayExistSync(to);
@@ -118,7 +119,13 @@ function relocationOf(moves: readonly Move[], submittedAtMs: number): Relocation
   };
 }
 
-/** The folder that was moved is the highest one that has gone, and that holds the same subfolders. */
+/**
+ * The folder that was moved is the highest one that has gone, and that holds the same subfolders.
+ *
+ *     old     /data/mice/day1/predictions
+ *     found   /archive/2026/day1/predictions
+ *     move    /data/mice -> /archive/2026, or only day1 if /data/mice is still there
+ */
 function moveBetween(old: string, found: string): Pick<Move, "from" | "to"> {
   const before = ancestorsOf(old);
   const after = ancestorsOf(found);

@@ -1,4 +1,19 @@
-/** Starts a keeper's operations within their concurrency limits, and retries those that fail. */
+/**
+ * Starts a keeper's operations within their concurrency limits, and retries those that fail.
+ *
+ *     set ──> waiting ──dispatch──> running ──finish──> resting ──wake──> waiting
+ *
+ * A lane is a group of operations with a limit. With the lanes `[["job-a", 2], ["all", 3]]`, an operation
+ * begins only while fewer than two of `job-a` run, and fewer than three in all.
+ *
+ * Invariants:
+ * 1. Each entry of `#byTask` is in exactly one of `#waiting`, `#running` and `#resting`.
+ * 2. An entry that is no longer wanted leaves `#byTask` at once. If it runs, it stays in `#running`
+ *    until it finishes, so that it still counts toward its lanes.
+ * 3. `#waitingIn` and `#runningIn` count the entries of `#waiting` and `#running`, in each of their lanes.
+ * 4. A first lane begins nothing while it is in `#closed`, which its owner decides, or in `#paused`,
+ *    which lasts until the next `wake`.
+ */
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { addMs, FAR_PAST, type Instant, SECOND_MS } from "../../base/time.ts";
@@ -182,6 +197,7 @@ export class OperationQueue {
           continue;
         }
         this.#dequeue(entry);
+        // The lane goes to the back, so that lanes take turns.
         if (this.#waiting.delete(lane)) this.#waiting.set(lane, entries);
         entry.id = ++this.#lastId;
         this.#running.set(entry.id, entry);

@@ -61,12 +61,12 @@ export function encodeMessage(text: string, frameBytesMax: number): Uint8Array[]
       `The message is too large: ${bytes.length} bytes (maximum ${LINK_MESSAGE_BYTES_MAX})`,
     );
   }
-  const room = payloadBytes(frameBytesMax, MESSAGE_HEADER_BYTES);
+  const partBytes = payloadBytes(frameBytesMax, MESSAGE_HEADER_BYTES);
   const frames: Uint8Array[] = [];
   let start = 0;
   do {
-    const part = bytes.subarray(start, start + room);
-    start += room;
+    const part = bytes.subarray(start, start + partBytes);
+    start += partBytes;
     const frame = new Uint8Array(MESSAGE_HEADER_BYTES + part.length);
     frame[0] = MESSAGE;
     frame[1] = start >= bytes.length ? 1 : 0;
@@ -90,7 +90,7 @@ export function encodeData(
   stream: number,
   offset: number,
   bytes: Uint8Array,
-  room: Uint8Array,
+  buffer: Uint8Array,
 ): Iterable<Uint8Array> {
   if (!Number.isInteger(stream) || stream < 0 || stream > 0xffff_ffff) {
     throw new RangeError(`The stream number must be 0 to 2^32 - 1, not ${stream}`);
@@ -103,24 +103,24 @@ export function encodeData(
       `The data is too large: ${bytes.length} bytes (maximum ${DATA_BYTES_MAX})`,
     );
   }
-  const partBytes = dataBytesIn(room.length);
-  return dataFrames(stream, offset, bytes, { room, partBytes });
+  const partBytes = dataBytesIn(buffer.length);
+  return dataFrames(stream, offset, bytes, { buffer, partBytes });
 }
 
 function* dataFrames(
   stream: number,
   offset: number,
   bytes: Uint8Array,
-  { room, partBytes }: { readonly room: Uint8Array; readonly partBytes: number },
+  { buffer, partBytes }: { readonly buffer: Uint8Array; readonly partBytes: number },
 ): Generator<Uint8Array> {
-  const view = new DataView(room.buffer, room.byteOffset);
+  const view = new DataView(buffer.buffer, buffer.byteOffset);
   for (let start = 0; start < bytes.length; start += partBytes) {
     const part = bytes.subarray(start, start + partBytes);
     view.setUint8(0, DATA);
     view.setUint32(1, stream);
     view.setBigUint64(5, BigInt(offset + start));
-    room.set(part, DATA_HEADER_BYTES);
-    yield room.subarray(0, DATA_HEADER_BYTES + part.length);
+    buffer.set(part, DATA_HEADER_BYTES);
+    yield buffer.subarray(0, DATA_HEADER_BYTES + part.length);
   }
 }
 

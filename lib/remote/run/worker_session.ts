@@ -111,7 +111,7 @@ export class WorkerSession {
     const startedAt = systemClock.now();
     const reportLink = () => {
       const tookMs = msBetween(startedAt, systemClock.now());
-      options.watch(linkedEvent(workerSession.#open(), session.isNear(worker), tookMs));
+      options.watch(linkedEvent(workerSession.#client, session.isNear(worker), tookMs));
     };
     const slow = setTimeout(() => options.watch({ type: "linking", worker }), SLOW_LINK_MS);
     try {
@@ -135,7 +135,7 @@ export class WorkerSession {
     } finally {
       clearTimeout(slow);
     }
-    const { hello } = workerSession.#open().link;
+    const { hello } = workerSession.#client.link;
     if (hello !== undefined) parts.greeted?.(hello);
     reportLink();
     return workerSession;
@@ -143,8 +143,8 @@ export class WorkerSession {
 
   /** Sends a message. If that fails, `lost` is called. */
   say(message: JobFromClient): void {
-    const worker = this.#open().link.hello?.metadata;
-    this.#open().say(worker === undefined ? message : redactMandate(worker, message));
+    const worker = this.#client.link.hello?.metadata;
+    this.#client.say(worker === undefined ? message : redactMandate(worker, message));
   }
 
   /**
@@ -154,12 +154,12 @@ export class WorkerSession {
    */
   async send({ isFresh, manifest, pathOf, hint }: SentInputs): Promise<void> {
     const { watch } = this.#options;
-    if (!isFresh && !this.#session.isOnlyWorker(this.#open().worker)) {
+    if (!isFresh && !this.#session.isOnlyWorker(this.#client.worker)) {
       const files = { jobId: this.#jobId, manifest, pathOf, hint };
-      const granted = grantNearbyFiles(this.#open(), files);
+      const granted = grantNearbyFiles(this.#client, files);
       await asFailure(granted, "job_refused", "The upload failed");
     }
-    this.#sender = this.#open().upload({
+    this.#sender = this.#client.upload({
       jobId: this.#jobId,
       purpose: "inputs",
       manifest,
@@ -220,7 +220,7 @@ export class WorkerSession {
   park(): void {
     if (this.#wasOffered && !this.#isComplete) return this.hangUp();
     this.#isParked = true;
-    this.#open().park();
+    this.#client.park();
   }
 
   /** Closes the link, unless it is parked, and aborts its transfers. `lost` is called afterwards. */
@@ -229,13 +229,13 @@ export class WorkerSession {
     const done = new Failure("worker_lost", "The client is done");
     this.#sender?.end(done);
     this.#receiver?.end(done);
-    this.#open().close("The client is done");
+    this.#client.close("The client is done");
   }
 
   /** Closes the link and releases all resources. No other method may be in progress. */
   async close(): Promise<void> {
     this.hangUp();
-    if (!this.#isParked) await this.#open().lost;
+    if (!this.#isParked) await this.#client.lost;
     await this.#sender?.closed;
     await this.#receiver?.closed;
     await this.#folderLock?.[Symbol.asyncDispose]();
@@ -243,7 +243,7 @@ export class WorkerSession {
 
   async #download(manifest: Manifest, folder: ResultFolder): Promise<FileReceiver> {
     const { watch } = this.#options;
-    const receiver = this.#open().download({
+    const receiver = this.#client.download({
       jobId: this.#jobId,
       purpose: "results",
       manifest,
@@ -254,7 +254,7 @@ export class WorkerSession {
       chunkSource: this.#earlier,
       diskErrorContext: folder.diskErrorContext,
       progress: (bytes, bytesMax) => {
-        this.#open().expect(bytesMax - bytes);
+        this.#client.expect(bytesMax - bytes);
         watch({ type: "downloaded", bytes, bytesMax });
       },
     });
@@ -265,7 +265,7 @@ export class WorkerSession {
     return receiver;
   }
 
-  #open(): WorkerClient {
+  get #client(): WorkerClient {
     if (this.#link === undefined) {
       throw new Error("The session is not connected to a worker");
     }

@@ -21,7 +21,17 @@ import { RowCursor } from "./training_package/row_cursor.ts";
 import { skeletonsOf, storedMetadata, trackNames } from "./training_package/skeleton_list.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-const POSE_COLUMNS = ["instance_type", "track", "from_predicted", "point_id_start", "point_id_end"];
+/** The columns that are read, with their places in a cursor's row. */
+const POSE = {
+  instance_type: 0,
+  track: 1,
+  from_predicted: 2,
+  point_id_start: 3,
+  point_id_end: 4,
+} as const;
+const POINT = { x: 0, y: 1, visible: 2 } as const;
+/** The `instance_type` of a pose that a person has labelled. */
+const LABELLED = 0;
 const OTHER_TABLES = ["masks", "bboxes", "centroids"];
 /** A tracker without a limit may start this many tracks in a long video. */
 const TRACKS_MAX = 1_000_000;
@@ -96,9 +106,9 @@ interface HashedPose {
 }
 
 function forEachPose(file: File, take: (pose: HashedPose) => void): void {
-  const poses = new RowCursor(file, "instances", POSE_COLUMNS);
-  const labelled = new RowCursor(file, "points", ["x", "y", "visible"]);
-  const predicted = new RowCursor(file, "pred_points", ["x", "y", "visible"]);
+  const poses = new RowCursor(file, "instances", Object.keys(POSE));
+  const labelled = new RowCursor(file, "points", Object.keys(POINT));
+  const predicted = new RowCursor(file, "pred_points", Object.keys(POINT));
   const frames = rowsOf(LabelTable.open(file, "frames"), FRAME_COLUMNS);
   let zeroFrames = 0;
   for (const [video = 0, frame = 0, start = 0, end = 0] of frames) {
@@ -106,25 +116,31 @@ function forEachPose(file: File, take: (pose: HashedPose) => void): void {
     if (video + frame + end === 0 && ++zeroFrames > 1) throw damaged(ZEROS);
     for (let pose = start; pose < end; pose++) {
       poses.seek(pose);
-      const points = poses.value(0) === 0 ? labelled : predicted;
+      const type = poses.value(POSE.instance_type);
+      const points = type === LABELLED ? labelled : predicted;
       let low = mix(1, frame);
       let high = mix(2, frame);
       let isEmpty = true;
       let isZero = true;
-      for (let point = poses.value(3), last = poses.value(4); point < last; point++) {
+      const pointEnd = poses.value(POSE.point_id_end);
+      for (let point = poses.value(POSE.point_id_start); point < pointEnd; point++) {
         points.seek(point);
-        const isShown = points.value(2) !== 0 && Number.isFinite(points.value(0) + points.value(1));
-        coordinates[0] = isShown ? points.value(0) : Infinity;
-        coordinates[1] = isShown ? points.value(1) : Infinity;
-        const x = coordinateBits[0] ?? 0, y = coordinateBits[1] ?? 0;
-        low = mix(mix(low, x), y);
-        high = mix(mix(high, y), x);
+        const x = points.value(POINT.x);
+        const y = points.value(POINT.y);
+        const isVisible = points.value(POINT.visible) !== 0;
+        const isShown = isVisible && Number.isFinite(x + y);
+        coordinates[0] = isShown ? x : Infinity;
+        coordinates[1] = isShown ? y : Infinity;
+        const xBits = coordinateBits[0] ?? 0;
+        const yBits = coordinateBits[1] ?? 0;
+        low = mix(mix(low, xBits), yBits);
+        high = mix(mix(high, yBits), xBits);
         isEmpty &&= !isShown;
-        isZero &&= points.value(0) === 0 && points.value(1) === 0 && points.value(2) === 0;
+        isZero &&= x === 0 && y === 0 && !isVisible;
       }
       if (isZero) throw damaged(ZEROS);
-      const role = 4 * video + 2 * poses.value(0) + Number(poses.value(2) >= 0);
-      take({ frame, low, high, isEmpty, track: poses.value(1), role });
+      const role = 4 * video + 2 * type + Number(poses.value(POSE.from_predicted) >= 0);
+      take({ frame, low, high, isEmpty, track: poses.value(POSE.track), role });
     }
   }
 }

@@ -8,6 +8,15 @@ A track's step from one frame to the next is doubtful in three cases:
 
 Distances are between the centers of animals, in units of their size. Places are ranked by the sum of
 their frames' odds of a swap.
+
+Arrays have one entry for each sighting, which is one animal in one frame, unless they say otherwise.
+If two animals are seen in frame 10, one in frame 20 and two in frame 30:
+
+    frames    10 20 30     one entry for each predicted frame
+    counts     2  1  2     the same
+    position   0 0 1 2 2   an index into `frames`
+    track      0 1 1 0 1
+    before     0 1 1 0 2   the sighting of the same track before, or else the sighting itself
 """
 
 from typing import NamedTuple
@@ -56,12 +65,17 @@ class Doubts(NamedTuple):
 
 def rival_steps(position: Integers, track: Integers, point: Centres, counts: Integers) -> Floats:
     """Returns each animal's distance to the nearest other track of the frame before."""
-    starts, nearest = np.cumsum(counts) - counts, np.full(len(position), np.inf, np.float32)
+    first_of_frame = np.cumsum(counts) - counts
+    nearest = np.full(len(position), np.inf, np.float32)
     for start in range(counts[0], len(position), RIVAL_ROWS):
         rows = np.arange(start, min(start + RIVAL_ROWS, len(position)))
-        for number in range(counts[position[rows] - 1].max()):
-            rows = rows[counts[position[rows] - 1] > number]
-            rivals = starts[position[rows] - 1] + number
+        previous = position[rows] - 1
+        # Each round compares all rows with one animal of their previous frame, if it has that many.
+        for number in range(counts[previous].max()):
+            has_rival = counts[previous] > number
+            rows = rows[has_rival]
+            previous = previous[has_rival]
+            rivals = first_of_frame[previous] + number
             apart = np.where(
                 track[rivals] == track[rows], np.inf, np.abs(point[rows] - point[rivals])
             )
@@ -77,12 +91,13 @@ def doubtful_steps(
     step = np.abs(point - point[before])
     # A job may predict only every nth frame.
     stride = np.median(np.diff(frames)) if len(frames) > 1 else 1
-    is_back = (frames[position] - frames[position[before]] > stride) | (
-        before == np.arange(len(before))
-    )
+    frame = frames[position]
+    is_first = before == np.arange(len(before))
+    is_back = is_first | (frame - frame[before] > stride)
     ordinary = step[~is_back] if not is_back.all() else np.zeros(1)
     size = body or BODY_STEPS * float(ordinary.mean()) or 1.0
-    hop = size * np.where(counts < expected, UNRIVALLED_HOP_BODIES, HOP_BODIES)[position - 1]
+    hop_after_frame = np.where(counts < expected, UNRIVALLED_HOP_BODIES, HOP_BODIES)
+    hop = size * hop_after_frame[position - 1]
     is_hop = step > np.maximum(hop, HOP_STEPS * np.median(ordinary))
     lead = rival_steps(position, track, point, counts) - step
     kinds = np.full(len(position), -1, np.int8)
@@ -95,17 +110,20 @@ def doubtful_steps(
 
 
 def describe_place(steps: Doubts, frames: Integers, names: list[str], rank: int) -> SwapPlace:
+    """Describes one run of doubtful steps. Its tracks and likely frames come likeliest first."""
     order = np.argsort(-steps.odds, kind="stable")
-    named = order[steps.odds[order] >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
+    ordered_odds = steps.odds[order]
+    ordered_frames = frames[steps.position[order]]
+    named = order[ordered_odds >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
     tracks = dict.fromkeys(
         np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist()
     )
     tracks.pop(-1, None)
-    likely = dict.fromkeys(frames[steps.position[order[steps.odds[order] >= LIKELY_ODDS]]].tolist())
+    likely = dict.fromkeys(ordered_frames[ordered_odds >= LIKELY_ODDS].tolist())
     place: SwapPlace = {
         "kind": SWAP_KINDS[steps.kind.max()],
         "range": [int(frames[steps.position[0] - 1]), int(frames[steps.position[-1]])],
-        "frame": int(frames[steps.position[order[0]]]),
+        "frame": int(ordered_frames[0]),
         "tracks": [{"index": one, "name": names[one]} for one in list(tracks)[:NAMED_MAX]],
         "rank": rank,
     }
@@ -131,11 +149,16 @@ def find_possible_swaps(
     `expected` is the number of animals in each of the predicted `frames`.
     """
     doubts = doubtful_steps(seen, frames, expected, body)
+    # One entry for each predicted frame: the odds of its likeliest swap.
     odds = np.zeros(len(frames))
     np.maximum.at(odds, doubts.position, doubts.odds)
     edges = np.flatnonzero(np.diff(doubts.position, prepend=-np.inf, append=np.inf) > JOINED_FRAMES)
-    starts, stops = edges[:-1], edges[1:]
-    firsts, lasts = doubts.position[starts] - 1, doubts.position[stops - 1]
+    # One entry for each place. Doubts at the positions 3, 4 and 20 make two places, with the starts
+    # 0 and 2 in `doubts`, and with the positions 2 to 4 and 19 to 20.
+    starts = edges[:-1]
+    stops = edges[1:]
+    firsts = doubts.position[starts] - 1
+    lasts = doubts.position[stops - 1]
     likeliest = np.argsort(-np.add.reduceat(odds, firsts), kind="stable")[:PLACES_MAX]
     places = []
     for rank, at in enumerate(likeliest, 1):
