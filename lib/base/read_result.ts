@@ -20,7 +20,7 @@ export interface Unknown {
   readonly reason: string;
 }
 
-export type Presence<Value> = Present<Value> | Absent | Unknown;
+export type ReadResult<Value> = Present<Value> | Absent | Unknown;
 
 export const ABSENT: Absent = { state: "absent" };
 

@@ -55,9 +55,9 @@ const parser = merge(
       description:
         message`Validation labels (.pkg.slp or .slp), instead of splitting the training labels; may be repeated`,
     })),
-    resume: multiple(option("--resume", path({ metavar: "FOLDER" }), {
+    resume: multiple(option("--resume", path({ metavar: "MODEL" }), {
       description:
-        message`Continue training a model folder, a pair or a .ckpt file, by default with its own configuration; may be repeated`,
+        message`Continue training a model or a pair: a run name, latest, a folder or a .ckpt file, by default with its own configuration; may be repeated`,
     })),
     predict: toggle(
       "--predict",

@@ -9,7 +9,7 @@ import type { MountTable } from "../files/mounts/mount_table.ts";
 import { digestFile } from "../files/transfer/file_digest.ts";
 import { blankedContentWith } from "../files/transfer/sent_content.ts";
 import { systemClock } from "../os/clock.ts";
-import { HangGuard } from "../os/hang_guard.ts";
+import { HangGuard } from "../os/disk/hang_guard.ts";
 import { isWithin } from "../os/platform/paths.ts";
 import type { FileEntry } from "../protocol/job/manifest.ts";
 import type { JobCopy } from "./job_copy.ts";

@@ -3,7 +3,7 @@
 import type { QuotaRelief } from "../base/disk_shortage.ts";
 import type { JobId, PeerId, RoomId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
-import { ABSENT, type Presence, present } from "../base/presence.ts";
+import { ABSENT, present, type ReadResult } from "../base/read_result.ts";
 import { expiryMs } from "../files/core/retention.ts";
 import type { JobFolder } from "../files/jobs/job_folder.ts";
 import type { PeerLink } from "../net/link/peer_link.ts";
@@ -146,7 +146,7 @@ export class TaskAdmission {
   }
 
   /** Returns the files that this worker has of a task. A damaged copy is as good as none. */
-  async readCopy(id: JobId): Promise<Presence<JobCopy>> {
+  async readCopy(id: JobId): Promise<ReadResult<JobCopy>> {
     const { store, background } = this.#parts;
     try {
       const copy = await outlastHiccup(() => store.copy(id));

@@ -57,8 +57,8 @@ export class MeshNode {
   }
 
   /** The metadata that this worker sends to the server, with its status among the properties. */
-  get presence(): Metadata {
-    return this.#parts.own.presence;
+  get serverMetadata(): Metadata {
+    return this.#parts.own.serverMetadata;
   }
 
   /** Returns why the queue denies this job a free slot, or `undefined` if the job may take it. */
@@ -148,11 +148,11 @@ export class MeshNode {
         return roster.declareGone(input.peerIds, now);
       case "status_changed":
         own.setSlots(input.slots);
-        return server.presenceChanged();
+        return server.metadataChanged();
       case "metadata_changed":
         if (input.slots !== undefined) own.setSlots(input.slots);
         own.setMetadata(input.metadata, input.gpus);
-        return server.presenceChanged();
+        return server.metadataChanged();
       case "woke":
         return;
       case "replaced":
@@ -240,8 +240,8 @@ export class MeshNode {
     }
     if (this.#arrived && server.keepsRegistry) this.#parts.adminDuties.reconcile(now);
     dialler.reconcile(now);
-    if (queue.reconcile(now)) server.presenceChanged();
-    if (server.takeUnsentPresence(own)) this.#sendPresence();
+    if (queue.reconcile(now)) server.metadataChanged();
+    if (server.takeUnsentMetadata(own)) this.#sendMetadata();
     this.#parts.sync.publish(own.entry);
     this.#parts.compaction.reconcile(now);
     const isSuspected = this.#parts.peerListener.takeSuspected();
@@ -256,9 +256,13 @@ export class MeshNode {
   }
 
   /** Replaces the server's copy: merging would keep properties that are gone, such as a GPU fault. */
-  #sendPresence(): void {
+  #sendMetadata(): void {
     const { outbox, own } = this.#parts;
-    const message = { type: "update_metadata", metadata: own.presence, replace: true } as const;
+    const message = {
+      type: "update_metadata",
+      metadata: own.serverMetadata,
+      replace: true,
+    } as const;
     outbox.add({ type: "tell_server", message });
   }
 

@@ -5,7 +5,7 @@ import { lstat, readdir, realpath, stat } from "node:fs/promises";
 import { join, parse } from "node:path";
 import { UsageError } from "../base/usage_error.ts";
 import { videoPattern } from "../base/video_type.ts";
-import { type HangGuard, UnresponsiveDisk } from "../os/hang_guard.ts";
+import { type HangGuard, UnresponsiveDisk } from "../os/disk/hang_guard.ts";
 import { INVALID_BYTE } from "../os/misnamed_file.ts";
 import { isSystemFile } from "../base/system_file.ts";
 import { isReadableVideo } from "../sleap/labels/conversion_advice.ts";

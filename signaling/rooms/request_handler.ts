@@ -55,7 +55,7 @@ export function handlePeerRequest(message: PeerRequest, seat: Seat, now: Instant
     case "discover_peers": {
       const peers = room.visibleTo(member)
         .filter((other) => matchesPeer(other, message.filters))
-        .map((other) => room.presence(other));
+        .map((other) => room.describePeer(other));
       const about = echoRequestId(message.request_id);
       const count = peers.length;
       return reply({ type: "peer_list", ...about, to_peer_id: from_peer_id, peers, count });

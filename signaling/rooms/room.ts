@@ -9,7 +9,7 @@ import { SOFTWARE_VERSION } from "../../lib/protocol/name/version.ts";
 import {
   COUNTED_MAX,
   type FromServer,
-  type MemberPresence,
+  type RegisteredPeer,
   type ToServer,
 } from "../../lib/protocol/signal/signal_message.ts";
 import { isCapable } from "../../lib/protocol/worker/capability.ts";
@@ -159,7 +159,9 @@ export class ServerRoom {
     this.#members.set(member.peer_id, member);
     // The others are told first. A worker reports that it is ready when it is welcomed, and one that
     // is stopped right after that must know of its replacement, to hand its jobs over.
-    effects.push(...this.#broadcast(member, { type: "peer_joined", peer: this.presence(member) }));
+    effects.push(
+      ...this.#broadcast(member, { type: "peer_joined", peer: this.describePeer(member) }),
+    );
     effects.push(this.#welcome(member, stored, pingIntervalMs));
     if ([member, old].some((one) => one && isStandalone(one))) {
       effects.push(...this.#announceStandalone());
@@ -255,7 +257,7 @@ export class ServerRoom {
   }
 
   /** Describes `member` for other peers. */
-  presence(member: Member): MemberPresence {
+  describePeer(member: Member): RegisteredPeer {
     const { peer_id, role, incarnation, metadata, connectedAt: connected_at } = member;
     const is_admin = this.admin === member;
     return { peer_id, role, incarnation, metadata, is_admin, connected_at };
@@ -280,7 +282,7 @@ export class ServerRoom {
       peer_id: member.peer_id,
       admin_peer_id: isStandalone(member) ? null : this.admin?.peer_id ?? null,
       term: this.term,
-      peers: others.map((other) => this.presence(other)),
+      peers: others.map((other) => this.describePeer(other)),
       peer_list: workers.map(({ peer_id }) => peer_id),
       peer_metadata: Object.fromEntries(workers.map((other) => [other.peer_id, other.metadata])),
       expires_at,

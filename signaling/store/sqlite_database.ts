@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { errorMessage } from "../../lib/base/error_message.ts";
 import { addMs, instant, SECOND_MS } from "../../lib/base/time.ts";
-import { withDeadline } from "./deadline.ts";
+import { HangGuard, UnresponsiveDisk } from "../../lib/os/disk/hang_guard.ts";
 import { resultCode, SQLITE, SqliteConnection } from "./sqlite_connection.ts";
 import { type DatabaseFile, openDatabase, reopenDatabase } from "./sqlite_file.ts";
 import type { Row, SqlValues } from "./sqlite_thread.ts";
@@ -28,8 +28,7 @@ export class SqliteDatabase {
   #reopening: Promise<void> | undefined;
   /** The delay until the next attempt on a locked database, shared by all waiting requests. */
   #pause: Promise<void> | undefined;
-  /** The calls that have missed their deadline. Until they return, no other is started. */
-  #overdueCount = 0;
+  readonly #guard = new HangGuard(QUERY_MS_MAX);
 
   private constructor(connection: SqliteConnection, file: DatabaseFile) {
     this.#connection = connection;
@@ -105,17 +104,12 @@ export class SqliteDatabase {
   }
 
   async #inTime<T>(call: () => Promise<T>): Promise<T> {
-    if (this.#overdueCount > 0) throw this.#unresponsive();
-    const work = call();
-    return await withDeadline(() => work, QUERY_MS_MAX, () => {
-      this.#overdueCount++;
-      void Promise.allSettled([work]).then(() => this.#overdueCount--);
-      return this.#unresponsive();
-    });
-  }
-
-  #unresponsive(): StoreUnavailable {
-    const text = `The disk of ${this.#file.path} is not responding`;
-    return new StoreUnavailable(text, { retryAfterMs: RETRY_AFTER_MS });
+    try {
+      return await this.#guard.runAtOnce(this.#file.path, call);
+    } catch (cause) {
+      if (!(cause instanceof UnresponsiveDisk)) throw cause;
+      const text = `The disk of ${this.#file.path} is not responding`;
+      throw new StoreUnavailable(text, { retryAfterMs: RETRY_AFTER_MS });
+    }
   }
 }

@@ -12,7 +12,7 @@ import {
   UnreachableInput,
 } from "../../lib/keeper/input_check.ts";
 import { type CopyInfo, JobCopy } from "../../lib/keeper/job_copy.ts";
-import { HangGuard, UnresponsiveDisk } from "../../lib/os/hang_guard.ts";
+import { HangGuard, UnresponsiveDisk } from "../../lib/os/disk/hang_guard.ts";
 import { withFolder } from "../support/condition.ts";
 
 /** A share with two days of videos, and a copy that reads one video from it. */

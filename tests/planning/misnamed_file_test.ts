@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { FolderScanner } from "../../lib/client/watch/folder_scanner.ts";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { failureReportOf } from "../../lib/cli/command/failure_report.ts";
-import { HangGuard } from "../../lib/os/hang_guard.ts";
+import { HangGuard } from "../../lib/os/disk/hang_guard.ts";
 import { isMisnamed } from "../../lib/os/misnamed_file.ts";
 import { namedFiles } from "../../lib/planning/named_files.ts";
 import { withFolder } from "../support/condition.ts";

@@ -4,11 +4,8 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { createRoom } from "../../lib/remote/room/room_api.ts";
 import type { RoomAccess } from "../../lib/settings/config.ts";
 import { newRoomSecret } from "../../lib/settings/credentials.ts";
-import {
-  type SignalingOptions,
-  type SignalingServer,
-  startSignaling,
-} from "../../signaling/server.ts";
+import { type SignalingServer, startSignaling } from "../../signaling/server.ts";
+import type { SignalingOptions } from "../../signaling/server_options.ts";
 import { withFolder } from "./condition.ts";
 
 /** A server that can be stopped and restarted at the same address. */

@@ -7,10 +7,10 @@
 
 import { dirname } from "node:path";
 import { memoized } from "../../base/memoized.ts";
-import { ABSENT, type Presence, present, unknown } from "../../base/presence.ts";
+import { ABSENT, present, type ReadResult, unknown } from "../../base/read_result.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { badInput } from "../../base/usage_error.ts";
-import { withinOr } from "../../os/deadline.ts";
+import { HangGuard, UnresponsiveDisk } from "../../os/disk/hang_guard.ts";
 import { isAbsence, probe, unknownAfter } from "../../os/disk/probe.ts";
 
 /** Lower: a sleeping disk has no time to spin up. Higher: a hanging share holds up a command for longer. */
@@ -21,15 +21,16 @@ const NO_ANSWER = unknown("its disk does not respond");
 
 /** Examines each path once. */
 export class DiskAccess {
+  readonly #guard = new HangGuard(DISK_ANSWER_MS);
   #hung = 0;
 
   /** Describes what a path leads to, which may be the mount point of another disk. */
-  readonly folderInfo = memoized(async (path: string): Promise<Presence<Deno.FileInfo>> => {
+  readonly folderInfo = memoized(async (path: string): Promise<ReadResult<Deno.FileInfo>> => {
     const above = dirname(path) === path ? undefined : await this.folderInfo(dirname(path));
-    return above === NO_ANSWER ? above : await this.withDeadline(path, probe(path));
+    return above === NO_ANSWER ? above : await this.withDeadline(path, () => probe(path));
   });
 
-  readonly fileInfo = memoized(async (path: string): Promise<Presence<Deno.FileInfo>> => {
+  readonly fileInfo = memoized(async (path: string): Promise<ReadResult<Deno.FileInfo>> => {
     const folder = await this.folderInfo(dirname(path));
     if (folder.state !== "present") return folder;
     let info: Deno.FileInfo;
@@ -38,16 +39,20 @@ export class DiskAccess {
     } catch (error) {
       return isAbsence(error) ? ABSENT : unknownAfter(error);
     }
-    return info.isSymlink ? await this.withDeadline(path, probe(path)) : present(info);
+    return info.isSymlink ? await this.withDeadline(path, () => probe(path)) : present(info);
   });
 
   /** @throws {UsageError} If too many calls hang. */
   async withDeadline<Value>(
     path: string,
-    call: Promise<Presence<Value>>,
-  ): Promise<Presence<Value>> {
-    const answer = await withinOr(call, DISK_ANSWER_MS, NO_ANSWER);
-    if (answer !== NO_ANSWER || ++this.#hung <= HUNG_MAX) return answer;
+    call: () => Promise<ReadResult<Value>>,
+  ): Promise<ReadResult<Value>> {
+    try {
+      return await this.#guard.runAtOnce(path, call);
+    } catch (error) {
+      if (!(error instanceof UnresponsiveDisk)) throw error;
+    }
+    if (++this.#hung <= HUNG_MAX) return NO_ANSWER;
     throw badInput(`The disk of ${path} does not respond. Reconnect or unmount it, and try again.`);
   }
 }

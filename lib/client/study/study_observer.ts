@@ -3,7 +3,7 @@
 import { readdir } from "node:fs/promises";
 import type { z } from "zod";
 import { isJobId } from "../../base/id.ts";
-import { ABSENT, type Presence, present, unknown } from "../../base/presence.ts";
+import { ABSENT, present, type ReadResult, unknown } from "../../base/read_result.ts";
 import { decodeText } from "../../base/text.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
@@ -31,7 +31,7 @@ import { DiskAccess } from "./disk_access.ts";
 const RECORD_BYTES_MAX = 256 * 1024 ** 2;
 
 type Labels = ResultReader["labels"];
-type Observation<Value> = Promise<Presence<Value>>;
+type Observation<Value> = Promise<ReadResult<Value>>;
 type CachedFact<Name extends keyof KnownPrediction> = NonNullable<KnownPrediction[Name]>;
 
 /** A file whose stamp is unchanged since an earlier command is not read again. */
@@ -121,7 +121,7 @@ export class StudyObserver implements AsyncDisposable {
   ): Observation<Value> {
     const folder = await this.#observers.folder(path);
     if (folder.state !== "present") return folder;
-    return await this.#disk.withDeadline(path, read(path).then(present, unknownAfter));
+    return await this.#disk.withDeadline(path, () => read(path).then(present, unknownAfter));
   }
 
   /** A file that vanishes during the read is unknown too: SLEAP deletes a file before it saves it. */

@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { present } from "../../base/presence.ts";
+import { present } from "../../base/read_result.ts";
 import { badInput, type UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";

@@ -1,7 +1,7 @@
 /** Reads the timestamps of a video once, and keeps them with the study. A camera may drop frames. */
 
 import { join } from "node:path";
-import { type Presence, present } from "../../base/presence.ts";
+import { present, type ReadResult } from "../../base/read_result.ts";
 import { badInput } from "../../base/usage_error.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
@@ -22,7 +22,7 @@ const EVEN_TOLERANCE_S = 1e-9;
 export async function readVideoClock(
   video: string,
   home: string,
-): Promise<Presence<VideoClock | null>> {
+): Promise<ReadResult<VideoClock | null>> {
   const timeline = await readTimeline(video).then(present, unknownAfter);
   if (timeline.state !== "present") return timeline;
   if (timeline.value === undefined) return present(null);

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { addMs, FAR_FUTURE, FAR_PAST, type Instant, msBetween } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
-import { type HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
+import { type HangGuard, UnresponsiveDisk } from "../../os/disk/hang_guard.ts";
 import { INVALID_BYTE, MISNAMED_ADVICE } from "../../os/misnamed_file.ts";
 import { pathKey } from "../../os/platform/paths.ts";
 import { type FolderContents, readFolderContents } from "../../planning/folder_contents.ts";

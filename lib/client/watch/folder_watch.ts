@@ -19,7 +19,7 @@ import type { JobId } from "../../base/id.ts";
 import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
-import { HangGuard } from "../../os/hang_guard.ts";
+import { HangGuard } from "../../os/disk/hang_guard.ts";
 import { requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";

@@ -9,7 +9,7 @@ import { UsageError } from "../../base/usage_error.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { isClosedTask } from "../../keeper/core/task_record.ts";
 import { namesIn } from "../../os/folder_content.ts";
-import { HangGuard } from "../../os/hang_guard.ts";
+import { HangGuard } from "../../os/disk/hang_guard.ts";
 import { fromStartFolder, startFolder } from "../../os/start_folder.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { JobDescription } from "../../planning/job_description.ts";

@@ -9,7 +9,7 @@ import { isMetadataFile, isSystemFile } from "../../base/system_file.ts";
 import { addMs } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { isHiccup, outlastHiccup } from "../../os/disk/hiccup.ts";
-import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
+import { HangGuard, UnresponsiveDisk } from "../../os/disk/hang_guard.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
 import { isPrivacyDenial } from "../../os/platform/privacy.ts";
 import { type SharedPlace, sharedPlaceSchema } from "../../protocol/job/manifest.ts";

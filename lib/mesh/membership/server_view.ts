@@ -29,9 +29,9 @@ export class ServerView {
   #claimedTerm: number | undefined;
   readonly #peers = new Set<PeerId>();
   #keepsRegistry = true;
-  #hasUnsentPresence = false;
-  /** The last presence sent since registering, as JSON. */
-  #sentPresence: string | undefined;
+  #hasUnsentMetadata = false;
+  /** The last metadata sent since registering, as JSON. */
+  #sentMetadata: string | undefined;
 
   constructor(timing: ServerTiming) {
     this.#timing = timing;
@@ -114,7 +114,7 @@ export class ServerView {
     keepsRegistry = true,
   ): void {
     this.#reachable = true;
-    this.#sentPresence = undefined;
+    this.#sentMetadata = undefined;
     this.#keepsRegistry = keepsRegistry;
     this.adminChanged(adminPeerId, term);
     this.#peers.clear();
@@ -122,21 +122,21 @@ export class ServerView {
   }
 
   /** Records that this worker's status or metadata changed. */
-  presenceChanged(): void {
-    this.#hasUnsentPresence = true;
+  metadataChanged(): void {
+    this.#hasUnsentMetadata = true;
   }
 
   /**
-   * Whether to send this worker's presence now; true once per change. A change made while unregistered
+   * Whether to send this worker's metadata now; true once per change. A change made while unregistered
    * waits for the next registration, which may already be in flight with an older copy. Many
-   * changes, such as a job's progress, leave the presence as it was, and are not sent.
+   * changes, such as a job's progress, leave the metadata as it was, and are not sent.
    */
-  takeUnsentPresence(own: { readonly presence: Metadata }): boolean {
-    if (!this.#reachable || !this.#hasUnsentPresence) return false;
-    this.#hasUnsentPresence = false;
-    const before = this.#sentPresence;
-    this.#sentPresence = JSON.stringify(own.presence);
-    return this.#sentPresence !== before;
+  takeUnsentMetadata(own: { readonly serverMetadata: Metadata }): boolean {
+    if (!this.#reachable || !this.#hasUnsentMetadata) return false;
+    this.#hasUnsentMetadata = false;
+    const before = this.#sentMetadata;
+    this.#sentMetadata = JSON.stringify(own.serverMetadata);
+    return this.#sentMetadata !== before;
   }
 
   /** Records a granted claim, or that the role is vacant. */

@@ -58,7 +58,7 @@ export class OwnEntry {
   }
 
   /** The metadata for the server, with the status among the properties. */
-  get presence(): Metadata {
+  get serverMetadata(): Metadata {
     const { metadata, status } = this.#entry;
     return { ...metadata, properties: { ...metadata.properties, status } };
   }

@@ -283,7 +283,7 @@ export class MeshPeer {
       role: "worker",
       incarnation,
       identity,
-      metadata: () => this.#node.presence,
+      metadata: () => this.#node.serverMetadata,
       pinnedKey: () => this.#memory.pinnedKey,
       log,
       handlers: {
@@ -336,7 +336,7 @@ export class MeshPeer {
     this.#isWaitingForRoom = false;
     this.#isMeshed = message.registry ?? true;
     this.#memberSync.request();
-    this.#memory.addWorkers([{ peer_id: peerId, metadata: this.#node.presence }]);
+    this.#memory.addWorkers([{ peer_id: peerId, metadata: this.#node.serverMetadata }]);
     this.#hub.announcedIceServers = iceServersOf(room.server, message.link_help);
     this.#applyRemovals(message.removals ?? []);
     this.#runner.push({ type: "server_said", message });

@@ -1,7 +1,6 @@
 /** Puts a deadline on calls to file systems that may hang, such as network mounts. */
 
-import { withinOr } from "./deadline.ts";
-import { DiskTurns } from "./disk/thread_share.ts";
+import { DiskTurns } from "./thread_share.ts";
 
 /** A file system has not answered in time. */
 export class UnresponsiveDisk extends Error {}
@@ -12,7 +11,8 @@ export class UnresponsiveDisk extends Error {}
  */
 export class HangGuard {
   readonly #limitMs: number;
-  readonly #overdue = new Set<string>();
+  /** The calls that have missed their deadline, and have not returned yet. */
+  readonly #overdue = new Set<{ readonly place: string }>();
   readonly #turns = new DiskTurns();
 
   constructor(limitMs: number) {
@@ -24,14 +24,28 @@ export class HangGuard {
    *
    * @throws {UnresponsiveDisk} If it or an earlier call is overdue.
    */
-  async run<T>(place: string, call: () => Promise<T>): Promise<T> {
+  run<T>(place: string, call: () => Promise<T>): Promise<T> {
+    return this.runAtOnce(place, () => this.#turns.run(place, call));
+  }
+
+  /** Like {@linkcode HangGuard.run}, for a caller that limits its concurrent calls itself. */
+  async runAtOnce<T>(place: string, call: () => Promise<T>): Promise<T> {
     const message = `${place} is not responding`;
-    if (this.#overdue.has(place)) throw new UnresponsiveDisk(message);
-    const work = this.#turns.run(place, call);
-    const settled = Promise.allSettled([work]);
-    if (await withinOr<unknown>(settled, this.#limitMs, undefined) !== undefined) return await work;
-    this.#overdue.add(place);
-    void settled.then(() => this.#overdue.delete(place));
-    throw new UnresponsiveDisk(message);
+    if (this.#overdue.values().some((one) => one.place === place)) {
+      throw new UnresponsiveDisk(message);
+    }
+    const work = call();
+    const deadline = Promise.withResolvers<never>();
+    const timer = setTimeout(() => {
+      const overdue = { place };
+      this.#overdue.add(overdue);
+      void Promise.allSettled([work]).then(() => this.#overdue.delete(overdue));
+      deadline.reject(new UnresponsiveDisk(message));
+    }, this.#limitMs);
+    try {
+      return await Promise.race([work, deadline.promise]);
+    } finally {
+      clearTimeout(timer);
+    }
   }
 }

@@ -5,11 +5,11 @@ import { errorMessage } from "../../base/error_message.ts";
 import {
   ABSENT,
   type Absent,
-  type Presence,
   present,
+  type ReadResult,
   type Unknown,
   unknown,
-} from "../../base/presence.ts";
+} from "../../base/read_result.ts";
 
 /** A share that is not mounted leaves such a link. */
 const DANGLING_LINK = unknown("a link leads to a place that is not there");
@@ -31,7 +31,7 @@ export function unknownAfter(error: unknown): Unknown {
 }
 
 /** Describes what `path` leads to. */
-export async function probe(path: string): Promise<Presence<Deno.FileInfo>> {
+export async function probe(path: string): Promise<ReadResult<Deno.FileInfo>> {
   try {
     return present(await Deno.stat(path));
   } catch (error) {
@@ -47,7 +47,7 @@ export async function probe(path: string): Promise<Presence<Deno.FileInfo>> {
 }
 
 /** Like {@linkcode probe}, at a fraction of the cost, but a share that hangs blocks the thread. */
-export function probeSync(path: string): Presence<Deno.FileInfo> {
+export function probeSync(path: string): ReadResult<Deno.FileInfo> {
   try {
     return present(Deno.statSync(path));
   } catch (error) {
@@ -63,6 +63,6 @@ export function probeSync(path: string): Presence<Deno.FileInfo> {
 }
 
 /** A name is absent only if its folder could have shown it, or is absent too. */
-function missingIn(folder: Presence<unknown>): Absent | Unknown {
+function missingIn(folder: ReadResult<unknown>): Absent | Unknown {
   return folder.state === "unknown" ? folder : ABSENT;
 }

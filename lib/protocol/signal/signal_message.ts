@@ -23,7 +23,7 @@ import { filtersSchema, workerListSchema } from "../worker/query.ts";
 import { metadataSchema } from "../worker/worker.ts";
 
 /** A peer as the server shows it to the others. */
-export const presenceSchema = z.object({
+export const registeredPeerSchema = z.object({
   peer_id: peerIdSchema,
   role: roleSchema,
   incarnation: z.int().min(0),
@@ -32,7 +32,7 @@ export const presenceSchema = z.object({
   /** When its socket registered, in seconds since 1970 by the server's clock. */
   connected_at: z.int().min(0).optional(),
 });
-export type MemberPresence = z.infer<typeof presenceSchema>;
+export type RegisteredPeer = z.infer<typeof registeredPeerSchema>;
 
 const reason = z.string().max(1_000);
 /** Correlates a refusal with its request. */
@@ -165,7 +165,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     /** The term of the last granted claim, or 0 if there was none. */
     term: z.int().min(0),
     /** The others in the room. */
-    peers: z.array(presenceSchema),
+    peers: z.array(registeredPeerSchema),
     /** The same peers, in the Python original's format. */
     peer_list: z.array(peerIdSchema),
     peer_metadata: z.record(z.string(), metadataSchema),
@@ -197,7 +197,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
   }),
   /** Updates `has_standalone`. Sent only to workers with the capability `room_queries`. */
   z.object({ type: z.literal("standalone_changed"), has_standalone: z.boolean() }),
-  z.object({ type: z.literal("peer_joined"), peer: presenceSchema }),
+  z.object({ type: z.literal("peer_joined"), peer: registeredPeerSchema }),
   z.object({
     type: z.literal("peer_left"),
     peer_id: peerIdSchema,
@@ -213,7 +213,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     type: z.literal("peer_list"),
     request_id: requestIdSchema.optional(),
     to_peer_id: peerIdSchema,
-    peers: z.array(presenceSchema),
+    peers: z.array(registeredPeerSchema),
     count: z.int().min(0),
   }),
   z.object({

@@ -23,7 +23,7 @@ import { systemClock } from "../../os/clock.ts";
 import { onAbort } from "../../os/deadline.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { type LinkSignal, signalOf } from "../../protocol/signal/link_signal.ts";
-import type { FromServer, MemberPresence, ToServer } from "../../protocol/signal/signal_message.ts";
+import type { FromServer, RegisteredPeer, ToServer } from "../../protocol/signal/signal_message.ts";
 import type { PortAddress } from "../../protocol/worker/port.ts";
 import type { Filters, WorkerList } from "../../protocol/worker/query.ts";
 import type { RoomAccess } from "../../settings/config.ts";
@@ -546,7 +546,7 @@ export class Session {
   }
 
   #notePeer(
-    { peer_id, role, metadata }: Pick<MemberPresence, "peer_id" | "role" | "metadata">,
+    { peer_id, role, metadata }: Pick<RegisteredPeer, "peer_id" | "role" | "metadata">,
   ): void {
     if (role === "worker") this.#workers.add(peer_id);
     if (isOnMachine(metadata, this.#mark)) this.#near.add(peer_id);

@@ -2,7 +2,7 @@
 
 import pLimit from "p-limit";
 import { SECOND_MS } from "../../base/time.ts";
-import { HangGuard, UnresponsiveDisk } from "../../os/hang_guard.ts";
+import { HangGuard, UnresponsiveDisk } from "../../os/disk/hang_guard.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 
 /** Higher: the first job starts later while the home hangs. Lower: a slow home counts as hanging. */

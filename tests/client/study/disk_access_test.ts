@@ -2,7 +2,7 @@
 
 import { deepEqual, equal } from "node:assert/strict";
 import { join } from "node:path";
-import { unknown } from "../../../lib/base/presence.ts";
+import { unknown } from "../../../lib/base/read_result.ts";
 import { DISK_ANSWER_MS, DiskAccess } from "../../../lib/client/study/disk_access.ts";
 import { withFolder } from "../../support/condition.ts";
 import { holdTimers } from "../../support/held_timers.ts";

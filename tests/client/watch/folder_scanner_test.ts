@@ -3,7 +3,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
 import { FolderScanner } from "../../../lib/client/watch/folder_scanner.ts";
-import { HangGuard } from "../../../lib/os/hang_guard.ts";
+import { HangGuard } from "../../../lib/os/disk/hang_guard.ts";
 import { until, withFolder } from "../../support/condition.ts";
 
 /** Makes every call to the places with certain names hang. */

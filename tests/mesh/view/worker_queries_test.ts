@@ -80,7 +80,10 @@ Deno.test("an answer through the server is truncated to one frame, and one over 
   const [byServer, byLink] = ASKERS;
   assert.ok(byServer && byLink);
   for (const { name, node } of lab.world.lives) {
-    const properties = { ...node.presence.properties, mounts: Array(14).fill("語".repeat(150)) };
+    const properties = {
+      ...node.serverMetadata.properties,
+      mounts: Array(14).fill("語".repeat(150)),
+    };
     lab.world.worker(name).take({ type: "metadata_changed", metadata: { tags: [], properties } });
   }
   lab.pass(2_000);

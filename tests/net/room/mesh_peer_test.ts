@@ -1,4 +1,4 @@
-/** Tests a worker's presence in its room, with a real server and in-memory links. */
+/** Tests a worker's metadata in its room, with a real server and in-memory links. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
 import { fetchWorkers } from "../../../lib/remote/room/room_api.ts";

@@ -7,7 +7,7 @@
  * missing. A fact is observed once and never changes, and nothing is written until the decision ends.
  */
 
-import { type Presence, unknown } from "../../../base/presence.ts";
+import { type ReadResult, unknown } from "../../../base/read_result.ts";
 import type { PoseOutline } from "../../../sleap/labels/core/pose_outline.ts";
 import type { PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
 import type { StudyJob } from "./job_record.ts";
@@ -101,7 +101,7 @@ export class Inventory {
   readonly isThorough: boolean;
   /** By the file that is exported. */
   readonly exportPlaces: ReadonlyMap<string, readonly ExportNames[]>;
-  readonly #facts: { [Kind in FactKind]: Map<string, Presence<PathFacts[Kind]>> } = {
+  readonly #facts: { [Kind in FactKind]: Map<string, ReadResult<PathFacts[Kind]>> } = {
     folder: new Map(),
     listing: new Map(),
     realPath: new Map(),
@@ -131,12 +131,12 @@ export class Inventory {
   /** Adds an answer, unless the question already has one. */
   add<Kind extends FactKind>(
     { kind, subject }: Question<Kind>,
-    fact: Presence<PathFacts[Kind]>,
+    fact: ReadResult<PathFacts[Kind]>,
   ): void {
     if (!this.#facts[kind].has(subject)) this.#facts[kind].set(subject, fact);
   }
 
-  *fact<Kind extends FactKind>(kind: Kind, subject: string): Decision<Presence<PathFacts[Kind]>> {
+  *fact<Kind extends FactKind>(kind: Kind, subject: string): Decision<ReadResult<PathFacts[Kind]>> {
     for (;;) {
       const fact = this.#facts[kind].get(subject);
       if (fact !== undefined) return fact;

@@ -12,7 +12,7 @@ import type { RefusalSource } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
 import { type JobGrant, UNKNOWN_JOB } from "./job_permission.ts";
-import type { JobLookup, JobPresence, PendingFetch, PendingLookup } from "./pending_request.ts";
+import type { JobLocation, JobLookup, PendingFetch, PendingLookup } from "./pending_request.ts";
 
 /** Maximum length of a refusal's reason. */
 const REASON_LENGTH_MAX = 1_000;
@@ -70,7 +70,7 @@ export class JobHistory {
       }
       case "job_stop_model": {
         const isRunning = !("code" in found) && found.verdict === undefined &&
-          asked.presence.sequence !== undefined;
+          asked.location.sequence !== undefined;
         if (isRunning) return this.#emit({ type: "stop_model", linkId, request });
         const refused = this.#whyNotEnded(asked, found);
         return this.#clients.send(client, refusalMessage(request, refused));
@@ -111,14 +111,14 @@ export class JobHistory {
 
   /** Starts a replay: from the beginning, if the client is ahead of the event log. */
   #follow(
-    { client, presence }: PendingLookup,
+    { client, location }: PendingLookup,
     request: Lookup<"job_follow">,
     found: Found | Refused,
   ): void {
     const { request_id, job_id, after_sequence: seen } = request;
-    const last = "code" in found ? undefined : found.verdict?.sequence ?? presence.sequence;
+    const last = "code" in found ? undefined : found.verdict?.sequence ?? location.sequence;
     if (last === undefined) {
-      const refused = "code" in found ? found : this.#notRunning(job_id, presence);
+      const refused = "code" in found ? found : this.#notRunning(job_id, location);
       return this.#clients.send(client, refusalMessage(request, refused));
     }
     // A power cut can lose events that the client has seen. Their numbers are then reused.
@@ -129,7 +129,7 @@ export class JobHistory {
   }
 
   #fetch(asked: PendingLookup, found: Found | Refused): void {
-    const { presence, request: { job_id } } = asked;
+    const { location, request: { job_id } } = asked;
     if ("code" in found) {
       const isUnknown = found === UNKNOWN_JOB;
       const none =
@@ -150,8 +150,8 @@ export class JobHistory {
       case undefined:
         return this.#withhold(
           asked,
-          presence.sequence === undefined
-            ? this.#notRunning(job_id, presence).reason
+          location.sequence === undefined
+            ? this.#notRunning(job_id, location).reason
             : `The job is still running. Use \`sleap-rtc follow ${job_id}\` to wait for it, or ` +
               `\`sleap-rtc stop ${job_id}\` to stop it early and keep its results.`,
         );
@@ -173,13 +173,13 @@ export class JobHistory {
     this.#clients.send(client, { type: "transfer_failed", job_id, purpose: "results", reason });
   }
 
-  #whyNotEnded({ presence, request }: PendingLookup, found: Found | Refused): Refused {
+  #whyNotEnded({ location, request }: PendingLookup, found: Found | Refused): Refused {
     if ("code" in found) return found;
-    if (found.verdict === undefined) return this.#notRunning(request.job_id, presence);
+    if (found.verdict === undefined) return this.#notRunning(request.job_id, location);
     return { code: "over", reason: `The job ${ENDED[found.verdict.type]}` };
   }
 
-  #notRunning(jobId: JobId, { isHere }: JobPresence): Refused {
+  #notRunning(jobId: JobId, { isHere }: JobLocation): Refused {
     const leftover = this.#leftovers.get(jobId);
     if (leftover !== undefined) return { code: "unsuitable", reason: leftover };
     return isHere

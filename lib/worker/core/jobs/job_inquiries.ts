@@ -36,7 +36,7 @@ export class JobInquiries {
     if (linkId === undefined) return;
     const isReserving = request.type === "job_reserve";
     // No examination is needed if the job already has its slots, or if none is free.
-    if (isReserving && (!slots.hasFreeFor(spec) || slots.presenceOf(job_id).isHere)) {
+    if (isReserving && (!slots.hasFreeFor(spec) || slots.locate(job_id).isHere)) {
       return slots.reserve(client, request, conditions, now);
     }
     const refused = refusalFor(spec, inputs, offer, conditions);

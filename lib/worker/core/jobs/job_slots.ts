@@ -31,7 +31,7 @@ import type { SlotEffect } from "../slot/slot_effect.ts";
 import type { SlotInput, Verdict } from "../slot/slot_input.ts";
 import type { ClientTable } from "./client_table.ts";
 import type { JobOutbox } from "./job_effect.ts";
-import type { JobConditions, JobInquiry, JobPresence } from "./pending_request.ts";
+import type { JobConditions, JobInquiry, JobLocation } from "./pending_request.ts";
 import type { Survivor } from "./recovery.ts";
 
 const RECOVERING: Refused = {
@@ -95,14 +95,14 @@ export class JobSlots {
     return this.#leads.map(({ freeAt }) => freeAt);
   }
 
-  presenceOf(jobId: JobId): JobPresence {
+  locate(jobId: JobId): JobLocation {
     const slot = this.#slotOf(jobId);
     return { isHere: slot !== undefined, sequence: slot?.sequenceOf(jobId) };
   }
 
   /** Returns a job's ownership, or `undefined` unless it is running. */
   runningJob(jobId: JobId): JobOwnership | undefined {
-    return this.presenceOf(jobId).sequence === undefined ? undefined : this.#held.get(jobId);
+    return this.locate(jobId).sequence === undefined ? undefined : this.#held.get(jobId);
   }
 
   /** Returns the inputs that `client` must upload for its leased job. */

@@ -14,7 +14,7 @@ export type JobLookup = Extract<
 >;
 
 /** A job's state in the worker's slots. */
-export interface JobPresence {
+export interface JobLocation {
   /** Whether it holds a slot. */
   readonly isHere: boolean;
   /** The sequence number of its last event; `undefined` unless it is running. */
@@ -31,7 +31,7 @@ export interface PendingRequest<Request extends JobInquiry | JobLookup> {
 
 /** A request with the job's state at that time. The job may end before its record is read. */
 export interface PendingLookup extends PendingRequest<JobLookup> {
-  readonly presence: JobPresence;
+  readonly location: JobLocation;
 }
 
 /** A request for results that was allowed. */

@@ -227,8 +227,8 @@ export class WorkerJobs {
   #lookUp(client: PeerId, request: JobLookup): void {
     const linkId = this.#clients.linkOf(client);
     if (linkId === undefined) return;
-    const presence = this.#slots.presenceOf(request.job_id);
-    this.#effects.push({ type: "look_up", asked: { client, linkId, request, presence } });
+    const location = this.#slots.locate(request.job_id);
+    this.#effects.push({ type: "look_up", asked: { client, linkId, request, location } });
   }
 
   #receive(client: PeerId, offer: Extract<NonInquiryMessage, { type: "transfer_offer" }>): void {

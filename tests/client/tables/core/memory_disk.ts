@@ -2,7 +2,7 @@
 
 import type { posix } from "node:path";
 import { memoized } from "../../../../lib/base/memoized.ts";
-import { ABSENT, type Presence, present, unknown } from "../../../../lib/base/presence.ts";
+import { ABSENT, present, type ReadResult, unknown } from "../../../../lib/base/read_result.ts";
 import {
   type Decision,
   type FactKind,
@@ -33,7 +33,7 @@ export class MemoryDisk {
     const folders = this.#folders();
     const answer = <Kind extends FactKind>(
       { kind, subject }: Question<Kind>,
-    ): Presence<PathFacts[Kind]> => {
+    ): ReadResult<PathFacts[Kind]> => {
       if (this.isHidden(subject)) return unknown("permission denied");
       const facts: Partial<PathFacts> | undefined = this.files.get(subject) ?? folders.get(subject);
       const value: PathFacts[Kind] | undefined = facts?.[kind];

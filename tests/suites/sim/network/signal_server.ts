@@ -100,7 +100,7 @@ export class SignalServer {
   }
 
   /** Its copy of a worker's metadata, including the status; `undefined` if it does not list the worker. */
-  presenceOf(peerId: string): Metadata | undefined {
+  metadataOf(peerId: string): Metadata | undefined {
     const { workers } = this.#rooms.workerList(this.#roomId, {}, this.#clock.now());
     return workers.find(({ peer_id }) => peer_id === peerId)?.metadata;
   }

@@ -94,7 +94,7 @@ export class AdminReferee {
     const { network, server } = this.#world();
     // A server that has lost power has no socket for the leader, which learns that only later.
     const isCutOff = !life.view.hasServer || !network.passesBothWays(life.name, SERVER) ||
-      server.presenceOf(life.peerId) === undefined;
+      server.metadataOf(life.peerId) === undefined;
     const isReplaced = server.up && this.#admin !== life.peerId;
     if (isCutOff && isReplaced && this.#admin !== null) this.#fenced.set(life, this.#admin);
     const successor = this.#fenced.get(life);

@@ -89,15 +89,17 @@ export function pending(world: World): string | undefined {
   for (const { name, view } of lives) {
     if (view.term !== term) return `${name} is in term ${view.term}, the server in ${term}`;
   }
-  return stalePresenceIn(world);
+  return staleMetadataIn(world);
 }
 
 /** Describes the first worker whose status or metadata is outdated on the server. */
-function stalePresenceIn({ lives, server }: World): string | undefined {
-  for (const { name, peerId, node: { presence } } of lives) {
-    const listed = server.presenceOf(peerId);
-    if (isDeepStrictEqual(listed, presence)) continue;
-    return `The server lists ${name} as ${JSON.stringify(listed)}, not ${JSON.stringify(presence)}`;
+function staleMetadataIn({ lives, server }: World): string | undefined {
+  for (const { name, peerId, node: { serverMetadata } } of lives) {
+    const listed = server.metadataOf(peerId);
+    if (isDeepStrictEqual(listed, serverMetadata)) continue;
+    return `The server lists ${name} as ${JSON.stringify(listed)}, not ${
+      JSON.stringify(serverMetadata)
+    }`;
   }
   return undefined;
 }

@@ -7,7 +7,7 @@ import { Lab } from "./story_lab.ts";
 await automergeReady();
 
 function listed(lab: Lab, name: string, property: string): unknown {
-  return lab.world.server.presenceOf(name)?.properties[property];
+  return lab.world.server.metadataOf(name)?.properties[property];
 }
 
 Deno.test("the server learns of a status that changed during the first registration", () => {
@@ -27,7 +27,7 @@ Deno.test("the server learns of a status that changed and changed back around a 
   worker.work("busy", null);
   server.start();
   // Stop after the server has accepted the registration, but before the worker knows that.
-  while (server.presenceOf("w1") === undefined) timeline.run(timeline.now + 0.1);
+  while (server.metadataOf("w1") === undefined) timeline.run(timeline.now + 0.1);
   assert.equal(listed(lab, "w1", "status"), "busy");
   worker.work("available", null);
   lab.pass(1_000);
@@ -44,5 +44,5 @@ Deno.test("the server forgets a property that a worker no longer has", () => {
   assert.equal(listed(lab, "w1", "gpu_fault"), "Xid 79");
   worker.take({ type: "metadata_changed", metadata });
   lab.pass(1_000);
-  assert.deepEqual(lab.world.server.presenceOf("w1"), worker.node.presence);
+  assert.deepEqual(lab.world.server.metadataOf("w1"), worker.node.serverMetadata);
 });

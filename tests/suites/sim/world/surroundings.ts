@@ -17,7 +17,7 @@ import type { Workshop } from "./workshop.ts";
 /** The part of `MeshNode` that a simulation uses. */
 export type SimulatedNode = Pick<
   MeshNode,
-  "step" | "view" | "presence" | "entries" | "refusalOf" | "dispose"
+  "step" | "view" | "serverMetadata" | "entries" | "refusalOf" | "dispose"
 >;
 /** Creates a node: the real one, or one with a planted fault. */
 export type NodeFactory = (options: NodeOptions) => SimulatedNode;

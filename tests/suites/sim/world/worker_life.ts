@@ -239,7 +239,7 @@ export class WorkerLife implements LinkUser {
       protocol: 1,
       public_key: standInKey(this.peerId),
       signature: "not looked at",
-      metadata: this.node.presence,
+      metadata: this.node.serverMetadata,
     };
   }
 
