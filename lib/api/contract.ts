@@ -554,6 +554,16 @@ export interface PublicPredictionSummary {
     readonly learntFrames: number | null;
     /** How many of the others it was validated on. Null if unknown. */
     readonly validatedFrames: number | null;
+    /** The animals in those frames. Null, like the next four, if the worker did not count them. */
+    readonly labelledAnimals: number | null;
+    /** The animals that the model has predicted in those frames. */
+    readonly predictedAnimals: number | null;
+    /** The labelled animals that have a predicted one. */
+    readonly matchedAnimals: number | null;
+    /** Matched among predicted animals. Also null if none was predicted. */
+    readonly animalPrecision: number | null;
+    /** Matched among labelled animals. */
+    readonly animalRecall: number | null;
     /** The absolute path of the file with all of sleap-nn's metrics. */
     readonly savedIn: string;
   };

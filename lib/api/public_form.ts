@@ -207,6 +207,11 @@ function publicSummary(
       labelledFrames: accuracy.labelled_frames,
       learntFrames: accuracy.learnt_frames,
       validatedFrames: accuracy.validated_frames,
+      labelledAnimals: accuracy.labelled_animals,
+      predictedAnimals: accuracy.predicted_animals,
+      matchedAnimals: accuracy.matched_animals,
+      animalPrecision: accuracy.animal_precision,
+      animalRecall: accuracy.animal_recall,
       savedIn: accuracy.saved_in,
     },
   };

@@ -62,9 +62,12 @@ export function metricsLines(all: readonly ModelMetrics[]): string[] {
 /** Returns the figures of a prediction on labelled frames, and where they are saved. */
 export function accuracyLines(accuracy: PredictionAccuracy, showPath: PathStyle): string[] {
   const { labelled_frames: frames, files, saved_in: file } = accuracy;
+  const { counted, animal_precision: precision, animal_recall: recall } = accuracy;
+  // Body parts count only in the animals that were found, so they hide the missed ones.
+  const animals = counted === "animals" ? [] : foundLines("Animals", precision, recall);
   return [
     `Accuracy on the labels, in ${validationText(frames, files)}:`,
-    ...[...figureLines(accuracy), `Saved in ${showPath(file)}`].map((line) => `  ${line}`),
+    ...[...figureLines(accuracy, animals), `Saved in ${showPath(file)}`].map((line) => `  ${line}`),
   ];
 }
 
@@ -80,17 +83,20 @@ function errorLine({ error_median_px: median, error_p95_px: p95, frames }: Model
   return `Error: median ${formatPixels(median)}, 95th percentile ${formatPixels(p95)}${basis}`;
 }
 
-function figureLines(metrics: ModelFigures): string[] {
+function foundLines(what: string, precision: number | null, recall: number | null): string[] {
+  if (precision === null && recall === null) return [];
+  return [`${what} found: precision ${formatRate(precision)}, recall ${formatRate(recall)}`];
+}
+
+function figureLines(metrics: ModelFigures, animalLines: readonly string[] = []): string[] {
   const { map, precision, recall, counted } = metrics;
   const weakest = metrics.weakest_parts
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);
-  const rates = `precision ${formatRate(precision)}, recall ${formatRate(recall)}`;
   return [
     errorLine(metrics),
     ...map === null ? [] : [`mAP: ${formatRate(map)} (${MAP_HINT})`],
-    ...precision === null && recall === null
-      ? []
-      : [`${counted === "animals" ? "Animals" : "Body parts"} found: ${rates}`],
+    ...animalLines,
+    ...foundLines(counted === "animals" ? "Animals" : "Body parts", precision, recall),
     ...weakest.length === 0 ? [] : [`Weakest body parts: ${weakest.join(", ")}`],
     ...metrics.unmatched_parts.length === 0
       ? []

@@ -8,7 +8,12 @@ import { TextFileError } from "../../os/disk/text_file.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { PredictionAccuracy } from "../../sleap/labels/core/metrics_row.ts";
-import { figuresOf, metricsSchema } from "../../sleap/labels/core/saved_metrics.ts";
+import {
+  animalCountsSchema,
+  animalFigures,
+  figuresOf,
+  metricsSchema,
+} from "../../sleap/labels/core/saved_metrics.ts";
 import { METRICS_TEXT } from "../../sleap/labels/model_metrics.ts";
 import { readResultText, type ResultFiles } from "../../sleap/labels/result_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
@@ -16,7 +21,11 @@ import { isAccuracyFile } from "../../sleap/runner/result_files.ts";
 
 const recordSchema = z.union([
   z.object({ unmeasured: z.string().max(1_000) }),
-  metricsSchema.extend({ body_parts: z.array(z.string()), labelled_frames: z.int() }),
+  metricsSchema.extend({
+    body_parts: z.array(z.string()),
+    labelled_frames: z.int(),
+    animals: animalCountsSchema.optional(),
+  }),
 ]);
 
 /** A job's warnings, and its accuracy if that was measured. */
@@ -42,6 +51,7 @@ export async function readFindings(results: ResultFiles): Promise<ResultFindings
   const accuracy = {
     files: request?.inputs.files.slice(0, 1).map(({ path }) => path) ?? [],
     ...figuresOf(saved, saved.body_parts),
+    ...animalFigures(saved.animals),
     labelled_frames: saved.labelled_frames,
     learnt_frames: known(seen?.learnt),
     validated_frames: known(seen?.validated),

@@ -19,6 +19,11 @@ class Accuracy:
         learnt_frames: How many of them the model was trained on, which makes the figures too good.
         validated_frames: How many of the others it was validated on.
         saved_in: The file with all of sleap-nn's metrics.
+        labelled_animals: The animals in the compared frames.
+        predicted_animals: The animals that the model has predicted in them.
+        matched_animals: The labelled animals that have a predicted one.
+        animal_precision: Matched among predicted animals.
+        animal_recall: Matched among labelled animals.
     """
 
     files: list[Path]
@@ -35,6 +40,11 @@ class Accuracy:
     learnt_frames: int | None = None
     validated_frames: int | None = None
     saved_in: Path | None = None
+    labelled_animals: int | None = None
+    predicted_animals: int | None = None
+    matched_animals: int | None = None
+    animal_precision: float | None = None
+    animal_recall: float | None = None
 
 
 def accuracy_of(row: dict[str, Any] | None) -> Accuracy | None:

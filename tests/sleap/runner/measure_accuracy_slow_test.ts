@@ -37,6 +37,7 @@ print(json.dumps({
     "reordered": measure(["tail", "head"], dict(reversed(ALL.items()))),
     "omitted": measure(["head", "tail"], {(1, 5): 3}),
     "nothing": measure(["head", "tail"], {}),
+    "astray": measure(["head", "tail"], {(0, 0): 1, (0, 5): 9000, (0, 7): 1}),
     "selected": measure(["head", "tail"], {(1, 5): 3}, video_index=1, ranges=[[2, 9]]),
     "point": measure(["head"], {(0, 0): 1, (1, 0): 3}, labelled=["head"]),
     "two skeletons": measure(["head", "tail"], ALL, second=["tail", "head"]),
@@ -53,7 +54,9 @@ Deno.test({
     withFolder(async (folder) => {
       // sleap-nn logs to standard output too.
       const printed = await sleapPython(PROGRAM, folder);
-      const { other, mixed, twice, ...records } = JSON.parse(printed.split("\n").at(-1) ?? "");
+      const { other, mixed, twice, astray, ...records } = JSON.parse(
+        printed.split("\n").at(-1) ?? "",
+      );
       const rows = Object.entries<{ body_parts: string[]; labelled_frames: number }>(records).map((
         [name, record],
       ) => {
@@ -73,6 +76,15 @@ Deno.test({
         ["two skeletons", 4, 2, "1.00", 1],
         ["listed twice", 2, 2, "1.00", 1],
       ]);
+      deepEqual(
+        [records.omitted, records.nothing, records.point, astray].map((one) => one.animals),
+        [
+          { labelled: 4, predicted: 1, matched: 1 },
+          { labelled: 4, predicted: 0, matched: 0 },
+          { labelled: 4, predicted: 2, matched: 2 },
+          { labelled: 4, predicted: 2, matched: 1 },
+        ],
+      );
       match(mixed.unmeasured, /skeletons with different body parts/);
       match(twice.unmeasured, /a frame is labelled twice/);
       match(other.unmeasured, /predicts nose, tail, but the labels have head, tail/);

@@ -28,8 +28,20 @@ export interface Accuracy extends ModelFigures {
   readonly missed_files?: readonly string[];
 }
 
+/** How many of the labelled animals a prediction has found. Null if its worker did not count them. */
+export interface AnimalFigures {
+  readonly labelled_animals: number | null;
+  readonly predicted_animals: number | null;
+  /** The labelled animals that have a predicted one. */
+  readonly matched_animals: number | null;
+  /** Matched among predicted animals. Also null if none was predicted. */
+  readonly animal_precision: number | null;
+  /** Matched among labelled animals. */
+  readonly animal_recall: number | null;
+}
+
 /** The accuracy of a prediction on labelled frames. */
-export interface PredictionAccuracy extends Accuracy {
+export interface PredictionAccuracy extends Accuracy, AnimalFigures {
   readonly labelled_frames: number;
   /** Those of them that the model was trained on, and the others that it was validated on. */
   readonly learnt_frames: number | null;

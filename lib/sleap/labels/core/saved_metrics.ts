@@ -1,7 +1,7 @@
 /** Turns the metrics that sleap-nn saves as JSON into figures, for one labels file or several together. */
 
 import { z } from "zod";
-import type { ModelFigures } from "./metrics_row.ts";
+import type { AnimalFigures, ModelFigures } from "./metrics_row.ts";
 
 const WEAKEST_MAX = 3;
 
@@ -44,6 +44,13 @@ export const metricsSchema = z.object({
 });
 /** The metrics of one labels file. */
 export type SavedMetrics = z.infer<typeof metricsSchema>;
+
+/** The counts that a worker adds to the metrics of a prediction on labelled frames. */
+export const animalCountsSchema = z.object({
+  labelled: z.int().min(0),
+  predicted: z.int().min(0),
+  matched: z.int().min(0),
+});
 
 /** One labels file that a model was evaluated on. */
 export interface EvaluatedSet {
@@ -90,6 +97,20 @@ export function figuresOf(saved: SavedMetrics, names: readonly string[]): ModelF
       .toSorted((one, other) => other.error_median_px - one.error_median_px).slice(0, WEAKEST_MAX),
     unmatched_parts: parts.filter(({ error }) => error === null).map(({ name }) => name),
     frames: measuredFrames(saved),
+  };
+}
+
+/** Returns the figures of those counts. The files of 0.6.0 and earlier have none. */
+export function animalFigures(
+  counts: z.infer<typeof animalCountsSchema> | undefined,
+): AnimalFigures {
+  const { labelled = null, predicted = null, matched = null } = counts ?? {};
+  return {
+    labelled_animals: labelled,
+    predicted_animals: predicted,
+    matched_animals: matched,
+    animal_precision: ratio(matched, predicted),
+    animal_recall: ratio(matched, labelled),
   };
 }
 

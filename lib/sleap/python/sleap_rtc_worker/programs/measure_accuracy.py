@@ -110,6 +110,15 @@ def plain(value: Any) -> Any:
     return None if isinstance(value, float) and not math.isfinite(value) else value
 
 
+def count_animals(evaluator: Any) -> dict[str, int]:
+    """For a model with body parts, sleap-nn's metrics lack the missed and the surplus animals."""
+    return {
+        "labelled": sum(len(labelled) for labelled, _ in evaluator.frame_pairs),
+        "predicted": sum(len(predicted) for _, predicted in evaluator.frame_pairs),
+        "matched": len(evaluator.positive_pairs),
+    }
+
+
 def measure(order: AccuracyOrder) -> dict[str, Any]:
     labels, predictions = selected_labels(order), sio.load_slp(order.predictions)
     reason = obstacle(labels, predictions)
@@ -124,7 +133,12 @@ def measure(order: AccuracyOrder) -> dict[str, Any]:
         raise ValueError(
             f"sleap-nn has paired {len(evaluator.frame_pairs)} of {len(labels)} frames"
         )
-    return {"body_parts": parts, "labelled_frames": len(labels), **plain(evaluator.evaluate())}
+    return {
+        "body_parts": parts,
+        "labelled_frames": len(labels),
+        "animals": count_animals(evaluator),
+        **plain(evaluator.evaluate()),
+    }
 
 
 def main(text: str) -> None:

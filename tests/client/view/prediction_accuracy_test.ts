@@ -1,0 +1,45 @@
+/** Tests what the accuracy of a prediction says about the animals that it has missed. */
+
+import { deepEqual, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { accuracyLines } from "../../../lib/cli/view/metrics_text.ts";
+import { readFindings } from "../../../lib/client/view/prediction_accuracy.ts";
+import { ACCURACY_NAME } from "../../../lib/sleap/runner/result_files.ts";
+import { withFolder } from "../../support/condition.ts";
+
+const PARTS = { visibility_metrics: { precision: 1, recall: 0.8 } };
+const PARTS_LINE = "Body parts found: precision 1.000, recall 0.800";
+const HALF = { labelled: 40, predicted: 25, matched: 20 };
+const HALF_LINE = "Animals found: precision 0.800, recall 0.500";
+
+const CASES: [name: string, saved: object, lines: string[], matched: number | null][] = [
+  ["missed animals show beside the body parts", { ...PARTS, animals: HALF }, [
+    HALF_LINE,
+    PARTS_LINE,
+  ], 20],
+  ["a file without counts says nothing of animals", PARTS, [PARTS_LINE], null],
+  [
+    "a model that finds nothing has a recall of 0",
+    { animals: { labelled: 40, predicted: 0, matched: 0 } },
+    ["Animals found: precision -, recall 0.000"],
+    0,
+  ],
+  [
+    "a model of one point has the line once",
+    { detection_metrics: { precision: 0.8, recall: 0.5 }, animals: HALF },
+    [HALF_LINE],
+    20,
+  ],
+];
+
+for (const [name, saved, lines, matched] of CASES) {
+  Deno.test(`accuracy: ${name}`, () =>
+    withFolder(async (folder) => {
+      const record = { body_parts: [], labelled_frames: 20, ...saved };
+      await Deno.writeTextFile(join(folder, ACCURACY_NAME), JSON.stringify(record));
+      const { accuracy } = await readFindings({ folder, files: [{ path: ACCURACY_NAME }] });
+      ok(accuracy);
+      const found = accuracyLines(accuracy, String).filter((line) => line.includes(" found: "));
+      deepEqual([found.map((line) => line.trim()), accuracy.matched_animals], [lines, matched]);
+    }));
+}
