@@ -214,7 +214,10 @@ export interface TrainOptions extends PublicJobOptions {
   readonly learningRate?: number;
   /** How many GPUs of one worker to use. */
   readonly gpus?: number;
-  /** Checkpoints or model folders to resume. Without `configs`, each keeps its own configuration. */
+  /**
+   * Checkpoints, model folders, run names or `"latest"` to resume. Without `configs`, each model keeps
+   * its own configuration.
+   */
   readonly resume?: string | readonly string[];
   /** Whether to predict on the labels after training. */
   readonly predict?: boolean;

@@ -76,7 +76,7 @@ import type { FolderWatchOptions } from "../client/watch/folder_watch.ts";
 import type { WatchPlan } from "../client/watch/watch_plan.ts";
 
 /** What the settings and the environment add to the jobs that {@linkcode Room.train} and `track` submit. */
-export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels">;
+export type PlanSettings = Omit<PlanContext, "trainingModels" | "chooseModels" | "chooseResumed">;
 
 /** A room. It connects on first use. */
 export class Room implements PublicRoom {
@@ -388,6 +388,10 @@ export class Room implements PublicRoom {
       chooseModels: async (names) => {
         const { chooseModels } = await import("../client/models/model_choice.ts");
         return await chooseModels(names, this.#modelSources);
+      },
+      chooseResumed: async (names) => {
+        const { chooseResumed } = await import("../client/models/model_choice.ts");
+        return await chooseResumed(names, this.#modelSources);
       },
     };
   }

@@ -21,12 +21,20 @@ import { trackerFault } from "../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
 import { mispackedModelWarnings } from "./mispacked_model.ts";
-import { namedFiles, needsLookup, separateModels, watchedFolders } from "./named_files.ts";
+import {
+  namedFiles,
+  needsLookup,
+  needsResumeLookup,
+  separateModels,
+  watchedFolders,
+} from "./named_files.ts";
 import { checkOptions } from "./option_check.ts";
 import { type ResultPlace, resultPlaceFor } from "./result_place.ts";
 import type { Study } from "./study.ts";
 import type { TrackingOptions } from "./tracking_request.ts";
-import type { ChosenModels, ModelNames, TrainingModels } from "./training_models.ts";
+import type { ChosenModels, ModelNames, ResumedNames, TrainingModels } from "./training_models.ts";
+
+type Training = Extract<JobDescription, { kind: "train" }>;
 
 /** What the settings and the environment add to a job's description. */
 export interface PlanContext {
@@ -43,6 +51,8 @@ export interface PlanContext {
   trainingModels(jobId: JobId, runner: string): Promise<TrainingModels>;
   /** Resolves the models that are named, and not given as folders. */
   chooseModels(names: ModelNames): Promise<ChosenModels>;
+  /** Returns the values of `--resume`, with folders in place of the names. */
+  chooseResumed(names: ResumedNames): Promise<readonly string[]>;
 }
 
 /** A job of one task. Disposing of it removes any extracted files. */
@@ -84,15 +94,7 @@ export async function planJob(
 ): Promise<JobPlan> {
   switch (description.kind) {
     case "train":
-      return await planSingle(description, context, {
-        description,
-        file: description.file,
-        async prepare() {
-          const { prepareTraining } = await import("./training_request.ts");
-          if (description.sweep.length > 0) requireQueue(description, "--sweep");
-          return await prepareTraining(description, context.maps);
-        },
-      });
+      return await planTraining(await withChosenResumed(description, context), context);
     case "run":
       return await planSingle(description, context, {
         description,
@@ -125,6 +127,27 @@ export async function planFolders(
     );
   if (plan && plan.isBatch) return plan;
   throw new Error("A watch must be a prediction on folders");
+}
+
+function planTraining(description: Training, context: PlanContext): Promise<JobPlan> {
+  return planSingle(description, context, {
+    description,
+    file: description.file,
+    async prepare() {
+      const { prepareTraining } = await import("./training_request.ts");
+      if (description.sweep.length > 0) requireQueue(description, "--sweep");
+      return await prepareTraining(description, context.maps);
+    },
+  });
+}
+
+/** Replaces the names in `resume` with their folders, so that a rerun resumes the same models. */
+async function withChosenResumed(description: Training, context: PlanContext): Promise<Training> {
+  // Other runners refuse `--resume`, whatever it names.
+  if (!runnerCalled(description.runner)?.hasConfigurations) return description;
+  const lookups = await Promise.all(description.resume.map(needsResumeLookup));
+  if (!lookups.includes(true)) return description;
+  return { ...description, resume: await context.chooseResumed(description) };
 }
 
 /** A watch has made each existing `--model` absolute, also a folder that only shares a model's name. */

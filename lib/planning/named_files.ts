@@ -9,7 +9,7 @@ import { commonFolder, pathKey, withSlashes } from "../os/platform/paths.ts";
 import { fromStartFolder } from "../os/start_folder.ts";
 import { isStorageFolder, isSystemFile } from "../base/system_file.ts";
 import { TASKS_MAX } from "../protocol/job/task.ts";
-import { findModels } from "../sleap/labels/model_folder.ts";
+import { CHECKPOINT_FILES, findModels } from "../sleap/labels/model_folder.ts";
 import { runnerCalled } from "../sleap/runner/registry.ts";
 import { isRenderedVideo } from "../sleap/runner/result_files.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
@@ -57,10 +57,25 @@ export function isModelName(text: string): boolean {
  *
  * @throws {UsageError} If such a folder cannot be searched.
  */
-export async function needsLookup(text: string, runner: string): Promise<boolean> {
+export function needsLookup(text: string, runner: string): Promise<boolean> {
+  return isNameAmong(text, runnerCalled(runner)?.modelFiles);
+}
+
+/**
+ * Returns the same for a value of `--resume`. A checkpoint is enough to make a folder win.
+ *
+ * @throws {UsageError} If such a folder cannot be searched.
+ */
+export async function needsResumeLookup(text: string): Promise<boolean> {
+  return !text.endsWith(".ckpt") && await isNameAmong(text, CHECKPOINT_FILES);
+}
+
+async function isNameAmong(
+  text: string,
+  files: typeof CHECKPOINT_FILES | undefined,
+): Promise<boolean> {
   if (isModelName(text)) return true;
   const path = fromStartFolder(text);
-  const files = runnerCalled(runner)?.modelFiles;
   if (basename(text) !== text || /^\.*$/.test(text) || !files || !isFolder(path)) return false;
   return (await asUsageError(text, () => findModels(path, files))).length === 0;
 }

@@ -36,6 +36,13 @@ export interface ModelNames {
   readonly options: Readonly<Record<string, unknown>>;
 }
 
+/** The options of a training that determine what its values of `--resume` mean. */
+export interface ResumedNames {
+  readonly resume: readonly string[];
+  readonly file: string;
+  readonly runner: string;
+}
+
 /** The models of a prediction: folders, or the training or publication that provides them. */
 export interface ChosenModels {
   readonly models: readonly string[];

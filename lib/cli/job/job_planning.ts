@@ -3,7 +3,11 @@
 import type { Room } from "../../api/room.ts";
 import type { NoteListener } from "../../base/note.ts";
 import type { LocalModels } from "../../client/models/local_models.ts";
-import { chooseModels } from "../../client/models/model_choice.ts";
+import {
+  chooseModels,
+  chooseResumed,
+  type ModelSources,
+} from "../../client/models/model_choice.ts";
 import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
 import { openMounts } from "../../files/mounts/configured_mounts.ts";
 import { dropPermissions, keepPermissionsFor } from "../../os/permissions.ts";
@@ -74,6 +78,12 @@ export async function planContext(
     kind === "detail" ? printDetail(cleanText(note), isVerbose, io) : io.err(cleanText(note));
   const ask = <T>(query: (room: Room) => Promise<T>) =>
     withRoom({ ...flags, keepsRights: true }, io, query);
+  const modelSources = async (): Promise<ModelSources> => ({
+    local: await openLocalModels(io),
+    publishedModels: () => ask((room) => room.publishedModels()),
+    trainingFault: (jobId) => ask((room) => room.trainingFault(jobId)),
+    tell,
+  });
   return {
     maps: settings.get("maps")?.value ?? [],
     ignoreFlags: settings.get("ignore_flags")?.value,
@@ -81,14 +91,8 @@ export async function planContext(
     env: io.env,
     tell,
     trainingModels: (jobId, runner) => ask((room) => room.trainingModels(jobId, runner)),
-    async chooseModels(names) {
-      return await chooseModels(names, {
-        local: await openLocalModels(io),
-        publishedModels: () => ask((room) => room.publishedModels()),
-        trainingFault: (jobId) => ask((room) => room.trainingFault(jobId)),
-        tell,
-      });
-    },
+    chooseModels: async (names) => chooseModels(names, await modelSources()),
+    chooseResumed: async (names) => chooseResumed(names, await modelSources()),
   };
 }
 

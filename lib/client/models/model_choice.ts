@@ -1,4 +1,4 @@
-/** Resolves `--model` values that are not paths: `latest`, a run name, a job or a published name. */
+/** Resolves the names in `--model` and `--resume`: `latest`, a run name, a job or a published name. */
 
 import { basename, dirname } from "node:path";
 import { findSimilar } from "@optique/core/suggestion";
@@ -16,12 +16,13 @@ import {
   PUBLISHED_STEPS_MAX,
 } from "../../protocol/job/publication.ts";
 import { asUsageError } from "../../planning/input_option.ts";
-import { isModelName, needsLookup } from "../../planning/named_files.ts";
+import { isModelName, needsLookup, needsResumeLookup } from "../../planning/named_files.ts";
 import { hasProject } from "../../planning/result_place.ts";
 import {
   type ChosenModels,
   modelFilesOf,
   type ModelNames,
+  type ResumedNames,
 } from "../../planning/training_models.ts";
 import { ConfigError } from "../../settings/setting.ts";
 import { selectModels } from "../../sleap/labels/model_folder.ts";
@@ -54,11 +55,11 @@ interface Lookup extends ModelSources {
   /** The runner that will use the model. Publishing has none. */
   readonly runner?: string;
   readonly allowsHalf: boolean;
+  readonly isForResume?: boolean;
 }
 
 /**
- * Resolves the values of `--model`, and tells the user each choice. The project is the current
- * folder, or else the one around the first input, or else the one around the current folder.
+ * Resolves the values of `--model`, and tells the user each choice.
  *
  * @throws {UsageError} If a value names no usable model, or several.
  */
@@ -66,12 +67,7 @@ export async function chooseModels(
   { models: texts, files: [file = ""], runner, options }: ModelNames,
   sources: ModelSources,
 ): Promise<ChosenModels> {
-  const kind = await pathKind(file);
-  const projects = [outsideModels(startFolder())];
-  for (const folder of [...kind ? [kind === "folder" ? file : dirname(file)] : [], startFolder()]) {
-    const project = await sources.local.projectAround(folder);
-    if (project !== undefined && !projects.includes(project)) projects.push(project);
-  }
+  const projects = await projectsFor(file, sources.local);
   const allowsHalf = texts.length > 1 || options["centroid_only"] === true;
   const lookup = { ...sources, projects, runner, allowsHalf };
   const models: string[] = [];
@@ -95,6 +91,43 @@ export async function chooseModels(
     models.push(...chosen?.steps.map(({ folder }) => folder) ?? [text]);
   }
   return { models, after: undefined };
+}
+
+/**
+ * Resolves the values of `--resume` to paths on this computer, and tells the user each choice.
+ *
+ * @throws {UsageError} If a name stands for no model that is here, or for several.
+ */
+export async function chooseResumed(
+  { resume, file, runner }: ResumedNames,
+  sources: ModelSources,
+): Promise<string[]> {
+  const projects = await projectsFor(file, sources.local);
+  const lookup = { ...sources, projects, runner, allowsHalf: true, isForResume: true };
+  const paths: string[] = [];
+  for (const text of resume) {
+    const steps = await needsResumeLookup(text) ? await downloadedSteps(text, lookup) : undefined;
+    const foreign = steps?.find((step) => step.runner !== runner);
+    if (foreign !== undefined) {
+      throw badInput(
+        `${text} is a model of the ${foreign.runner} runner, which ${runner} cannot resume. ` +
+          "Run `sleap-rtc models` to choose another.",
+      );
+    }
+    paths.push(...steps?.map(({ folder }) => folder) ?? [text]);
+  }
+  return paths;
+}
+
+/** Returns the current folder, the project around the input, and the one around the current folder. */
+async function projectsFor(file: string, local: LocalModels): Promise<string[]> {
+  const kind = await pathKind(file);
+  const projects = [outsideModels(startFolder())];
+  for (const folder of [...kind ? [kind === "folder" ? file : dirname(file)] : [], startFolder()]) {
+    const project = await local.projectAround(folder);
+    if (project !== undefined && !projects.includes(project)) projects.push(project);
+  }
+  return projects;
 }
 
 /**
@@ -199,7 +232,7 @@ async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | J
  * @throws {UsageError} If it is ambiguous.
  */
 async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
-  const { local, projects, runner, allowsHalf, tell } = lookup;
+  const { local, projects, runner, allowsHalf, isForResume = false, tell } = lookup;
   const isLatest = text === LATEST_MODEL;
   const skipsDemos = isLatest && runner !== demo.name && await hasRealProject(lookup);
   let meaning: Meaning = { type: "unknown", notes: [] };
@@ -208,6 +241,7 @@ async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
       models: await local.list(project),
       trainings: await local.trainings(project),
       allowsHalf,
+      isForResume,
       skippedRunner: skipsDemos ? demo.name : undefined,
       isAlsoFolder: !isModelName(text),
       showPath: shownPath,

@@ -24,6 +24,13 @@ const CHECKPOINTS = ["best.ckpt", "last.ckpt"] as const;
 
 type ModelNames = Pick<ModelFiles, "isNeeded" | "isModel" | "wanted">;
 
+/** The files that make a folder a model that a training can resume. */
+export const CHECKPOINT_FILES: ModelNames = {
+  isNeeded: (name) => CHECKPOINTS.some((checkpoint) => checkpoint === name),
+  isModel: ({ length }) => length > 0,
+  wanted: CHECKPOINTS.join(" or "),
+};
+
 /** A trained model. */
 export interface TrainedModelFolder {
   /** Its folder on this machine. */
@@ -218,11 +225,7 @@ export async function findCheckpoints(path: string): Promise<string[]> {
     if (path.endsWith(".ckpt")) return [path];
     throw new InputRefused(`${path} is not a checkpoint. Name a .ckpt file or a model folder.`);
   }
-  const models = await requireModels(path, {
-    isNeeded: (name) => CHECKPOINTS.some((checkpoint) => checkpoint === name),
-    isModel: ({ length }) => length > 0,
-    wanted: CHECKPOINTS.join(" or "),
-  });
+  const models = await requireModels(path, CHECKPOINT_FILES);
   return models.map(({ folder, names }) =>
     join(folder, CHECKPOINTS.find((name) => names.includes(name)) ?? CHECKPOINTS[0])
   );

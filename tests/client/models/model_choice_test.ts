@@ -1,10 +1,14 @@
 /** Tests how a project's models are listed, and what the values of `--model` mean. */
 
-import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
 import { basename, join, resolve } from "node:path";
 import { LocalStore } from "../../../lib/client/local/local_store.ts";
 import { LocalModels } from "../../../lib/client/models/local_models.ts";
-import { chooseModels, requireLocalModel } from "../../../lib/client/models/model_choice.ts";
+import {
+  chooseModels,
+  chooseResumed,
+  requireLocalModel,
+} from "../../../lib/client/models/model_choice.ts";
 import type { PublishedModel } from "../../../lib/client/models/published_models.ts";
 import { publishedFiles } from "../../../lib/client/models/publishing.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
@@ -28,6 +32,10 @@ import { resultsDigest } from "../../../lib/keeper/task_order.ts";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { publicationId } from "../../../lib/protocol/job/publication.ts";
 import { jobIdSchema, peerIdSchema, roomIdSchema } from "../../../lib/protocol/name/name.ts";
+import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
+import { parseDescription } from "../../../lib/planning/job_description.ts";
+import { type PlanContext, planJob } from "../../../lib/planning/job_plan.ts";
+import { fixture } from "../../fixtures/fixture.ts";
 import { runTimestamp } from "../../../lib/planning/result_place.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -161,6 +169,13 @@ class Project {
     const files = [join(this.folder, input)];
     const chosen = await chooseModels({ models, files, runner, options }, this);
     return chosen.after ?? chosen.models.map((folder) => basename(folder)).join(" ");
+  }
+
+  /** Returns the names of the folders that `train --resume` takes. */
+  async toResume(...resume: string[]): Promise<string> {
+    const file = join(this.folder, this.input);
+    const paths = await chooseResumed({ resume, file, runner: this.runner }, this);
+    return paths.map((path) => basename(path)).join(" ");
   }
 
   #nextDate(): Date {
@@ -650,4 +665,50 @@ test("a mistyped name gets a suggestion", async (project) => {
   for (const name of ["flies_v1", "Flies-v1"]) {
     await rejects(project.choose(name), /Did you mean `flies-v1`/);
   }
+});
+
+test("--resume takes the name of a pair or of one model, and leaves paths alone", async (project) => {
+  project.trainPair(FIRST, "completed", ...pair("a"));
+  project.train(SECOND, "b.centroid.n=30");
+  equal(await project.toResume("a"), pair("a").join(" "));
+  equal(await project.toResume("latest"), "b.centroid.n=30");
+  equal(await project.toResume("b", "gone/a", "a.ckpt"), "b.centroid.n=30 a a.ckpt");
+  await rejects(project.toResume("unheard-of"), /no model has that name/);
+});
+
+test("--resume counts a cancelled training, and does not choose between two", async (project) => {
+  project.trainPair(FIRST, "completed", ...pair("a"));
+  project.trainPair(SECOND, "cancelled", ...pair("b"));
+  equal(await project.toResume("latest"), pair("b").join(" "));
+  await rejects(project.toResume("flies"), /flies stands for 2 models. Name one of them: b, a/);
+});
+
+test("--resume refuses a training that is under way, and a demo model", async (project) => {
+  project.trainDemo("models/toy");
+  await rejects(project.toResume("toy"), /model of the demo runner/);
+  project.submit(FIRST);
+  await rejects(project.toResume("flies"), /has not finished/);
+});
+
+test("a training is planned and recorded with the folders that --resume names", async (project) => {
+  const name = "a.centroid.n=22";
+  project.train(FIRST, name);
+  const context: PlanContext = {
+    maps: [],
+    mounts: MountTable.none,
+    env: () => undefined,
+    tell: project.tell,
+    trainingModels: () => fail(),
+    chooseModels: () => fail(),
+    chooseResumed: (names) => chooseResumed(names, project),
+  };
+  const file = join(project.folder, "flies.slp");
+  for (const copied of ["flies.slp", "flies.mp4"]) {
+    await Deno.copyFile(fixture(copied), join(project.folder, copied));
+  }
+  await using plan = await planJob(parseDescription({ kind: "train", file, resume: "a" }), context);
+  ok(!plan.isBatch && plan.description?.kind === "train");
+  const folder = join(project.folder, "models", name);
+  deepEqual(plan.description.resume, [folder]);
+  ok(plan.job.others.some(({ local }) => local === join(folder, "best.ckpt")));
 });

@@ -41,6 +41,7 @@ async function studyIn(folder: string, signaling: SignalingLab) {
     env: () => undefined,
     trainingModels: () => fail(),
     chooseModels: () => fail(),
+    chooseResumed: () => fail(),
     tell: (note: string) => void notes.push(note),
   };
   const planOf = async (flags = {}) => {

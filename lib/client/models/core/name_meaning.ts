@@ -2,7 +2,8 @@
  * Decides what `latest`, a run name or a job means. Every command that takes such a name asks here.
  *
  * Invariants
- * 1. A name never means a failed, cancelled or diverged training, or half of a pair.
+ * 1. A name never means a failed, cancelled or diverged training, or half of a pair. The exception
+ *    is a model to resume, which only needs its checkpoint.
  * 2. A training that is still under way counts with its submission time, and is awaited.
  * 3. Everything that may be newer than the answer is reported, with the reason for skipping it.
  * 4. If several models fit equally well, none is chosen.
@@ -36,6 +37,8 @@ export interface NameInfo {
   readonly trainings: readonly OpenTraining[];
   /** Whether half of a pair will do, because the other is named too or is not needed. */
   readonly allowsHalf: boolean;
+  /** Whether the model will be trained further, so that it does not matter how its training ended. */
+  readonly isForResume: boolean;
   /** The runner of the demo, if its models do not count. */
   readonly skippedRunner: string | undefined;
   /** Whether the name is also that of a folder, which the user may have meant. */
@@ -127,7 +130,8 @@ export function foldersOf({ steps }: LocalModel, showPath = (path: string) => pa
 }
 
 /** Returns everything that has the name, newest first. */
-function candidatesFor(text: string, { models, trainings, allowsHalf }: NameInfo): Candidate[] {
+function candidatesFor(text: string, info: NameInfo): Candidate[] {
+  const { models, trainings, allowsHalf, isForResume } = info;
   const isNamed = (jobId: JobId | undefined, ...names: (string | undefined)[]) =>
     text === LATEST_MODEL || names.includes(text) ||
     (/^job-./.test(text) && jobId?.startsWith(text) === true);
@@ -157,7 +161,13 @@ function candidatesFor(text: string, { models, trainings, allowsHalf }: NameInfo
   return [
     ...arrived.map((model): Candidate => {
       const { trainedAtMs: atMs, jobId, runner } = model;
-      return { model, atMs, jobId, runner, fault: modelFault(model, allowsHalf) };
+      return {
+        model,
+        atMs,
+        jobId,
+        runner,
+        fault: isForResume ? undefined : modelFault(model, allowsHalf),
+      };
     }),
     ...[...awaited, ...fruitless].map((training): Candidate => {
       const { submittedAtMs: atMs, jobId, runner, types } = training;
@@ -217,9 +227,9 @@ function skipNotes(
 }
 
 /** A model that found nothing is whole, so it is used, but probably by mistake. */
-function measureWarning(model: LocalModel, { models }: NameInfo): string[] {
+function measureWarning(model: LocalModel, { models, isForResume }: NameInfo): string[] {
   const isUnmeasured = ({ steps }: LocalModel) => steps.some((step) => step.isUnmeasured);
-  if (!isUnmeasured(model)) return [];
+  if (isForResume || !isUnmeasured(model)) return [];
   const measured = models.find((one) =>
     one.runner === model.runner && one.errorMedianPx !== undefined && !isUnmeasured(one) &&
     modelFault(one) === undefined
