@@ -25,11 +25,12 @@ const LATER_FIGURES = [
 
 /** Returns each flag's reason and worst range, such as `the picture is blank … (frames 10-49)`. */
 export function flagsText(flags: readonly QualityFlag[]): string {
-  return flags.map(({ reason, ranges: [worst, ...others] }) =>
-    worst === undefined
-      ? reason
-      : `${reason} (${others.length > 0 ? "worst: " : ""}frames ${worst.join("-")})`
-  ).join("; ");
+  return flags.map(({ reason, ranges: [worst, ...others] }) => {
+    if (worst === undefined) return reason;
+    const [first, last] = worst;
+    const frames = first === last ? `frame ${first}` : `frames ${first}-${last}`;
+    return `${reason} (${others.length > 0 ? "worst: " : ""}${frames})`;
+  }).join("; ");
 }
 
 /** The columns that a table has besides those of every release. */

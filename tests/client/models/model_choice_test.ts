@@ -712,3 +712,14 @@ test("a training is planned and recorded with the folders that --resume names", 
   deepEqual(plan.description.resume, [folder]);
   ok(plan.job.others.some(({ local }) => local === join(folder, "best.ckpt")));
 });
+
+test("the warning about a skipped training says its name once", async (project) => {
+  project.trainPair(FIRST, "completed", ...pair("a"));
+  project.submit(SECOND);
+  project.faults.set(SECOND, "its training was cancelled");
+  equal(await project.choose("flies"), pair("a").join(" "));
+  equal(
+    project.notes[0],
+    `Warning: Skipping the run flies (${SECOND}), because its training was cancelled.`,
+  );
+});

@@ -363,3 +363,13 @@ Deno.test("a record of another format is reported, and gives no figures", async 
   });
   match("unmeasured" in record ? record.unmeasured : "", /damaged or from a later release/);
 });
+
+Deno.test("a flag's stretch of one frame is not shown as a range", () => {
+  const flag = {
+    kind: "blank",
+    reason: "it is blank",
+    frames: 2,
+    ranges: [[1, 1], [7, 7]],
+  } as const;
+  equal(flagsText([flag]), "it is blank (worst: frame 1)");
+});

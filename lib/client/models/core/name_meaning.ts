@@ -217,8 +217,11 @@ function skipNotes(
 ): string[] {
   const notes = skipped.flatMap(({ model, training, atMs, fault }) => {
     const reason = fault ?? (hasAnswer && atMs === undefined ? "it records no date" : undefined);
+    if (reason === undefined) return [];
     const what = model ? foldersOf(model, showPath) : `${training.runName} (${training.jobId})`;
-    return reason === undefined ? [] : `Warning: ${text} skips ${what}, because ${reason}.`;
+    // A training is shown by its name and ID, and the user has typed one of those.
+    const lead = training && text !== LATEST_MODEL ? "Skipping the run" : `${text} skips`;
+    return `Warning: ${lead} ${what}, because ${reason}.`;
   });
   const more = notes.length - LISTED_MAX;
   return more <= 0
