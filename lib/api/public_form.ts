@@ -197,7 +197,7 @@ function publicSummary(
     ...animals,
     tracks,
     missingParts,
-    warnings: foundWarnings(found),
+    warnings: foundWarnings(found, accuracy),
   };
   if (accuracy === undefined) return summary;
   return {

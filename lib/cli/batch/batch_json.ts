@@ -32,7 +32,7 @@ export function batchEventJson(
 export function predictedJson(
   { name, predictions, found, accuracy, jobId, worker, warnings: saved = [] }: BatchVideoView,
 ): Readonly<Record<string, unknown>> {
-  const warnings = [...saved, ...found === undefined ? [] : foundWarnings(found)];
+  const warnings = [...saved, ...found === undefined ? [] : foundWarnings(found, accuracy)];
   return {
     event: "predicted",
     video: name,

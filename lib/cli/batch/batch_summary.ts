@@ -202,7 +202,7 @@ function jsonWarnings(videos: readonly BatchVideoView[]): string[] {
     warnings.map((warning) => `${cleanText(name)}: ${warning}`)
   );
   const all = videos.flatMap((video) =>
-    (video.found ? foundWarnings(video.found) : []).map((text) => ({ text, video }))
+    (video.found ? foundWarnings(video.found, video.accuracy) : []).map((text) => ({ text, video }))
   );
   const lines = [...Map.groupBy(all, ({ text }) => text)]
     .toSorted(([, one], [, other]) => other.length - one.length)

@@ -74,7 +74,7 @@ export async function printResults<Result extends LocalResults>(
   const { warnings: saved, accuracy } = await readFindings(result);
   const predictionWarnings = found === undefined
     ? []
-    : foundWarnings(found).map((text) => cleanText(text));
+    : foundWarnings(found, accuracy).map((text) => cleanText(text));
   const warnings = [...saved, ...predictionWarnings, ...result.state?.warnings ?? []];
   const measured = {
     ...metrics.length > 0 && { metrics },

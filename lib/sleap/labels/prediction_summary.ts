@@ -1,6 +1,7 @@
 /** Summarises predictions as figures and text, with warnings about likely mistakes. */
 
 import { count } from "../../text/amount.ts";
+import type { PredictionAccuracy } from "./core/metrics_row.ts";
 
 /** Maximum body parts named in a message. */
 const NAMED_MAX = 12;
@@ -70,18 +71,26 @@ export function foundText(
   }`;
 }
 
-/** Returns a warning for each sign that the predictions are incomplete. */
-export function foundWarnings(found: PredictionCount): string[] {
-  return [...warningsByKind(found).values()];
+/**
+ * Returns a warning for each sign that the predictions are incomplete.
+ *
+ * @param accuracy Set if they were made to measure a model on labelled frames, which needs no tracks.
+ */
+export function foundWarnings(found: PredictionCount, accuracy?: PredictionAccuracy): string[] {
+  return [...warningsByKind(found, accuracy).values()];
 }
 
 /** Returns each kind of warning once, with the videos that it applies to. The commonest comes first. */
-export function sharedWarnings<Video extends { readonly found?: PredictionCount }>(
+export function sharedWarnings<
+  Video extends { readonly found?: PredictionCount; readonly accuracy?: PredictionAccuracy },
+>(
   videos: readonly Video[],
 ): { readonly videos: readonly Video[]; readonly text: string }[] {
   const all = videos.flatMap((video) => {
-    const { found } = video;
-    return found ? [...warningsByKind(found).keys()].map((kind) => ({ kind, video, found })) : [];
+    const { found, accuracy } = video;
+    return found
+      ? [...warningsByKind(found, accuracy).keys()].map((kind) => ({ kind, video, found }))
+      : [];
   });
   return [...Map.groupBy(all, ({ kind }) => kind)].map(([kind, same]) => {
     const counts = same.map(({ found }) => found);
@@ -97,6 +106,7 @@ export function sharedWarnings<Video extends { readonly found?: PredictionCount 
 /** Warnings of one kind have the same advice. */
 function warningsByKind(
   { untrackedMax, tracks, missingParts, hasOnlyCentroids, hasLabels }: PredictionCount,
+  accuracy?: PredictionAccuracy,
 ): Map<string, string> {
   const more = missingParts.length > NAMED_MAX
     ? ` and ${missingParts.length - NAMED_MAX} more`
@@ -109,7 +119,7 @@ function warningsByKind(
         "Use the centroid model together with its centered-instance model.",
     );
   }
-  if (untrackedMax > 1) {
+  if (untrackedMax > 1 && accuracy === undefined) {
     const [kind, advice] = hasLabels
       ? ["untracked_labels", "Give them tracks in SLEAP."]
       : tracks === 0

@@ -1,9 +1,14 @@
 /** Tests what the accuracy of a prediction says about the animals that it has missed. */
 
-import { deepEqual, ok } from "node:assert/strict";
+import { deepEqual, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { accuracyLines } from "../../../lib/cli/view/metrics_text.ts";
 import { readFindings } from "../../../lib/client/view/prediction_accuracy.ts";
+import {
+  foundWarnings,
+  joinCounts,
+  sharedWarnings,
+} from "../../../lib/sleap/labels/prediction_summary.ts";
 import { ACCURACY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -32,14 +37,31 @@ const CASES: [name: string, saved: object, lines: string[], matched: number | nu
   ],
 ];
 
+async function accuracyOf(folder: string, saved: object) {
+  const record = { body_parts: [], labelled_frames: 20, ...saved };
+  await Deno.writeTextFile(join(folder, ACCURACY_NAME), JSON.stringify(record));
+  const { accuracy } = await readFindings({ folder, files: [{ path: ACCURACY_NAME }] });
+  ok(accuracy);
+  return accuracy;
+}
+
 for (const [name, saved, lines, matched] of CASES) {
   Deno.test(`accuracy: ${name}`, () =>
     withFolder(async (folder) => {
-      const record = { body_parts: [], labelled_frames: 20, ...saved };
-      await Deno.writeTextFile(join(folder, ACCURACY_NAME), JSON.stringify(record));
-      const { accuracy } = await readFindings({ folder, files: [{ path: ACCURACY_NAME }] });
-      ok(accuracy);
+      const accuracy = await accuracyOf(folder, saved);
       const found = accuracyLines(accuracy, String).filter((line) => line.includes(" found: "));
       deepEqual([found.map((line) => line.trim()), accuracy.matched_animals], [lines, matched]);
     }));
 }
+
+Deno.test("accuracy: a measurement gets no advice to track, but keeps its other warnings", () =>
+  withFolder(async (folder) => {
+    const accuracy = await accuracyOf(folder, PARTS);
+    const found = { ...joinCounts([]), animals: 40, untrackedMax: 2, missingParts: ["tail"] };
+    match(foundWarnings(found).join("|"), /Add --tracking.*\|Body parts never found/);
+    match(foundWarnings(found, accuracy).join("|"), /^Body parts never found[^|]*$/);
+    deepEqual(
+      sharedWarnings([{ found, accuracy }]).map(({ text }) => text),
+      foundWarnings(found, accuracy),
+    );
+  }));
