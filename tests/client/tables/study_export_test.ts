@@ -504,6 +504,30 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       ["video", "video", "poses", "poses", "untracked", "unlinked", "archive"],
     );
   },
+  async "the videos behind labels are not missed, unless they lie beside tracked ones"(
+    { at, run },
+  ) {
+    for (const [index, video] of ["videos/mice.mp4", "day1/washout.mp4"].entries()) {
+      const path = write(at(video), video);
+      const labels = new File(
+        savePoses(at(`labels${index}.slp`), { video: `v${index}`, edits: [], path }),
+        "a",
+      );
+      const kinds = labels.get("instances/instance_type");
+      ok(kinds instanceof Dataset);
+      kinds.write_slice([[]], new Float64Array(kinds.shape?.[0] ?? 0));
+      labels.close();
+    }
+    write(at("day2/mice.mp4"), "a namesake");
+    const { warnings, files } = requireTables(await run());
+    match(warnings.join("\n"), /^2 videos .*: \S*day1.washout.mp4.*day2.mice.mp4\.$/);
+    deepEqual(files.at(-1), {
+      file: at("videos/mice.mp4"),
+      state: "left_out",
+      reason: "labelled_video",
+      recording: null,
+    });
+  },
   async "times become the video's own when it returns, and stay so without it"(
     { at, run, track, index },
   ) {

@@ -5,11 +5,11 @@ import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { isEvaluationFile, isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { inputOf } from "../../study/core/job_record.ts";
-import { isPoseFile } from "../../study/core/pose_files.ts";
+import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { unlinkedFiles } from "../../study/core/unlinked_files.ts";
-import { isVideoName } from "../../study/core/video_search.ts";
+import { isVideoName, locate } from "../../study/core/video_search.ts";
 import type { ExportPlan } from "./export_plan.ts";
 
 /** What an export has made of one video or pose file, or of a folder that it has not entered. */
@@ -26,6 +26,7 @@ export interface StudyFile {
     | "tracker_input"
     | "selected_frames"
     | "labels"
+    | "labelled_video"
     | "converted"
     | "rendered"
     | "dropped"
@@ -97,7 +98,38 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
       add(path, isEvaluationFile(name, names) ? "model" : reasonFor(path, name));
     }
   }
+  for (const file of yield* labelledVideos(inventory, study, [...accounts.values()])) {
+    accounts.delete(file);
+    add(file, "labelled_video");
+  }
   return [...accounts.values()].sort((one, other) => one.file < other.file ? -1 : 1);
+}
+
+/**
+ * Returns the untracked videos that the study's labels refer to. One that lies beside a tracked video
+ * does not count, because it was probably meant to be tracked too.
+ */
+function* labelledVideos(
+  inventory: Inventory,
+  study: SurveyedStudy,
+  accounts: readonly StudyFile[],
+): Decision<string[]> {
+  const { paths } = inventory;
+  const filesWith = (wanted: Reason) =>
+    accounts.flatMap(({ file, reason }) => reason === wanted ? file : []);
+  const trackedFolders = new Set(study.videos.values().map(paths.dirname));
+  const apart = filesWith("untracked").filter((file) => !trackedFolders.has(paths.dirname(file)));
+  if (apart.length === 0) return [];
+  const names = new Set(apart.map(recordingName));
+  const places = new Set<string | undefined>();
+  for (const labels of filesWith("labels")) {
+    for (const path of (yield* inventory.ifPresent("videoFiles", labels)) ?? []) {
+      // Labels may name many videos on disks that are slow or gone.
+      if (!names.has(recordingName(path))) continue;
+      places.add((yield* locate(inventory, { path }, paths.dirname(labels))).place);
+    }
+  }
+  return apart.filter((file) => places.has(file));
 }
 
 function stateFor(reason: Reason): StudyFile["state"] {
