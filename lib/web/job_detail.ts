@@ -1,5 +1,8 @@
 /** Decides what a job's page shows and which actions it offers. */
 
+import { dirname, relative } from "node:path";
+import { z } from "zod";
+import { isPoseFile } from "../client/study/core/pose_files.ts";
 import { missingText } from "../client/view/job_models.ts";
 import { isActive, type JobView } from "../client/view/task_view.ts";
 import type { JobId } from "../base/id.ts";
@@ -16,6 +19,8 @@ import { waitReasonSentences } from "./page_model.ts";
 import { type ShownJob, shownJob, type ShownRoom } from "./shown_job.ts";
 
 const DEFAULTS = new Map(Object.entries({ ...parseJobOptions({}), runner: "sleap-nn" }));
+
+const labelsSchema = z.object({ file: z.string(), moreFiles: z.array(z.string()) });
 
 /** The context that a job's page needs besides its rows. */
 export interface DetailInfo {
@@ -57,7 +62,7 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
     parent: isTask
       ? { id: parentId, name: cleanText(room.titles.get(parentId) ?? parentId) }
       : null,
-    input: cleanText(row.input ?? ""),
+    input: cleanText((isTask ? undefined : severalLabels(info.description)) ?? row.input ?? ""),
     submittedAtMs: row.submittedAtMs ?? null,
     causes: causesOf(row, info).map(cleanText),
     tasks,
@@ -71,6 +76,15 @@ export function pageDetailOf(shown: ShownJob, info: DetailInfo): PageDetail {
         ? `${shown.tasks.filter((task) => !isActive(task)).length} finished`
         : "",
   };
+}
+
+/** Returns the labels files of a training that has several, relative to the folder of the first. */
+function severalLabels(description: unknown): string | undefined {
+  const { data } = labelsSchema.safeParse(description);
+  // A shell's expansion of `--resume models/run.*` leaves model folders among them.
+  const more = data?.moreFiles.filter(isPoseFile) ?? [];
+  if (data === undefined || more.length === 0) return undefined;
+  return [data.file, ...more].map((path) => relative(dirname(data.file), path)).join(", ");
 }
 
 function sourceOf(task: JobView, { room, downloads }: DetailInfo): ResultSource {

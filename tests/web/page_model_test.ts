@@ -81,6 +81,22 @@ Deno.test("a job's page lists only the options that differ from their defaults",
   deepEqual(optionsFor(60)[0], ["reattach", "60"]);
 });
 
+Deno.test("a training's page has all its labels files as its input", () => {
+  const [job] = JOBS;
+  ok(job);
+  const moreFiles = ["/lab/fixes.slp", "/lab/models/first.centroid.n=20"];
+  const { input } = pageDetailOf(job, {
+    room: ROOM,
+    downloads: new Map(),
+    isRoomOwner: false,
+    mayAct: true,
+    maySave: true,
+    nowMs,
+    description: parseDescription({ kind: "train", file: "/lab/mice.slp", moreFiles }),
+  });
+  equal(input, "mice.slp, fixes.slp");
+});
+
 Deno.test("only online workers with a GPU count as GPUs, as in `status`", () => {
   deepEqual(pageWithFirst({ status: "available", current_job: null }).gpus, { free: 1, total: 3 });
   deepEqual(pageWithFirst({ alive: false }).gpus, { free: 0, total: 2 });
