@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { fetchJson, poll } from "./api.ts";
 import { takeToken } from "./feed.ts";
 import type { PageTrainedModel } from "./model.ts";
+import { withFootnotes } from "./model_warnings.ts";
 import { JobLink, Panel, Table, Time, usePaging } from "./panel.tsx";
 
 /** Higher: a new model appears later; lower: the folders are listed more often. */
@@ -25,6 +26,7 @@ export function TrainedModelsPanel({ isLive }: { readonly isLive: boolean }): VN
     return poll(load, setProblem, REFRESH_MS);
   }, [isLive]);
   const [shown, more] = usePaging(models ?? [], 5);
+  const { errors, footnotes } = withFootnotes(shown);
   return (
     <Panel id="trained" title="Models">
       {problem !== "" && <p class="muted">Cannot update the list: {problem}</p>}
@@ -46,18 +48,20 @@ export function TrainedModelsPanel({ isLive }: { readonly isLive: boolean }): VN
             "Location",
           ]}
           rows={shown.map((
-            { name, jobId, type, trainedAtMs, frames, error, measuredOn, warning, place },
+            { name, jobId, type, trainedAtMs, frames, measuredOn, place },
+            index,
           ) => [
             jobId === null ? name : <JobLink key={jobId} id={jobId}>{name}</JobLink>,
             type,
             trainedAtMs ? <Time key="trained" atMs={trainedAtMs} /> : "-",
             frames,
-            warning === "" ? error : `${error} (Warning: ${warning})`,
+            errors[index],
             measuredOn,
             place,
           ])}
         />
       )}
+      {footnotes.map((note) => <p key={note} class="muted">{note}</p>)}
       {more}
     </Panel>
   );

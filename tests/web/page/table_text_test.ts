@@ -2,6 +2,7 @@
 
 import { deepEqual } from "node:assert/strict";
 import { wrappablePieces } from "../../../lib/web/page/line_breaks.ts";
+import { withFootnotes } from "../../../lib/web/page/model_warnings.ts";
 
 Deno.test("only long words may wrap, at their separators if they have any", () => {
   const table: [text: string, pieces: string[]][] = [
@@ -13,4 +14,15 @@ Deno.test("only long words may wrap, at their separators if they have any", () =
     ["e\u0301".repeat(15), ["e\u0301".repeat(14), "e\u0301"]],
   ];
   for (const [text, pieces] of table) deepEqual(wrappablePieces(text), pieces);
+});
+
+Deno.test("models with the same warning share one footnote", () => {
+  const models = ["Too good.", "", "No metrics.", "Too good."].map((warning) => ({
+    error: "2 px",
+    warning,
+  }));
+  deepEqual(withFootnotes(models), {
+    errors: ["2 px [1]", "2 px", "2 px [2]", "2 px [1]"],
+    footnotes: ["[1] Warning: Too good.", "[2] Warning: No metrics."],
+  });
 });
