@@ -13,6 +13,7 @@ import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
 import { readTrainings } from "../sleap/labels/result_contents.ts";
 import type { Proofreading } from "../sleap/quality/core/proofreading.ts";
 import { isPredictionsFile } from "../sleap/runner/result_files.ts";
+import { earlierEpochs } from "./earlier_epochs.ts";
 import { pageMetricsOf } from "./model_figures.ts";
 import { type OfferedFile, offeredFiles } from "./offered_files.ts";
 import type { PagePredictions, PageResults, PageTraining } from "./page/job_model.ts";
@@ -55,6 +56,12 @@ export async function readResults(
   const records = await readTrainings(results, unread);
   const metrics = await readModelQuality(results, unread);
   const folders = new Set([...records, ...metrics].map(({ model }) => model));
+  const earlier = new Map<string, PageTraining["earlierCurve"]>();
+  for (const record of isHere ? records : []) {
+    const points = await earlierEpochs(join(results.folder, record.model), record, unread)
+      .catch((error: unknown) => unread(`Cannot read the earlier epochs: ${errorMessage(error)}`));
+    earlier.set(record.model, points ?? []);
+  }
   const trainings = [...folders].map((folder): PageTraining => {
     const { curve = [], config = "", images: saved = [] } = records.find(({ model }) =>
       model === folder
@@ -64,6 +71,7 @@ export async function readResults(
       type: cleanText(own[0]?.type ?? modelTypeIn(config) ?? ""),
       metrics: pageMetricsOf(own),
       curve,
+      earlierCurve: earlier.get(folder) ?? [],
       config: config.split("\n").map(cleanText).join("\n"),
       images: (isHere ? saved : []).map(({ path, epoch, split }) => (
         { number: images.push(join(results.folder, path)) - 1, epoch, split }

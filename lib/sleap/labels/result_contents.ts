@@ -1,6 +1,7 @@
 /** Finds and reads the predictions, loss curves, configurations and preview images among results. */
 
 import { join } from "node:path";
+import { infoIfPresent } from "../../os/folder_content.ts";
 import { TextFileError } from "../../os/disk/text_file.ts";
 import { isPredictionsFile } from "../runner/result_files.ts";
 import { TrainingLogParser } from "../runner/training_log.ts";
@@ -73,6 +74,18 @@ export async function readTrainings(
     });
   }
   return records;
+}
+
+/** Returns the record of the model in a folder on this computer, if it has a training log. */
+export async function readTrainingIn(
+  folder: string,
+  unread: (reason: string) => void,
+): Promise<TrainingRecord | undefined> {
+  const files = [];
+  for (const path of [TRAINING_LOG, TRAINING_CONFIG]) {
+    if (await infoIfPresent(join(folder, path))) files.push({ path });
+  }
+  return (await readTrainings({ folder, files }, unread))[0];
 }
 
 function curveIn(log: string): TrainingRecord["curve"] {

@@ -96,6 +96,8 @@ export interface PageTraining {
   readonly type: string;
   readonly metrics: readonly PageMetrics[];
   readonly curve: readonly PagePoint[];
+  /** The epochs before `curve`, from the trainings that it has resumed. */
+  readonly earlierCurve: readonly PagePoint[];
   readonly config: string;
   /** `GET /api/jobs/ID/images/NUMBER` has each. */
   readonly images: readonly {

@@ -70,19 +70,37 @@ export function CurvesPanel({ models }: ModelsProps): VNode | null {
   const started = models.filter(({ curve }) => curve.length > 0);
   return started.length === 0 ? null : (
     <Panel id="curves" title="Loss">
-      {started.map(({ key, name, curve }) => (
-        <div key={key}>
-          {models.length > 1 && <h3>{name}</h3>}
-          <LineChart
-            xLabel="Epoch"
-            yLabel="Loss"
-            lines={[
-              { label: "Training", points: curve.map(([epoch, loss]) => [epoch, loss]) },
-              { label: "Validation", points: curve.map(([epoch, , loss]) => [epoch, loss]) },
-            ]}
-          />
+      {started.map((model) => (
+        <div key={model.key}>
+          {models.length > 1 && <h3>{model.name}</h3>}
+          <Curve model={model} />
         </div>
       ))}
     </Panel>
+  );
+}
+
+/** The losses of one model, after those of the trainings that it has resumed. */
+function Curve({ model: { curve, training } }: { readonly model: ShownModel }): VNode {
+  const earlier = training?.earlierCurve ?? [];
+  const points = [...earlier, ...curve];
+  return (
+    <>
+      <LineChart
+        xLabel="Epoch"
+        yLabel="Loss"
+        lines={[
+          { label: "Training", points: points.map(([epoch, loss]) => [epoch, loss]) },
+          { label: "Validation", points: points.map(([epoch, , loss]) => [epoch, loss]) },
+        ]}
+      />
+      {earlier.length > 0 && (
+        <p class="muted">
+          This job starts at epoch{" "}
+          {curve[0]?.[0]}. The earlier losses are those of the resumed model, whose labels may
+          differ.
+        </p>
+      )}
+    </>
   );
 }
