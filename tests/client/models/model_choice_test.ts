@@ -685,7 +685,7 @@ test("--resume counts a cancelled training, and does not choose between two", as
 
 test("--resume refuses a training that is under way, and a demo model", async (project) => {
   project.trainDemo("models/toy");
-  await rejects(project.toResume("toy"), /model of the demo runner/);
+  await rejects(project.toResume("demo"), /model of the demo runner/);
   project.submit(FIRST);
   await rejects(project.toResume("flies"), /has not finished/);
 });
@@ -693,6 +693,8 @@ test("--resume refuses a training that is under way, and a demo model", async (p
 test("a training is planned and recorded with the folders that --resume names", async (project) => {
   const name = "a.centroid.n=22";
   project.train(FIRST, name);
+  const config = await Deno.readTextFile(fixture("sleap-nn-0.3.5/centroid-initial_config.yaml"));
+  project.write(name, "training_config.yaml", config);
   const context: PlanContext = {
     maps: [],
     mounts: MountTable.none,

@@ -22,6 +22,7 @@ import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import { qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
+import { writeTables } from "../../sleap/labels/label_tables.ts";
 import { withFolder } from "../../support/condition.ts";
 import {
   edit,
@@ -507,17 +508,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   async "the videos behind labels are not missed, unless they lie beside tracked ones"(
     { at, run },
   ) {
-    for (const [index, video] of ["videos/mice.mp4", "day1/washout.mp4"].entries()) {
-      const path = write(at(video), video);
-      const labels = new File(
-        savePoses(at(`labels${index}.slp`), { video: `v${index}`, edits: [], path }),
-        "a",
-      );
-      const kinds = labels.get("instances/instance_type");
-      ok(kinds instanceof Dataset);
-      kinds.write_slice([[]], new Float64Array(kinds.shape?.[0] ?? 0));
-      labels.close();
-    }
+    const videos = ["videos/mice.mp4", "day1/washout.mp4"]
+      .map((video) => ({ backend: { filename: write(at(video), video) } }));
+    const empty = { frames: { frame_id: [] }, instances: { instance_type: [], frame_id: [] } };
+    await writeTables(at("mice.slp"), { videos, tables: empty });
     write(at("day2/mice.mp4"), "a namesake");
     const { warnings, files } = requireTables(await run());
     match(warnings.join("\n"), /^2 videos .*: \S*day1.washout.mp4.*day2.mice.mp4\.$/);
