@@ -1,6 +1,7 @@
-/** Regenerates the reference of commands, settings and worker properties in docs/. */
+/** Regenerates the reference of commands, settings, worker properties and JSON keys in docs/. */
 
 import { commandReference } from "./docs/command_reference.ts";
+import { messageReference, outputReference } from "./docs/json_reference.ts";
 import { propertyReference } from "./docs/property_reference.ts";
 import { settingsReference } from "./docs/settings_reference.ts";
 import { variableReference } from "./docs/variable_reference.ts";
@@ -14,6 +15,8 @@ export async function referencePages(): Promise<{ file: URL; text: string }[]> {
     "commands.md": await commandReference(),
     "settings.md": `${settingsReference()}\n\n${variableReference()}`,
     "protocol.md": propertyReference(),
+    "api_reference.md": messageReference(),
+    "reference/json.md": outputReference(),
   };
   return await Promise.all(
     Object.entries(parts).map(async ([name, generated]) => {

@@ -53,13 +53,14 @@ Deno.test("api reference: no refusal is made up", () => {
   assert.deepEqual(invented, []);
 });
 
-Deno.test("api reference: the row of each request names its fields", () => {
+Deno.test("api reference: the row or section of each request names its fields", () => {
   for (const { shape } of toServerSchema.options) {
     const type = shape.type.value;
     const row = ROWS.find((line) => line.split("|")[1]?.includes(`\`${type}\``));
     assert(row !== undefined, `a row of ${type}`);
     const fields = Object.keys(shape).filter((name) => !["type", "request_id"].includes(name));
-    for (const field of fields) assert(row.includes(field), `${field} of ${type}`);
+    const text = REFERENCE.split("\n### ").find((part) => part.startsWith(`\`${type}\`\n`)) ?? row;
+    for (const field of fields) assert(text.includes(field), `${field} of ${type}`);
   }
 });
 

@@ -1,0 +1,24 @@
+/** Renders the references of JSON keys. */
+
+import { COMMAND_OUTPUT } from "./json/command_keys.ts";
+import { EVENT_PARTS, EVENTS } from "./json/event_keys.ts";
+import { keySections } from "./json/key_table.ts";
+import { RESULTS } from "./json/result_keys.ts";
+import { SERVER_MESSAGES } from "./json/server_keys.ts";
+
+/** Renders the keys of `--json` output. */
+export function outputReference(): string {
+  return [
+    "## Events",
+    keySections(EVENTS, (event) => `\`${event}\``),
+    "## Objects in events",
+    keySections({ ...EVENT_PARTS, ...RESULTS }),
+    "## Jobs, models and studies",
+    keySections(COMMAND_OUTPUT),
+  ].join("\n\n");
+}
+
+/** Renders the fields of the server's larger messages. */
+export function messageReference(): string {
+  return keySections(SERVER_MESSAGES);
+}
