@@ -113,6 +113,17 @@ export const RESULTS = {
       labelled_frames: ["number", "The labelled frames"],
       learnt_frames: ["number or null", "How many of them the model was trained on"],
       validated_frames: ["number or null", "How many of the others it was validated on"],
+      labelled_animals: [
+        "number or null",
+        "The animals in those frames. Null, like the next four, for workers up to 0.6.0.",
+      ],
+      predicted_animals: ["number or null", "The animals that the model has predicted in them"],
+      matched_animals: ["number or null", "The labelled animals that have a predicted one"],
+      animal_precision: [
+        "number or null",
+        "Matched among predicted animals. Also null if none was predicted.",
+      ],
+      animal_recall: ["number or null", "Matched among labelled animals"],
       saved_in: ["text", "The file with all of sleap-nn's metrics"],
     } satisfies KeysOf<Omit<PredictionAccuracy, keyof Accuracy>>,
   },
