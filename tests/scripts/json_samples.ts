@@ -25,6 +25,7 @@ import type { FinishedRun } from "../../lib/remote/run/following.ts";
 import type { QueueStatus, WaitReason } from "../../lib/remote/run/queue_status.ts";
 import { RefusedByWorkers } from "../../lib/remote/run/refusal.ts";
 import type { PredictionAccuracy } from "../../lib/sleap/labels/core/metrics_row.ts";
+import { animalFigures } from "../../lib/sleap/labels/core/saved_metrics.ts";
 import type { PredictionCount } from "../../lib/sleap/labels/prediction_summary.ts";
 import type { QualityFigures, VideoQuality } from "../../lib/sleap/quality/video_quality.ts";
 import { fakeIo } from "../cli/fake_io.ts";
@@ -147,6 +148,7 @@ const found: Full<PredictionCount> = {
   hasLabels: true,
 };
 const accuracy: PredictionAccuracy = {
+  ...animalFigures(undefined),
   files: [],
   frames: null,
   error_median_px: null,

@@ -75,12 +75,12 @@ Deno.test("api reference: every field of the welcome and every close code is the
 
 Deno.test("api reference: every metric has a row", async () => {
   const counts = { rooms: 0, registryRooms: 0, workers: 0, clients: 0, sockets: 0 };
-  const text = await new Metrics(() => ({
+  const text = await new Metrics().text({
     ...counts,
     bufferedBytes: 0,
     relayedLinks: 0,
     servers: 1,
-  })).text();
+  });
   const names = [...text.matchAll(/^# TYPE (?:sleap_rtc_)?(\w+)/gm)].map(([, name = ""]) => name);
   assert(names.length > 20);
   assertNamed("Metrics", names);

@@ -1,10 +1,7 @@
 /** Starts a signaling server, and turns its startup errors into ones that the user can act on. */
 
-import {
-  type SignalingOptions,
-  type SignalingServer,
-  startSignaling,
-} from "../../../signaling/server.ts";
+import { type SignalingServer, startSignaling } from "../../../signaling/server.ts";
+import type { SignalingOptions } from "../../../signaling/server_options.ts";
 import { SetupError } from "../../../signaling/store/setup_error.ts";
 import { StoreUnavailable } from "../../../signaling/store/store.ts";
 import { Failure } from "../../base/failure.ts";

@@ -4,7 +4,7 @@ import type { z } from "zod";
 import type { LinkHelp } from "../../../lib/protocol/signal/ice_server.ts";
 import type {
   FromServer,
-  MemberPresence,
+  RegisteredPeer,
   ToServer,
   toServerSchema,
 } from "../../../lib/protocol/signal/signal_message.ts";
@@ -73,7 +73,7 @@ export const SERVER_MESSAGES: Readonly<Record<string, KeyTable>> = {
       metadata: ["object", "Its `tags` and `properties`"],
       is_admin: ["boolean", "It is the room's admin."],
       connected_at: ["optional number", "When it registered, in Unix seconds"],
-    } satisfies KeysOf<MemberPresence>,
+    } satisfies KeysOf<RegisteredPeer>,
   },
   "`link_help`": {
     about: "These settings help peers to [connect](reference/servers.md#relays) across networks.",
