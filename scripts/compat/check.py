@@ -20,6 +20,7 @@ Both versions are used from outside only. The groups of checks, for --only, are:
                the history of a watch.
   records      So do the records of proofreading copies, of exports and of a lost copy of results.
   study        So does an exported study, with its corrections, choices and combined table.
+  rotated      A rotated room admits and refuses the same computers as before the upgrade.
 
 New keys and event types are allowed. A group is skipped if a release lacks a feature that it uses.
 The job groups are in scenarios.py, machine_fault.py and the files named stored_*.py.

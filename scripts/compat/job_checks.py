@@ -16,6 +16,7 @@ from machines import Json, wait_for
 from recording import SCRIPTS
 from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
+from stored_access import rotated_room
 from stored_data import STAND_INS, InstalledRoom, stored
 from stored_records import QUALITY, STAGES, ProofreadingRoom, records
 from stored_study import exported_study
@@ -90,6 +91,13 @@ GROUPS = {
         ("old old old",),
         room_type=ProofreadingRoom,
         sources=(SCRIPTS / "stored_study.py", STAGES, QUALITY),
+    ),
+    # `--output` is that of `room rotate`. Releases before `mod.ts` cannot run a `JobRoom`.
+    "rotated": Group(
+        rotated_room,
+        ("room --output", "mod.ts"),
+        ("old old old",),
+        sources=(SCRIPTS / "stored_access.py",),
     ),
     "typescript": Group(scenarios.typescript_api, ("mod.ts",)),
     "cancelled": Group(scenarios.cancelled, (*SPLIT_JOBS, "rerun")),
