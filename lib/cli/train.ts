@@ -55,7 +55,7 @@ const parser = merge(
       description:
         message`Validation labels (.pkg.slp or .slp), instead of splitting the training labels; may be repeated`,
     })),
-    resume: multiple(option("--resume", path({ metavar: "MODEL" }), {
+    resume: multiple(option("--resume", path({ metavar: "FOLDER|NAME" }), {
       description:
         message`Continue training a model or a pair: a run name, latest, a folder or a .ckpt file, by default with its own configuration; may be repeated`,
     })),

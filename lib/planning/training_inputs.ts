@@ -143,6 +143,6 @@ function checkpointInput({ checkpoint: local }: ModelConfig, model: number): Inp
   return { path: model === 0 ? "resume/checkpoint.ckpt" : `resume/${model + 1}.ckpt`, local };
 }
 
-export function localFiles(files: readonly InputFile[]): string[] {
+export function localPathsOf(files: readonly InputFile[]): string[] {
   return files.map(({ local }) => local);
 }

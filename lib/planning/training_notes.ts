@@ -9,7 +9,7 @@ import { omittedLabelsNotes } from "./config_paths.ts";
 import { labelsName } from "./input_option.ts";
 import { networkWarnings } from "./network_view.ts";
 import type { TrainedModels } from "./result_place.ts";
-import { type CompleteOptions, localFiles, type ModelConfig } from "./training_inputs.ts";
+import { type CompleteOptions, localPathsOf, type ModelConfig } from "./training_inputs.ts";
 import type { TrainingPlan } from "./training_plan.ts";
 
 /** The user's API key is never sent to a worker (docs/design/runs.md#running-sleap-nn). */
@@ -23,7 +23,7 @@ export async function trainingNotes(
     TrainingPlan,
   runs: TrainedModels["sweptRuns"],
 ): Promise<UserNote[]> {
-  const allLabels = localFiles([...labels.training, ...labels.validation, ...labels.test]);
+  const allLabels = localPathsOf([...labels.training, ...labels.validation, ...labels.test]);
   const resumed = checkpoints.flatMap((one) => one ? `Resuming from ${shownPath(one.local)}` : []);
   return [
     labelsNote("Labels", labelsName(file, bundle), info),
@@ -32,7 +32,7 @@ export async function trainingNotes(
     ...omittedLabelsNotes(configs, allLabels).map(notice),
     ...[...data.set?.notes ?? [], ...data.warnings].map(notice),
     ...configs.map(configNote),
-    ...(await networkWarnings(configs, localFiles(labels.training), sweep)).map(notice),
+    ...(await networkWarnings(configs, localPathsOf(labels.training), sweep)).map(notice),
     ...named.map(({ key, input }) => notice(`Including ${shownPath(input.local)} (${key})`)),
     ...prediction.notes.map(notice),
     ...runs === undefined ? [] : [notice(`Sweep of ${count(runs.length, "run")}`)],

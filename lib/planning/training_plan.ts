@@ -10,7 +10,7 @@ import { reviewWarnings } from "./further_labels.ts";
 import { findJobVideos, type JobVideos, searchIn } from "./job_videos.ts";
 import { modelStarts } from "./model_start.ts";
 import { type PackagePrediction, packagePrediction } from "./package_prediction.ts";
-import { type CompleteOptions, localFiles, type TrainingInputs } from "./training_inputs.ts";
+import { type CompleteOptions, localPathsOf, type TrainingInputs } from "./training_inputs.ts";
 
 /** The predictions that follow a training. */
 interface AskedPrediction extends PackagePrediction {
@@ -60,7 +60,7 @@ export async function arrangeLabels(
   const learnsPredictions = configs.some((config) =>
     trainingSelection(config, labels.validation.length > 0).packed === "all"
   );
-  const files = localFiles([...labels.training, ...labels.validation]);
+  const files = localPathsOf([...labels.training, ...labels.validation]);
   const warnings = await reviewWarnings(files, learnsPredictions);
   const set = runnerCalled(flags.runner)?.hasConfigurations
     ? await buildDataSet(labels, {
@@ -68,7 +68,11 @@ export async function arrangeLabels(
       predicts,
       learnsPredictions,
       cleanup,
-      starts: await modelStarts(configs, localFiles(labels.training), Boolean(flags.sweep?.length)),
+      starts: await modelStarts(
+        configs,
+        localPathsOf(labels.training),
+        Boolean(flags.sweep?.length),
+      ),
       search: searchIn(bundle, { maps, moved: flags.movedVideos }),
     })
     : undefined;

@@ -18,7 +18,7 @@ import { reviewRun } from "./failure_review.ts";
 import { FolderGuard } from "./folder_guard.ts";
 import type { EndedRun, ShutdownMode } from "./jobs/job_executor.ts";
 import { JobService } from "./jobs/job_service.ts";
-import { SelfTest, type TestedSlots } from "./self_test.ts";
+import { SelfTest, type TestedSlots } from "./self_test_runner.ts";
 import { STEP_MS } from "./shutdown_waits.ts";
 import { KILL_AFTER_MS } from "./trainer/stop_timing.ts";
 import { SUPERVISOR_PROGRAM } from "./trainer/supervisor_process.ts";

@@ -15,7 +15,7 @@ import {
 import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
 import {
   SLEAP_NN_PROGRAM,
-  trainerCommand,
+  sleapNnCommand,
   trainerPythonOf,
   trainerVersionOf,
 } from "./sleap_nn_program.ts";
@@ -110,7 +110,7 @@ function predictionProgram(
     : programArgs(isFiltered ? "prediction_filters" : "prediction_entry");
   const reuse = { role: "model", obstacle: flagPreventing("kept_model", args) } as const;
   return {
-    command: trainerCommand(executables, [...args, ...frames], entry),
+    command: sleapNnCommand(executables, [...args, ...frames], entry),
     ...job.models.length > 0 && { reuse },
   };
 }

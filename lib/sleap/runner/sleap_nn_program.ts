@@ -20,7 +20,7 @@ export function trainerVersionOf({ programs }: Omit<Executables, "self">): strin
 }
 
 /** Runs sleap-nn through its Python if that is known, so that a training can be asked to stop. */
-export function trainerCommand(
+export function sleapNnCommand(
   { programs, hidesGpus }: Executables,
   given: readonly string[],
   entry: readonly string[],

@@ -14,7 +14,7 @@ import { modelBatchSize, modelsOf, sharedEpochLimit } from "./sleap_nn_models.ts
 import { predictionStages, predictionTexts } from "./sleap_nn_prediction.ts";
 import {
   SLEAP_NN_PROGRAM,
-  trainerCommand,
+  sleapNnCommand,
   trainerPythonOf,
   trainerVersionOf,
 } from "./sleap_nn_program.ts";
@@ -141,7 +141,7 @@ function trainingProgram(
   const mayCache = trainerPythonOf(executables) !== undefined &&
     !isShortcutOff(executables, "frame_cache");
   const command = withFrameCache(
-    trainerCommand(executables, trainingArgs(spec, paths, model), entry),
+    sleapNnCommand(executables, trainingArgs(spec, paths, model), entry),
     mayCache ? executables.frameCacheBytes : undefined,
   );
   if (spec.auto_batch_size !== true) return { command };

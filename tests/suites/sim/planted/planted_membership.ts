@@ -54,8 +54,8 @@ export const PLANTED_IN_MEMBERSHIP: readonly PlantedFault[] = [
     name: "a status change during registration is never sent to the server",
     replacements: [{
       file: "membership/server_view.ts",
-      sound: "this.#hasUnsentPresence = true;",
-      faulty: "this.#hasUnsentPresence = this.#reachable;",
+      sound: "this.#hasUnsentMetadata = true;",
+      faulty: "this.#hasUnsentMetadata = this.#reachable;",
     }],
     report: /The server lists/,
   },
