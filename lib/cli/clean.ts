@@ -78,7 +78,7 @@ export const cleanCommand = defineCommand({
     if (!dryRun) { for (const { remove } of entries) await remove?.().catch(explainDiskError); }
     const folders = await Promise.all([...usage].map((pair) => summarize(...pair)));
     const totals = totalBytes(entries);
-    if (json) io.out(jsonText({ dry_run: dryRun, ...totals, folders }));
+    if (json) io.out(jsonText({ dry_run: dryRun, ...totals, folders } satisfies CleanJson));
     else {
       for (const line of folders.flatMap((each) => folderLines(each, dryRun, io))) io.out(line);
       const amount = `${formatBytes(totals.freed_bytes)} of ${formatBytes(totals.bytes)}`;
@@ -164,6 +164,14 @@ function requireDiscardable(id: string, entries: readonly UsageEntry[]): void {
 function totalBytes(entries: readonly UsageEntry[]): { bytes: number; freed_bytes: number } {
   const sum = (some: readonly UsageEntry[]) => some.reduce((total, { bytes }) => total + bytes, 0);
   return { bytes: sum(entries), freed_bytes: sum(entries.filter(({ remove }) => remove)) };
+}
+
+/** The output of `clean --json`. */
+export interface CleanJson {
+  readonly dry_run: boolean;
+  readonly bytes: number;
+  readonly freed_bytes: number;
+  readonly folders: readonly FolderSummary[];
 }
 
 interface FolderSummary {

@@ -5,6 +5,7 @@ import { message } from "@optique/core/message";
 import { multiple, optional, withDefault } from "@optique/core/modifiers";
 import { flag, option } from "@optique/core/primitives";
 import { string } from "@optique/core/valueparser";
+import type { PeerId } from "../base/id.ts";
 import { askMatching } from "../protocol/worker/match.ts";
 import { discoverWorkers } from "../remote/room/discovery.ts";
 import type { LinkedOptions } from "../remote/room/linked_session.ts";
@@ -13,7 +14,7 @@ import type { WorkerAnswer } from "../remote/room/worker_request.ts";
 import { installationFolder, loadConfig, roomAccessOf } from "../settings/config.ts";
 import { loadIdentity } from "../settings/credentials.ts";
 import { jsonText } from "../text/terminal_text.ts";
-import type { Filters } from "../protocol/worker/query.ts";
+import type { Filters, WorkerList } from "../protocol/worker/query.ts";
 import { defineCommand } from "./command/command.ts";
 import { withRoomFlags } from "./command/room_hint.ts";
 import { legacyOption } from "./legacy/option.ts";
@@ -30,6 +31,16 @@ import type { Io } from "./terminal/io.ts";
 import { toggle } from "./terminal/toggle.ts";
 import { missingHint } from "./view/missing_worker.ts";
 import { adminLines, workerLines } from "./view/worker_table.ts";
+
+/** The output of `discover --json`. */
+export interface DiscoveryJson extends WorkerList {
+  readonly epoch: number;
+  readonly via: (Discovery | WorkerAnswer)["via"];
+  readonly peer_id?: PeerId;
+  readonly room_name: string | null;
+  readonly server_version: string | null;
+  readonly took_ms: number;
+}
 
 const STATUSES = ["available", "reserved", "busy", "draining", "maintenance", "left"] as const;
 
@@ -142,7 +153,16 @@ function printAnswer(
     const answerer = via === "worker" ? { peer_id: answer.worker } : {};
     const room = { room_name: roomName ?? null, server_version: serverVersion ?? null };
     return io.out(
-      jsonText({ ...list, epoch: list.term, via, ...answerer, ...room, took_ms: tookMs }),
+      jsonText(
+        {
+          ...list,
+          epoch: list.term,
+          via,
+          ...answerer,
+          ...room,
+          took_ms: tookMs,
+        } satisfies DiscoveryJson,
+      ),
     );
   }
   for (const line of workerLines(list, answer, io, { showsAdmin: verbose })) io.out(line);

@@ -5,7 +5,7 @@ import { message } from "@optique/core/message";
 import { optional } from "@optique/core/modifiers";
 import { argument } from "@optique/core/primitives";
 import { diagnose } from "../doctor/diagnosis.ts";
-import type { Finding } from "../doctor/finding.ts";
+import type { Figures, Finding, Part } from "../doctor/finding.ts";
 import { checkVirtualMemory } from "../doctor/memory_check.ts";
 import { readProcFile } from "../os/platform/proc_file.ts";
 import { cleanText, jsonText, paint, wrapText } from "../text/terminal_text.ts";
@@ -67,7 +67,15 @@ function printFinding(finding: Finding, { out, columns, isColored }: Io): void {
   for (const line of wrapText(cleanText(`Next: ${finding.next}`), width)) out(`${indent}${line}`);
 }
 
-function findingJson(finding: Finding): Record<string, string | number> {
+/** A line of `doctor --json`. */
+export interface FindingJson extends Figures {
+  readonly part: Part;
+  readonly result: Finding["result"];
+  readonly says: string;
+  readonly next?: string;
+}
+
+function findingJson(finding: Finding): FindingJson {
   const { part, result, message, figures } = finding;
   return {
     part,

@@ -32,6 +32,14 @@ const ANSWER_MS = 10 * SECOND_MS;
 const COPYING_MS = 30 * SECOND_MS;
 const POLL_MS = 100;
 
+/** The output of `drain --json`. */
+export interface DrainJson {
+  readonly folder: string;
+  readonly takes_jobs: boolean;
+  readonly reason: string | null;
+  readonly handover?: HandoverReport;
+}
+
 const parser = object("Drain", {
   name: optional(option("--name", string({ metavar: "NAME" }), {
     description:
@@ -77,12 +85,14 @@ export const drainCommand = defineCommand({
     const handover = flags.end ? undefined : await awaitHandover(workerFolder, io.interruption());
     if (flags.json) {
       io.out(
-        jsonText({
-          folder: workerFolder,
-          takes_jobs: flags.end,
-          reason: flags.end ? null : reason,
-          ...(handover && { handover }),
-        }),
+        jsonText(
+          {
+            folder: workerFolder,
+            takes_jobs: flags.end,
+            reason: flags.end ? null : reason,
+            ...(handover && { handover }),
+          } satisfies DrainJson,
+        ),
       );
     } else {
       io.out(

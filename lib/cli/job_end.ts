@@ -88,7 +88,8 @@ async function end(
   });
 }
 
-function modelEndingReport(
+/** Describes a model that was stopped on its own, and the next step. */
+export function modelEndingReport(
   jobId: JobId,
   { name, worker, isLast }: Extract<EndReport, { type: "model" }>,
   isJson: boolean,

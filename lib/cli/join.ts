@@ -15,7 +15,13 @@ import { installationFolder, loadConfig, roomAccessOf, type Sourced } from "../s
 import { defineCommand } from "./command/command.ts";
 import { logOptions, openLog } from "./option/log_option.ts";
 import { caOption, readSecret, serverLayer, serverOption } from "./option/room_option.ts";
-import { roomJson, roomLabel, savedRooms, selectRoom } from "./room/saved_room.ts";
+import {
+  type JoinedRoomJson,
+  roomJson,
+  roomLabel,
+  savedRooms,
+  selectRoom,
+} from "./room/saved_room.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
 import { jsonOption } from "./terminal/toggle.ts";
@@ -65,8 +71,9 @@ export const joinCommand = defineCommand({
     await selectRoom(roomId, io);
     const person = personOf({ client_id: session.peerId, pass });
     if (outage !== undefined) io.err(cleanText(`Warning: ${outage.message}`));
-    if (flags.json) io.out(jsonText({ ...roomJson(saved, rooms), person, role }));
-    else {
+    if (flags.json) {
+      io.out(jsonText({ ...roomJson(saved, rooms), person, role } satisfies JoinedRoomJson));
+    } else {
       const name = person.startsWith("@") ? `the computer ${person.slice(1)}` : person;
       const label = roomLabel(roomId, saved.name);
       const route = outage === undefined ? `at ${server}` : "through a worker, without its server,";

@@ -18,7 +18,12 @@ export type Part =
   | "mounts";
 
 /** Measurements for scripts. Names end in their units. */
-export type Figures = Readonly<Record<string, string | number>>;
+export interface Figures {
+  readonly rtt_ms?: number;
+  readonly mb_per_s?: number;
+  readonly free_gb?: number;
+  readonly nat?: "none" | "one_port" | "port_each" | "unknown";
+}
 
 interface Found {
   readonly part: Part;

@@ -8,7 +8,7 @@ import { diskAmount } from "../os/disk_space.ts";
 import type { DiskReport } from "../protocol/link/disk_message.ts";
 import { workerName } from "../protocol/name/peer_name.ts";
 import type { LinkedSession } from "../remote/room/linked_session.ts";
-import type { Finding, Part } from "./finding.ts";
+import type { Figures, Finding, Part } from "./finding.ts";
 import { checkLargePackets, MTU_ADVICE } from "./packet_check.ts";
 import { LargePacketsLost } from "./path_speed.ts";
 import { ProbeLink, type ProbeLinkOptions } from "./probe_link.ts";
@@ -104,7 +104,7 @@ async function checkPort(name: string, tried: ProbeLink): Promise<Finding> {
 async function measurePath(part: Part, message: string, tried: ProbeLink): Promise<Finding> {
   const { rttMs, bytesPerSecond } = await tried.pace();
   const pace = `round trip ${formatDuration(rttMs)}, ${diskAmount(bytesPerSecond)}/s`;
-  const figures = { rtt_ms: rounded(rttMs), mb_per_s: rounded(bytesPerSecond / 1e6) };
+  const figures: Figures = { rtt_ms: rounded(rttMs), mb_per_s: rounded(bytesPerSecond / 1e6) };
   return { part, result: "ok", message: `${message}, ${pace}`, figures };
 }
 

@@ -8,7 +8,7 @@ import { workerName } from "../protocol/name/peer_name.ts";
 import { appleGpuModel, isLockedByOthers } from "../protocol/worker/gpu_fit.ts";
 import { propertyOf } from "../protocol/worker/property.ts";
 import { gpuMemoryMb, type WorkerView } from "../protocol/worker/worker.ts";
-import type { Finding } from "./finding.ts";
+import type { Figures, Finding } from "./finding.ts";
 import { shortcutCosts } from "../sleap/runner/shortcut.ts";
 
 /** Less free space causes a warning. Higher: false alarms on small disks. */
@@ -88,7 +88,7 @@ export function* shortcutsOf({ peer_id, metadata }: WorkerView): Generator<Findi
 /** Checks the worker's free space and mounts. */
 export function* disksOf(name: string, report: DiskReport): Generator<Finding> {
   const { free_bytes: free, mounts } = report;
-  const figures = { free_gb: Math.round(free / 1e8) / 10 };
+  const figures: Figures = { free_gb: Math.round(free / 1e8) / 10 };
   const amount = free < 1e9 ? diskAmount(free) : `${Math.round(free / 1e9)} GB`;
   const message = `${name} has ${amount} of free space for job files`;
   const next = "ask the worker's owner to free some disk space";

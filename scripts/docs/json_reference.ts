@@ -3,7 +3,9 @@
 import { COMMAND_OUTPUT } from "./json/command_keys.ts";
 import { EVENT_PARTS, EVENTS } from "./json/event_keys.ts";
 import { keySections } from "./json/key_table.ts";
+import { OPERATION_OUTPUT } from "./json/operation_keys.ts";
 import { RESULTS } from "./json/result_keys.ts";
+import { ROOM_OUTPUT } from "./json/room_keys.ts";
 import { SERVER_MESSAGES } from "./json/server_keys.ts";
 
 /** Renders the keys of `--json` output. */
@@ -15,6 +17,8 @@ export function outputReference(): string {
     keySections({ ...EVENT_PARTS, ...RESULTS }),
     "## Jobs, models and studies",
     keySections(COMMAND_OUTPUT),
+    "## Other commands",
+    keySections({ ...ROOM_OUTPUT, ...OPERATION_OUTPUT }),
   ].join("\n\n");
 }
 

@@ -7,9 +7,11 @@ import { z } from "zod";
 import { COMMAND_OUTPUT } from "../../scripts/docs/json/command_keys.ts";
 import { EVENT_PARTS, EVENTS } from "../../scripts/docs/json/event_keys.ts";
 import type { Keys } from "../../scripts/docs/json/key_table.ts";
+import { OPERATION_OUTPUT } from "../../scripts/docs/json/operation_keys.ts";
 import { RESULTS } from "../../scripts/docs/json/result_keys.ts";
 import { ROOT } from "../suites/docs/pages.ts";
 import {
+  endingSamples,
   eventSamples,
   jobSamples,
   modelSamples,
@@ -156,6 +158,17 @@ Deno.test("json keys: results, jobs and models have the described keys and types
   ];
   const wrong = cases.flatMap(([keys, samples]) => differences(keys, samples));
   deepEqual(wrong, [], `Update scripts/docs/json: ${wrong.join("; ")}`);
+});
+
+Deno.test("json keys: stopped and cancelled jobs have the described keys and types", () => {
+  const reports = endingSamples();
+  const jobs = within(reports, "job");
+  const wrong = [
+    ...differences({ ok: ["boolean", ""], job: ["object", ""] }, reports),
+    ...differences(OPERATION_OUTPUT["Ended job"].keys, jobs),
+    ...differences(OPERATION_OUTPUT["Ended tasks"].keys, within(jobs, "tasks")),
+  ];
+  deepEqual(wrong, [], `Update scripts/docs/json/operation_keys.ts: ${wrong.join("; ")}`);
 });
 
 Deno.test("json keys: the comparison finds new keys, removed keys and wrong types", () => {

@@ -10,12 +10,14 @@ import { errorObject } from "../../lib/cli/command/error_object.ts";
 import type { FailureReport } from "../../lib/cli/command/failure_report.ts";
 import { handOverJson } from "../../lib/cli/detach/hand_over_text.ts";
 import { printMissingVideos } from "../../lib/cli/job/job_screens.ts";
+import { batchEndingReport, endingReport, modelEndingReport } from "../../lib/cli/job_end.ts";
 import { dryRunReport } from "../../lib/cli/view/dry_run.ts";
 import { jsonEvent } from "../../lib/cli/view/event_json.ts";
 import { jobReport, type Measured } from "../../lib/cli/view/job_report.ts";
 import { jobJson } from "../../lib/cli/view/job_table.ts";
 import { modelJson } from "../../lib/cli/view/model_table.ts";
 import { whyJson } from "../../lib/cli/view/why_text.ts";
+import type { EndedBatch } from "../../lib/client/tasks/job_ending.ts";
 import type { BatchVideoView, Note, VideoEvent } from "../../lib/client/view/job_event.ts";
 import type { JobRow } from "../../lib/client/view/job_row.ts";
 import type { TaskView } from "../../lib/client/view/task_view.ts";
@@ -402,4 +404,21 @@ export function modelSamples(): Printed[] {
       published: undefined,
     }),
   ];
+}
+
+/** Returns the output of `stop` and `cancel` for a job, a batch and one model. */
+export function endingSamples(): Printed[] {
+  const tasks: Full<EndedBatch> = {
+    cancelled: 1,
+    stopped: 1,
+    finished: 1,
+    cancelledBefore: 1,
+    missing: 1,
+  };
+  return [
+    endingReport({ jobId, worker, ending: { type: "withdrawn" } }, true),
+    endingReport({ jobId, worker, ending: { type: "done", isStoppedEarly: true }, missing }, true),
+    batchEndingReport(jobId, tasks, true),
+    modelEndingReport(jobId, { type: "model", name: "centroid", worker, isLast: false }, true),
+  ].map((line): Printed => JSON.parse(line));
 }

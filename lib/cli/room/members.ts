@@ -49,7 +49,8 @@ export async function members(flags: RoomActionFlags, io: Io): Promise<number> {
   return EXIT.ok;
 }
 
-interface MemberInfo {
+/** An invite in the output of `room members`. */
+export interface MemberInfo {
   readonly name: string;
   readonly role: InviteRole | "owner";
   readonly machines: number;

@@ -2,6 +2,7 @@
 
 import type { Room } from "../../api/room.ts";
 import { Failure } from "../../base/failure.ts";
+import type { PeerId } from "../../base/id.ts";
 import { hasGpu, isAvailable, onlineGpus, onlineWorkers } from "../../client/view/room_gpus.ts";
 import { isActive, type JobView, stateLabel } from "../../client/view/task_view.ts";
 import { roleOf } from "../../protocol/member/invite_role.ts";
@@ -25,10 +26,29 @@ import { trainerLines } from "../view/room_trainers.ts";
 import { singleCopies, singleCopyJson, singleCopyLines } from "../view/single_copies.ts";
 import { faultLines, statusText } from "../view/worker_table.ts";
 import { ProgressPoll } from "../watch/progress_poll.ts";
-import { roomLabel, savedRooms } from "./saved_room.ts";
+import { type JoinedRoomJson, roomLabel, savedRooms } from "./saved_room.ts";
 
 /** Finished jobs to show; `jobs` lists all. */
 const FINISHED_MAX = 5;
+
+/** A GPU that could start a training now. */
+export interface FreeGpuJson {
+  readonly worker: PeerId;
+  readonly model: string | null;
+  readonly memory_mb: number;
+}
+
+/** The output of `status --json`. */
+export interface StatusJson extends JoinedRoomJson {
+  readonly source: string;
+  readonly workers: number;
+  readonly gpus: number;
+  readonly free_gpus: readonly FreeGpuJson[];
+  readonly queued: number;
+  readonly stale: boolean;
+  readonly jobs: readonly object[];
+  readonly single_copies: ReturnType<typeof singleCopyJson>;
+}
 
 export async function printRoomStatus(
   client: Room,
@@ -71,20 +91,22 @@ export async function printRoomStatus(
   const single = singleCopies(models, all, onlineWorkers(list));
   const now = Date.now();
   if (isJson) {
-    io.out(jsonText({
-      room_id: roomId,
-      name: roomName ?? null,
-      server,
-      source: source ?? "saved",
-      owner,
-      person,
-      role,
-      ...capacityJson(list),
-      queued,
-      stale: list.stale,
-      jobs: jobs.map((job) => jobJson(job, now)),
-      single_copies: singleCopyJson(single),
-    }));
+    io.out(jsonText(
+      {
+        room_id: roomId,
+        name: roomName ?? null,
+        server,
+        source: source ?? "saved",
+        owner,
+        person,
+        role,
+        ...capacityJson(list),
+        queued,
+        stale: list.stale,
+        jobs: jobs.map((job) => jobJson(job, now)),
+        single_copies: singleCopyJson(single),
+      } satisfies StatusJson,
+    ));
     return EXIT.ok;
   }
   printRoom(roomName);
@@ -112,9 +134,9 @@ function gpuModel(metadata: WorkerView["metadata"]): string | null {
   return model !== undefined && model !== "none" ? model : null;
 }
 
-function capacityJson(list: WorkerList): { workers: number; gpus: number; free_gpus: object[] } {
+function capacityJson(list: WorkerList): Pick<StatusJson, "workers" | "gpus" | "free_gpus"> {
   const gpus = onlineGpus(list);
-  const free_gpus = gpus.filter(isAvailable).map(({ peer_id, metadata }) => ({
+  const free_gpus = gpus.filter(isAvailable).map(({ peer_id, metadata }): FreeGpuJson => ({
     worker: peer_id,
     model: gpuModel(metadata),
     memory_mb: gpuMemoryMb(metadata),

@@ -2,6 +2,7 @@
 
 import type { RoomId } from "../../base/id.ts";
 import { cleanText } from "../../text/terminal_text.ts";
+import type { InviteRole } from "../../protocol/member/invite_role.ts";
 import { decodeInvite } from "../../protocol/signal/invite.ts";
 import { installationFolder, loadConfig } from "../../settings/config.ts";
 import { roomSetting } from "../../settings/room_access.ts";
@@ -18,11 +19,30 @@ export function roomLabel(id: RoomId, name: string | undefined): string {
   return name === undefined ? id : `${cleanText(name)} (${id})`;
 }
 
+/** A room in `--json` output. */
+export interface RoomJson {
+  readonly room_id: RoomId;
+  readonly name: string | null;
+  readonly server: string;
+  readonly owner: boolean;
+}
+
+/** A room in the output of `room list --json`. */
+export interface ListedRoomJson extends RoomJson {
+  readonly current: boolean;
+}
+
+/** The output of `join --json`. */
+export interface JoinedRoomJson extends RoomJson {
+  readonly person: string;
+  readonly role: InviteRole | "owner";
+}
+
 /** Returns a room's `--json` fields, without secrets. */
 export function roomJson(
   { invite: { room_id, server }, name }: SavedRoom,
   rooms: SavedRooms,
-): { room_id: RoomId; name: string | null; server: string; owner: boolean } {
+): RoomJson {
   return { room_id, name: name ?? null, server, owner: rooms.ownerKey(room_id) !== undefined };
 }
 

@@ -14,14 +14,17 @@ import type { Io } from "../terminal/io.ts";
 import { tableLines } from "../view/table.ts";
 import type { RoomActionFlags } from "./action_flags.ts";
 import { ownedRoomAccess, roomAccess, roomOwner } from "./owned_room.ts";
-import { roomJson, roomLabel, savedRooms, selectRoom } from "./saved_room.ts";
+import { type ListedRoomJson, roomJson, roomLabel, savedRooms, selectRoom } from "./saved_room.ts";
 
 /** `room list`. */
 export function list({ json }: RoomActionFlags, io: Io): number {
   const saved = savedRooms(io);
   const currentId = saved.currentId();
   const rooms = saved.list()
-    .map((room) => ({ ...roomJson(room, saved), current: room.invite.room_id === currentId }));
+    .map((room): ListedRoomJson => ({
+      ...roomJson(room, saved),
+      current: room.invite.room_id === currentId,
+    }));
   if (json) io.out(jsonText({ rooms }));
   else if (rooms.length === 0) io.out("No saved rooms. Run `sleap-rtc join` or `sleap-rtc up`.");
   else {

@@ -20,6 +20,12 @@ export interface TopWebFlags extends JobSessionFlags {
   readonly readOnly: boolean;
 }
 
+/** The output of `top --web --json`. */
+export interface DashboardJson {
+  readonly event: "ready";
+  readonly url: string;
+}
+
 /**
  * Serves the dashboard to this computer, and returns the exit code.
  *
@@ -30,7 +36,7 @@ export async function serveTop(flags: TopWebFlags, io: Io): Promise<number> {
   const settings = flags.readOnly ? undefined : await planContext({ ...flags, dryRun: false }, io);
   return await withRoom({ ...flags, keepsRights: true }, io, async (room) => {
     await using server = new PageServer(await loadPageFiles(), flags.port ?? 0);
-    if (flags.json) io.out(jsonText({ event: "ready", url: server.url }));
+    if (flags.json) io.out(jsonText({ event: "ready", url: server.url } satisfies DashboardJson));
     else announce(server, io);
     const isWritable = !flags.readOnly;
     return await runDashboard(server, room, { mayAct: isWritable, maySave: isWritable });

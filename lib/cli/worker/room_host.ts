@@ -11,6 +11,13 @@ import type { Io } from "../terminal/io.ts";
 import type { UpFlags } from "./worker_option.ts";
 import { serveRoom } from "./worker_process.ts";
 
+/** The keys that `up --json` adds to a worker's ready line. */
+export interface HostedRoomJson {
+  readonly url: string;
+  readonly invite: string | null;
+  readonly user_invite: string | null;
+}
+
 const ALL_ADDRESSES = ["0.0.0.0", "::"];
 const DIRECT_PORT_NOTE =
   "--host applies only to the server. The worker's port for members listens " +
@@ -46,7 +53,10 @@ export async function serveOwnRoom(flags: UpFlags, io: Io): Promise<number> {
       io.err(DIRECT_PORT_NOTE);
     }
     const invite = flags.noInvite || !flags.json ? null : await hosted.invite("worker");
-    return { room: hosted.access, info: { url: hosted.url, invite, user_invite } };
+    return {
+      room: hosted.access,
+      info: { url: hosted.url, invite, user_invite } satisfies HostedRoomJson,
+    };
   });
 }
 
