@@ -7,7 +7,7 @@ import { videoFingerprint } from "./job_record.ts";
 import { OriginIndex } from "./origin_index.ts";
 import { asListed } from "./path_spelling.ts";
 import { haveOtherParts } from "./pose_files.ts";
-import { linkedFolders } from "./record_lookup.ts";
+import { linkedFolders, provenanceOf } from "./record_lookup.ts";
 import { resultsIn } from "./result_search.ts";
 import { type FolderTree, isListed } from "./study_folders.ts";
 import { nearestTo, type OpenTracking, trackingAt } from "./tracking.ts";
@@ -123,7 +123,12 @@ class TrackingList {
   }
 
   /** The video may have been tracked again after the copy's predictions were removed. */
-  *successorOf({ path, record: { video } }: RecordedCopy): Decision<OpenTracking | undefined> {
+  *successorOf({ path, folder, record }: RecordedCopy): Decision<OpenTracking | undefined> {
+    const { video, run } = record;
+    const source = this.#inventory.paths.resolve(folder, record.source);
+    const hasSource = run !== undefined && (yield* isListed(this.#inventory, source)) &&
+      (yield* provenanceOf(this.#inventory, source))?.job_id === run;
+    if (hasSource) return undefined;
     for (const later of video === undefined ? [] : this.#byVideo.get(video) ?? []) {
       if (!(yield* haveOtherParts(this.#inventory, path, later.predictions ?? ""))) return later;
     }
