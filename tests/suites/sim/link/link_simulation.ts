@@ -5,7 +5,8 @@
  * Invariants:
  * 1. Each end receives a prefix of what the other sent: nothing is lost, duplicated or reordered.
  * 2. An open link closes only if a path that it needs fails or stalls for too long.
- * 3. A message never waits for a whole file, only for the bytes that its sender has buffered.
+ * 3. A message never waits for a whole file, only for earlier messages and for the bytes that its
+ *    sender has buffered.
  * 4. At rest, the link uses the best available path. Once closed, it has ended at both ends and
  *    holds no timer.
  *
@@ -19,7 +20,7 @@ import { selfOf } from "../../../net/link/hello_self.ts";
 import { Digest } from "../base/digest.ts";
 import { type SimTime, Timeline } from "../base/timeline.ts";
 import { Violation } from "../referee/violation.ts";
-import { type EndWatcher, type LinkFactory, SimEnd } from "./sim_end.ts";
+import { type EndWatcher, type LinkFactory, type Sending, SimEnd } from "./sim_end.ts";
 import { SimPath } from "./sim_path.ts";
 import { simulateStalledPath } from "./stalled_path.ts";
 
@@ -33,10 +34,11 @@ const PARTING_MS = 3_000;
  */
 const GIVING_UP_MS = 20_000;
 /**
- * The time allowed for a message on the slowest path, behind buffered data and a move. Stalls are
- * not counted.
+ * The time allowed for a message on the slowest path, behind a file's buffered data and a move. Stalls
+ * are not counted, and neither is the time for the messages that have queued up before it.
  */
 const MESSAGE_MS = 1_000;
+const BYTES_PER_MS_MIN = 200;
 /** A stall that every link must survive without losing data. */
 const SHORT_STALL_MS = 1_500;
 const LONG_STALL_MS = 15_000;
@@ -165,7 +167,7 @@ class LinkSimulation {
         if (what.startsWith("open")) wasOpen = true;
         if (what.startsWith("closed") && wasOpen) this.#judgeEnd(`${name} ${what}`);
       },
-      heard: (saidAt) => this.#judgeDelay(name, saidAt),
+      heard: (sending) => this.#judgeDelay(name, sending),
       violated: (what) => this.#violation ??= `${name} ${what}`,
     };
   }
@@ -227,7 +229,7 @@ class LinkSimulation {
     const path = new SimPath(this.#timeline, {
       name,
       latencyMs: Math.ceil(200 ** this.#random.next()),
-      bytesPerMs: 200 * 10 ** (1.3 * this.#random.next()),
+      bytesPerMs: BYTES_PER_MS_MIN * 10 ** (1.3 * this.#random.next()),
       frameBytesMax: 4_096 + below(12_000, this.#random),
       opensAfterMs: opens ? below(1_000, this.#random) : Infinity,
     });
@@ -242,13 +244,13 @@ class LinkSimulation {
     if (!isExcused) this.#violation ??= `${what}, though no path that it needs has gone`;
   }
 
-  #judgeDelay(name: string, saidAt: SimTime): void {
+  #judgeDelay(name: string, { at: saidAt, backlogBytes }: Sending): void {
     const { now } = this.#timeline;
     let stalledMs = 0;
     for (const { from, until } of this.#stalls) {
       stalledMs += Math.max(0, Math.min(until, now) - Math.max(from, saidAt));
     }
-    const waitedMs = Math.round(now - saidAt - stalledMs);
+    const waitedMs = Math.round(now - saidAt - stalledMs - backlogBytes / BYTES_PER_MS_MIN);
     this.#digest.add(`${name} ${now}`);
     if (waitedMs > MESSAGE_MS) this.#violation ??= `${name} heard a message after ${waitedMs} ms`;
   }

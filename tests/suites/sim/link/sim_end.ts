@@ -18,9 +18,16 @@ import type { SimTime, Timeline } from "../base/timeline.ts";
 export const FILE_BUFFER_BYTES = 32 * 1024;
 const LINK = linkOf("ada.bob.1");
 
+/** The circumstances in which a message was sent. */
+export interface Sending {
+  readonly at: SimTime;
+  /** The size of the earlier messages that had not arrived by then. */
+  readonly backlogBytes: number;
+}
+
 /** One item that was sent: a message, or a piece of a file. */
 type Word =
-  | { readonly is: "message"; readonly text: string; readonly at: SimTime }
+  | { readonly is: "message"; readonly text: string } & Sending
   | { readonly is: "piece"; readonly offset: number; readonly bytes: number };
 
 /** Creates one end of a link: the real one, or one with a planted fault. */
@@ -34,8 +41,8 @@ export interface EndWatcher {
   pathless(asked: number): boolean;
   /** Called when the link opens, moves or closes. */
   note(what: string): void;
-  /** Called when a message that was sent at `saidAt` arrives. */
-  heard(saidAt: SimTime): void;
+  /** Called when a message arrives. */
+  heard(sending: Sending): void;
   /** Called when an invariant is violated. */
   violated(what: string): void;
 }
@@ -115,7 +122,10 @@ export class SimEnd {
   /** Sends a message of about `length` characters. */
   say(length: number): void {
     const text = `${this.#said.length} ${"x".repeat(length)}`;
-    this.#send({ is: "message", text, at: this.#timeline.now }, () => this.link.sendMessage(text));
+    const backlogBytes = this.#said.slice(this.other?.heardWords)
+      .reduce((sum, word) => sum + (word.is === "message" ? word.text.length : 0), 0);
+    const word = { is: "message", text, at: this.#timeline.now, backlogBytes } as const;
+    this.#send(word, () => this.link.sendMessage(text));
   }
 
   /** Sends `bytes` with backpressure, as a file's sender does. */
@@ -148,7 +158,7 @@ export class SimEnd {
     const word = this.#next();
     if (word?.is !== "message" || word.text !== text) return this.#object(text.slice(0, 20), word);
     this.#heard++;
-    this.#watcher.heard(word.at);
+    this.#watcher.heard(word);
   }
 
   #take(offset: number, bytes: Uint8Array): void {

@@ -3,8 +3,8 @@
  * numbers continue those of `plan_referee.ts`.
  *
  * 13. While no host or route changes, a task gets at most one run for each group of workers, plus one
- *     for each real loss of a run or of a keeper's inputs. No run is ended for a run or result that is
- *     outside its group.
+ *     for each real loss. It gets one more if a keeper that has evicted its inputs and another keeper
+ *     are starting it at the same time. No run is ended for a run or result that is outside its group.
  * 14. A worker that was cut off from all others and from the server starts no run.
  * 15. A command gives a worker up only just after a failed attempt, and not for its own outage. It
  *     announces no restart while the run's worker has been missing for less than the job waits.
@@ -26,12 +26,18 @@ const NOTICED_OUTAGE_MS = 10 * SECOND_MS;
 /** The time from a failed attempt to the exit: the longest look that is no outage, and two more. */
 const EXIT_MS = 12 * SECOND_MS;
 
+/** Who has asked for a run, and when. */
+export interface Start {
+  readonly keeper: SimHost;
+  readonly askedAt: SimTime;
+}
+
 export class NetworkReferee {
   readonly #room: SimRoom;
-  readonly #startedAt = new Map<SimRun, SimTime>();
+  readonly #starts = new Map<SimRun, Start & { readonly startedAt: SimTime }>();
   readonly #replaced = new Set<SimRun>();
-  /** When a keeper last gave up the inputs of each task. */
-  readonly #evictedAt = new Map<string, SimTime>();
+  /** The keepers that have given up the inputs of each task. */
+  readonly #evictors = new Map<string, SimHost[]>();
   /** When each client last failed to dial each worker. */
   readonly #missedAt = new Map<string, SimTime>();
   /** Since when each process has reached nobody. */
@@ -73,23 +79,23 @@ export class NetworkReferee {
     this.#missedAt.set(`${client.name} ${worker.name}`, this.#room.now);
   }
 
-  evicted({ id }: TaskInfo): void {
-    this.#evictedAt.set(id, this.#room.now);
+  evicted(keeper: SimHost, { id }: TaskInfo): void {
+    this.#evictors.set(id, [...this.#evictors.get(id) ?? [], keeper]);
   }
 
   /** @param runs The task's runs that count, the last of which has just started. */
-  started(run: SimRun, runs: readonly SimRun[]): void {
+  started(run: SimRun, start: Start, runs: readonly SimRun[]): void {
     const room = this.#room;
-    this.#startedAt.set(run, room.now);
+    this.#starts.set(run, { ...start, startedAt: room.now });
     const since = room.changedAt + SPREAD_MS;
-    const steady = runs.filter((one) => (this.#startedAt.get(one) ?? 0) > since);
+    const steady = runs.filter((one) => (this.#starts.get(one)?.startedAt ?? 0) > since);
     if (steady.length < 2) return;
     const losses = steady.filter((one) => one.end?.state === "lost" && !this.#replaced.has(one));
     const workers = room.hosts.filter(({ isClient, state }) => !isClient && state === "on");
     const groups = new Set(workers.map((one) => workers.find((first) => this.#isWith(one, first))));
     const what = `gets ${steady.length} runs in ${groups.size} groups, while nothing changes`;
-    const evictions = Number((this.#evictedAt.get(run.info.id) ?? -Infinity) > room.changedAt);
-    check(steady.length <= groups.size + losses.length + evictions, 13, run, what);
+    const races = Number(this.#hasRace(run.info, steady));
+    check(steady.length <= groups.size + losses.length + races, 13, run, what);
   }
 
   /**
@@ -134,6 +140,18 @@ export class NetworkReferee {
     const missingMs = this.#room.now - (this.#calmAt.get(run.host) ?? -Infinity);
     const isDue = missingMs >= run.info.grace_ms - SECOND_MS;
     check(isDue, 15, run, "is said to restart before that is due");
+  }
+
+  /** Returns whether a keeper that has evicted a task's inputs was starting it while another was. */
+  #hasRace({ id }: TaskInfo, runs: readonly SimRun[]): boolean {
+    const starts = runs.flatMap((run) => this.#starts.get(run) ?? []);
+    return starts.some((one) =>
+      this.#evictors.get(id)?.includes(one.keeper) &&
+      starts.some((other) =>
+        other.keeper !== one.keeper && other.askedAt < one.startedAt &&
+        one.askedAt < other.startedAt
+      )
+    );
   }
 
   get #isSettled(): boolean {

@@ -74,7 +74,7 @@ import {
   type TaskState,
 } from "../../../../lib/protocol/job/task.ts";
 import type { SimTime } from "../base/timeline.ts";
-import { NetworkReferee, SPREAD_MS } from "./network_referee.ts";
+import { NetworkReferee, SPREAD_MS, type Start } from "./network_referee.ts";
 import { check, report } from "./plan_violation.ts";
 import type { Role, SimHost, SimRequest, SimRun } from "./sim_host.ts";
 import type { SimRoom } from "./sim_room.ts";
@@ -186,11 +186,11 @@ export class PlanReferee {
     );
   }
 
-  started(run: SimRun | undefined): void {
+  started(run: SimRun | undefined, start: Start): void {
     const runs = run && this.of(run.info).runs;
     if (run === undefined || runs?.includes(run) !== false) return;
     runs.push(run);
-    this.network.started(run, runs.filter((one) => !this.isOutdated(one)));
+    this.network.started(run, start, runs.filter((one) => !this.isOutdated(one)));
   }
 
   /** Checks that a keeper may end a run that is going on, given the task as it knows it. */
@@ -311,7 +311,7 @@ export class PlanReferee {
   evicting(host: SimHost, info: TaskInfo): void {
     const room = this.#room;
     const history = this.of(info);
-    this.network.evicted(info);
+    this.network.evicted(host, info);
     const others = room.hosts.filter((one) =>
       one !== host && isLasting(one.role) && (one.inputs.has(info.id) || history.releasers.has(one))
     );

@@ -1,10 +1,12 @@
 /** Tests which failures the plan referee excuses. */
 
 import { deepEqual } from "node:assert/strict";
-import { DAY_MS } from "../../../../lib/base/time.ts";
+import { DAY_MS, MINUTE_MS } from "../../../../lib/base/time.ts";
 import { held, INFO, keeper, run, task } from "../../../keeper/core/tasks.ts";
+import { Violation } from "../referee/violation.ts";
+import { NetworkReferee } from "./network_referee.ts";
 import { PlanReferee } from "./plan_referee.ts";
-import { type Role, SimHost } from "./sim_host.ts";
+import { type Role, SimHost, type SimRun } from "./sim_host.ts";
 import { SimRoom } from "./sim_room.ts";
 
 const HIDDEN_BACKUP = { isWiped: true, isChanged: true, isBackupOff: true, isBackupUnknown: true };
@@ -38,6 +40,39 @@ function mayFail(facts: typeof HIDDEN_BACKUP): boolean {
 Deno.test("plans: a laptop may give up a task with a backup only if it could not find that backup", () => {
   const others = Object.keys(HIDDEN_BACKUP).map((fact) => ({ ...HIDDEN_BACKUP, [fact]: false }));
   deepEqual([HIDDEN_BACKUP, ...others].map(mayFail), [true, false, false, false, false]);
+});
+
+/** Returns whether a second run of a task is excused, in a room that has long been calm. */
+function excusesSecondRun({ isEvicted, isOverlapping }: Record<string, boolean>): boolean {
+  const room = new SimRoom(1);
+  const referee = new NetworkReferee(room);
+  const host = new SimHost("w1", "worker", { machine: "w1" }, room);
+  const backup = new SimHost("w2", "worker", { machine: "w2" }, room);
+  room.hosts.push(host);
+  host.boot();
+  const runs: SimRun[] = [];
+  const start = (keeper: SimHost, askedAt: number) => {
+    room.timeline.run(room.now + MINUTE_MS);
+    const run = { info: INFO, number: 1, host, origins: [], isKept: true, end: undefined };
+    runs.push(run);
+    referee.started(run, { keeper, askedAt }, runs);
+  };
+  if (isEvicted) referee.evicted(host, INFO);
+  start(host, 0);
+  try {
+    start(backup, isOverlapping ? 0 : room.now + 1);
+    return true;
+  } catch (error) {
+    if (error instanceof Violation) return false;
+    throw error;
+  }
+}
+
+Deno.test("plans: an eviction excuses a second run only if two keepers were starting at once", () => {
+  const cases = [{ isEvicted: true, isOverlapping: true }, { isEvicted: true }, {
+    isOverlapping: true,
+  }];
+  deepEqual(cases.map(excusesSecondRun), [true, false, false]);
 });
 
 Deno.test("plans: a denied run renews the deadline only if its own worker denies it", () => {

@@ -12,7 +12,6 @@ import { type Publication, publicationId } from "../../../../lib/protocol/job/pu
 import type { TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { START_DATE_MS } from "../../../support/clocks.ts";
 import { Violation } from "../referee/violation.ts";
-import { REGISTERED_MS } from "./network_referee.ts";
 import type { History, PlanReferee } from "./plan_referee.ts";
 import { report } from "./plan_violation.ts";
 import { hostId, SimHost, type SimRun } from "./sim_host.ts";
@@ -61,11 +60,6 @@ export function replaceWorkers(world: ReplacedWorld): void {
   const old = room.hosts.filter(({ role, state }) => role === "worker" && state === "on");
   const first = pick(old, room.random);
   if (first === undefined) return;
-  // A socket that has died silently during the faults keeps its worker from meeting the new ones.
-  const { server } = room;
-  const isRegistered = (host: SimHost) =>
-    server.workers.some((seat) => seat.host === host && server.responds(seat));
-  for (const end = room.now + REGISTERED_MS; room.now < end && !old.every(isRegistered);) wait(1);
   keepers.get(first)?.publish(PUBLICATION);
   wait(room.between(0, 20));
   while (old.length > 0) {
@@ -92,6 +86,8 @@ function retire(
   const departure = pick<Departure>(["restart", "retirement"], room.random) ?? "retirement";
   const startsAt = new Map(leavers.map((host) => [host, room.between(0, room.oneIn(2) ? 0 : 8)]));
   const reported = new Set<string>();
+  // A worker whose socket has died silently hears of no new worker. It must then report its last copies.
+  let isUnaware = false;
   for (let second = 0; startsAt.size > 0; second++) {
     for (const [host, at] of joinsAt) if (second === at) world.start(host);
     for (const [host, at] of startsAt) {
@@ -99,9 +95,13 @@ function retire(
       if (keeper === undefined || second < at) continue;
       if (second === at) keeper.leave(departure);
       if (host.work !== undefined) continue;
-      const handovers = keeper.handovers([...joinsAt.keys()]);
+      const isRegistered = room.server.workers.some((seat) =>
+        seat.host === host && room.server.responds(seat)
+      );
+      const handovers = keeper.handovers(isRegistered ? [...joinsAt.keys()] : []);
       if (handovers.some(({ isPending }) => isPending) && second < LEAVING_S_MAX) continue;
       for (const { task, isLastCopy } of handovers) if (isLastCopy) reported.add(task.info.id);
+      isUnaware ||= !isRegistered;
       referee.retired(host);
       world.crash(host);
       room.note(`### ${host.name} is retired`);
@@ -118,14 +118,15 @@ function retire(
   const hadModel = leavers.some(({ inputs }) => inputs.has(PUBLICATION.id));
   const machines = new Set(staying.map(({ traits }) => traits.machine)).size;
   // Nobody waits for a joining worker to make a second copy.
-  const needsOne = departure === "restart" || world.joinsLate;
-  if (hadModel && copies < (needsOne ? 1 : Math.min(machines, 2))) {
+  const needsOne = departure === "restart" || world.joinsLate || isUnaware;
+  const isMissed = hadModel && !(isUnaware && reported.has(PUBLICATION.id));
+  if (isMissed && copies < (needsOne ? 1 : Math.min(machines, 2))) {
     throw new Violation(report(7, { info: PUBLICATION }, `is left on ${copies} workers`));
   }
   for (const history of referee.histories) {
     const lost = leavers.map((host) => lostWith(host, history, staying, referee)).find(Boolean);
     // A task that must not move stays behind, but not in silence.
-    const isExcused = history.info.runs_max === 1 && reported.has(history.info.id);
+    const isExcused = (isUnaware || history.info.runs_max === 1) && reported.has(history.info.id);
     if (lost && !isExcused) throw new Violation(report(7, history, `loses its ${lost}`));
   }
 }

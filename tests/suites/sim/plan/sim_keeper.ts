@@ -589,6 +589,7 @@ export class SimKeeper implements Member {
       needs: needsOf(),
       grantedBy: undefined,
     };
+    const start = { keeper: from, askedAt: room.now };
     room.requests.add(request);
     try {
       while (request.grantedBy === undefined) {
@@ -605,7 +606,7 @@ export class SimKeeper implements Member {
       yield room.latencyMs;
       if (!(yield* link.until()) || worker.work !== request) return "failed";
       room.startRun(request, worker, origins);
-      this.#stage.referee.started(worker.runOf(info.id, run));
+      this.#stage.referee.started(worker.runOf(info.id, run), start);
       const adopter = from.isClient ? this.#stage.keepers.get(worker) : undefined;
       if (adopter) {
         adopter.#take({ info, record: { holders: [], runs: [run] } }, { hasInputs: true });
