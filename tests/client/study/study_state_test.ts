@@ -197,6 +197,25 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await review();
     deepEqual(await summary(), ["corrected", COPY]);
   },
+  async "a copy and its predictions find each other after either folder was renamed"(
+    { at, summary },
+  ) {
+    edit(at(TRACKED), [1]);
+    renameSync(at("tracked"), at("results"));
+    deepEqual(await summary(COPY), ["corrected", "results/cage1.predictions.slp"]);
+    renameSync(at("results"), at("tracked"));
+    copyFileSync(edit(at(TRACKED), [2]), at(COPY));
+    edit(at(COPY), [3]);
+    renameSync(at("proofread"), at("checked"));
+    deepEqual(await summary(), ["conflict", TRACKED, "checked/cage1.predictions.slp"]);
+  },
+  async "a review takes no copy of another day's identical video"({ laptop, at }) {
+    edit(at(COPY), [1]);
+    await laptop.track(at("day2/predictions/cage1"), "cage1", { videoPath: at("day2/cage1.mp4") });
+    const { copies } = await laptop.review(at("day2"), at("proofread"));
+    deepEqual(copies?.map(({ kept }) => kept), [false]);
+    deepEqual(posesIn(at(COPY)).edits, [1]);
+  },
   async "two models in one study are named"({ laptop, at }) {
     const second = await laptop.track(at("tracked/b"), "b", { model: 1 });
     match(await laptop.report(at(TRACKED), second), /2 different models: 1 video such as .*cage1/);

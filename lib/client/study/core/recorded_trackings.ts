@@ -7,7 +7,7 @@ import { videoFingerprint } from "./job_record.ts";
 import { OriginIndex } from "./origin_index.ts";
 import { asListed } from "./path_spelling.ts";
 import { haveOtherParts } from "./pose_files.ts";
-import { linkedFolders, provenanceOf } from "./record_lookup.ts";
+import { linkedFolders } from "./record_lookup.ts";
 import { resultsIn } from "./result_search.ts";
 import { type FolderTree, isListed } from "./study_folders.ts";
 import { nearestTo, type OpenTracking, trackingAt } from "./tracking.ts";
@@ -123,19 +123,22 @@ class TrackingList {
   }
 
   /** The video may have been tracked again after the copy's predictions were removed. */
-  *successorOf({ path, folder, record }: RecordedCopy): Decision<OpenTracking | undefined> {
-    const { video, run } = record;
-    const source = this.#inventory.paths.resolve(folder, record.source);
-    const hasSource = run !== undefined && (yield* isListed(this.#inventory, source)) &&
-      (yield* provenanceOf(this.#inventory, source))?.job_id === run;
-    if (hasSource) return undefined;
+  *successorOf(copy: RecordedCopy): Decision<OpenTracking | undefined> {
+    const { path, record: { video, run } } = copy;
+    if (run !== undefined && (yield* this.#sourceOf(copy))) return undefined;
     for (const later of video === undefined ? [] : this.#byVideo.get(video) ?? []) {
       if (!(yield* haveOtherParts(this.#inventory, path, later.predictions ?? ""))) return later;
     }
     return undefined;
   }
 
-  *#atSourceOf({ path, folder, record }: RecordedCopy): Decision<OpenTracking | undefined> {
+  *#atSourceOf(copy: RecordedCopy): Decision<OpenTracking | undefined> {
+    const tracking = yield* this.#sourceOf(copy);
+    return tracking && (this.#byPath.get(tracking.predictions) ?? this.add(tracking));
+  }
+
+  /** Returns the tracking at the path that a copy's record names, if that is still the copy's own. */
+  *#sourceOf({ path, folder, record }: RecordedCopy): Decision<OpenTracking | undefined> {
     const inventory = this.#inventory;
     const { paths } = inventory;
     const recorded = paths.resolve(folder, record.source);
@@ -147,7 +150,6 @@ class TrackingList {
     const isThere = record.run === undefined
       ? known !== undefined || (yield* isListed(inventory, source))
       : tracking.provenance?.job_id === record.run;
-    if (!isThere) return undefined;
-    return known ?? this.add(tracking);
+    return isThere ? tracking : undefined;
   }
 }

@@ -3,7 +3,7 @@
 import { badInput } from "../../../base/usage_error.ts";
 import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
 import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
-import { copiesLyingIn } from "./copy_links.ts";
+import { copiesListedIn, copiesLyingIn } from "./copy_links.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
@@ -60,9 +60,7 @@ const nearbyTree = remembered((inventory, top: string): Decision<FolderTree> =>
 export function* guessHome(inventory: Inventory, folder: string): Decision<string> {
   const reaches = [yield* withProject(inventory, folder)];
   for (const inner of (yield* wholeTree(inventory, folder)).folders) {
-    const results = yield* resultsIn(inventory, inner);
-    const copies = yield* copiesLyingIn(inventory, inner);
-    if (results.length + copies.size > 0) reaches.push(yield* reachOf(inventory, inner));
+    if (yield* hasResultsOrCopies(inventory, inner)) reaches.push(yield* reachOf(inventory, inner));
   }
   return outermost(inventory.paths, reaches);
 }
@@ -90,13 +88,46 @@ function* reachOf(inventory: Inventory, folder: string): Decision<string> {
   for (const other of new Set(related)) {
     const common = paths.commonFolder([folder, other]);
     if (common === undefined || !around.includes(common)) continue;
-    // The relative paths in the records of a copied folder may lead anywhere.
-    if ((yield* inventory.fact("folder", other)).state === "absent") continue;
-    if (yield* maySearch(inventory, common)) shared.push(common);
+    if (!(yield* maySearch(inventory, common))) continue;
+    if (yield* existsUnderAnyName(inventory, other, folder)) shared.push(common);
   }
   const reach = outermost(paths, shared);
   const isUnlinked = yield* hasOldCopiesBeside(inventory, reach, results);
   return yield* withProject(inventory, isUnlinked ? paths.dirname(reach) : reach);
+}
+
+/**
+ * Returns whether a folder that a record in `folder` names exists, or seems to have been renamed. It may
+ * be neither, because the relative paths in the records of a copied folder can lead anywhere.
+ *
+ *     mice/proofread/      its record names ../tracked/day1, which is missing
+ *     mice/results/day1/   <- has results, so the answer is true
+ */
+function* existsUnderAnyName(
+  inventory: Inventory,
+  named: string,
+  folder: string,
+): Decision<boolean> {
+  const { paths } = inventory;
+  let missing: string | undefined;
+  for (const one of paths.ancestorsOf(named)) {
+    if ((yield* inventory.fact("folder", one)).state !== "absent") break;
+    missing = one;
+  }
+  if (missing === undefined) return true;
+  const { files, folders } = yield* visibleIn(inventory, paths.dirname(missing));
+  for (const name of folders.difference(files)) {
+    const sibling = paths.join(paths.dirname(missing), name);
+    if (paths.isWithin(sibling, folder)) continue;
+    if (yield* hasResultsOrCopies(inventory, sibling + named.slice(missing.length))) return true;
+  }
+  return false;
+}
+
+function* hasResultsOrCopies(inventory: Inventory, folder: string): Decision<boolean> {
+  return (yield* resultsIn(inventory, folder)).length > 0 ||
+    (yield* copiesLyingIn(inventory, folder)).size > 0 ||
+    (yield* copiesListedIn(inventory, folder)).byPath.size > 0;
 }
 
 /**
