@@ -14,6 +14,7 @@ import { tableIn } from "./study_scene.ts";
 const NAMES = [
   "correction_elsewhere",
   "script_copies",
+  "script_in_place",
   "next_week",
   "renamed_video",
   "lost_origin",

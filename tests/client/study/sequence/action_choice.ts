@@ -41,7 +41,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: "any" | "c
   );
   const otherVideo = posix.normalize(freeVideo) === video ? undefined : freeVideo;
   const output = below(2, random) ? `${posix.dirname(video ?? ".")}/predictions` : one(FOLDERS);
-  // Nobody proofreads a script's output, or lets a script overwrite other poses.
+  // Nobody proofreads a script's output.
   const editable = file && !isSmoothed(posesIn(world.at(file))) ? file : undefined;
   const choices: [weight: number, ...words: (string | number | undefined)[]][] = [
     [2, "record", freeVideo],
@@ -51,7 +51,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: "any" | "c
     [3, "correct", editable, target],
     [1, "add-tail", editable, target],
     [1, "merge", editable, target],
-    [1, "smooth", file, existsSync(world.at(target)) ? undefined : target],
+    [1, "smooth", file, below(4, random) ? target : file],
     [5, "export", below(4, random) ? "." : folder],
     [2, "move", editable, elsewhere],
     [1, "copy", editable, elsewhere],

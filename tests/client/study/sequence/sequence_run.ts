@@ -42,7 +42,7 @@ export async function playSequence(
   /** Returns the owner's answer if an export refuses. */
   async function play(command: string): Promise<string[]> {
     history.push(command);
-    referee.beforeExport();
+    if (command.startsWith("export")) referee.beforeExport();
     const report = await world.run(command);
     if (!command.startsWith("export") || report === undefined) return [];
     if (report instanceof UsageError) {

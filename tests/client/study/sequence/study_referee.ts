@@ -22,6 +22,17 @@ const continues = (later: Poses, earlier: Poses) =>
   later.video === earlier.video && later.model === earlier.model &&
   earlier.edits.every((edit) => later.edits.includes(edit));
 
+/** Returns whether a record names a path: that of its job, or one of copies in a folder above it. */
+function isRecorded(path: string): boolean {
+  if (existsSync(`${path}.provenance.json`)) return true;
+  for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
+    const record = join(folder, ".sleap-rtc-study.json");
+    const copies = existsSync(record) ? JSON.parse(readFileSync(record, "utf8")).copies : {};
+    if (relative(folder, path).replaceAll(sep, "/") in copies) return true;
+  }
+  return false;
+}
+
 /** A table as it was before an export, and the file that it was made from. */
 interface OldTable {
   readonly path: string;
@@ -36,6 +47,8 @@ export class StudyReferee {
   readonly #sources = new Map<string, string>();
   /** The folders in which the owner has decided against files of these videos. */
   readonly #against = new Map<string, Set<string>>();
+  /** The videos for which a script has saved its poses under the name of a file that counts. */
+  readonly #scripted = new Set<string>();
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -45,6 +58,13 @@ export class StudyReferee {
 
   beforeExport(): void {
     this.#before = this.#tables(/[\\/]tables[\\/]/);
+    const exported = new Set(this.#sources.values());
+    for (
+      const path of this.#world.files(".slp").filter((one) => exported.has(one) || isRecorded(one))
+    ) {
+      const poses = posesIn(path);
+      if (isSmoothed(poses)) this.#scripted.add(poses.video);
+    }
   }
 
   /** Holds whether or not the export has succeeded. */
@@ -92,7 +112,7 @@ export class StudyReferee {
       const name = relative(report.folder, path).replace(/\.csv$/, "");
       const video = world.videoAt(join(home, `${name}.mp4`)) ?? poses.video;
       ok(video === poses.video, `${path} shows ${poses.video}, but is named after ${video}`);
-      ok(!isSmoothed(poses), `${path} shows a script's copy`);
+      ok(!isSmoothed(poses) || this.#scripted.has(poses.video), `${path} shows a script's copy`);
       const isCurrent = world.files(".slp").some((file) => keyOf(posesIn(file)) === keyOf(poses));
       ok(isCurrent, `no file has the poses of ${path}`);
       const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
@@ -171,7 +191,9 @@ export class StudyReferee {
     const names = (question: string, path: string) => question.includes(`--use ${path}`);
     const questions = problems.join("\n").replaceAll("'", "").split(/\n(?! )/)
       .filter((question) => names(question, file));
-    return this.#world.files(".slp").filter((path) => questions.some((one) => names(one, path)));
+    return this.#world.files(".slp").filter((path) =>
+      posesIn(path).video === posesIn(file).video && questions.some((one) => names(one, path))
+    );
   }
 
   /** A file must be behind a table, be decided against, or be named for a reason that the manual gives. */
@@ -193,7 +215,11 @@ export class StudyReferee {
     const isLinked = report.recordings.some(({ file }) =>
       file && poses.origin && posesIn(file).origin === poses.origin
     );
-    ok(isSmoothed(poses) || isIgnored || !isLinked, `${problem}, although its origin is known`);
+    const isReplaced = own.some((table) => isSmoothed(table.poses));
+    ok(
+      isSmoothed(poses) || isReplaced || isIgnored || !isLinked,
+      `${problem}, although its origin is known`,
+    );
   }
 
   #tables(folder: RegExp): OldTable[] {
