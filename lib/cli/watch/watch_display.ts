@@ -21,6 +21,29 @@ export interface WatchUpdateTime {
   readonly staleMs: number;
 }
 
+/** The keys that only some updates have. */
+interface WatchFacts {
+  readonly worker?: WorkerView;
+  readonly before?: Pick<WorkerView, "status" | "current_job" | "slots" | "alive">;
+  readonly admin_peer_id?: PeerId | null;
+  readonly before_peer_id?: PeerId | null;
+  readonly term?: number;
+  readonly epoch?: number;
+  readonly peer_id?: PeerId;
+  readonly rtc?: string;
+  readonly took_ms?: number;
+  readonly reason?: string;
+}
+
+/** One line of `discover --watch --json`. */
+export interface WatchUpdateJson extends WatchFacts {
+  readonly event: WatchUpdate["type"];
+  readonly time: string;
+  readonly via: "replica";
+  readonly stale: boolean;
+  readonly stale_ms: number;
+}
+
 /** Returns a worker's display name. */
 type NameOf = (peerId: PeerId) => string;
 
@@ -40,7 +63,7 @@ export function watchUpdateLine(
 export function watchUpdateJson(
   update: WatchUpdate,
   { wallMs, stale, staleMs }: WatchUpdateTime,
-): object {
+): WatchUpdateJson {
   return {
     event: update.type,
     time: new Date(wallMs).toISOString(),
@@ -79,7 +102,7 @@ function textOf(update: WatchUpdate, nameOf: NameOf): string {
   return update satisfies never;
 }
 
-function factsOf(update: WatchUpdate): object {
+function factsOf(update: WatchUpdate): WatchFacts {
   switch (update.type) {
     case "worker_came":
     case "worker_left":

@@ -5,6 +5,7 @@ import type { ComputerInfo } from "../../../lib/cli/room/computer_list.ts";
 import type { MemberInfo } from "../../../lib/cli/room/members.ts";
 import type { FreeGpuJson, StatusJson } from "../../../lib/cli/room/room_status.ts";
 import type { JoinedRoomJson, ListedRoomJson, RoomJson } from "../../../lib/cli/room/saved_room.ts";
+import type { WatchUpdateJson } from "../../../lib/cli/watch/watch_display.ts";
 import type { HostedRoomJson } from "../../../lib/cli/worker/room_host.ts";
 import type { WorkerReady } from "../../../lib/worker/worker_options.ts";
 import type { KeysOf, KeyTable } from "./key_table.ts";
@@ -107,7 +108,7 @@ export const ROOM_OUTPUT = {
     } satisfies KeysOf<ComputerInfo>,
   },
   "Discovered workers": {
-    about: "`discover` prints these keys, unless you add `--watch`.",
+    about: "`discover` prints these keys, unless you add [`--watch`](#room-change).",
     keys: {
       workers: [
         "list",
@@ -127,6 +128,34 @@ export const ROOM_OUTPUT = {
       server_version: ["text or null", "The server's version of sleap-rtc"],
       took_ms: ["number", "The time for the query"],
     } satisfies KeysOf<DiscoveryJson>,
+  },
+  "Room change": {
+    about: "`discover --watch` prints one line for each change. The events `worker_came`, " +
+      "`worker_changed`, `worker_left`, `admin_changed` and `staleness_changed` describe the room. " +
+      "The events `watching`, `lost` and `waiting` describe the connection to the worker that reports it.",
+    keys: {
+      event: ["text", "The kind of change"],
+      time: ["text", "When it was seen, in ISO 8601"],
+      via: ["text", "`replica`: the command keeps its own copy of the room's state."],
+      stale: ["boolean", "That copy may be out of date."],
+      stale_ms: ["number", "How long its source has been partitioned, or 0"],
+      worker: [
+        "optional object",
+        "The worker that came, changed or left, as in a [worker list](../api_reference.md#worker-lists)",
+      ],
+      before: [
+        "optional object",
+        "For `worker_changed`, its earlier `status`, `current_job`, `alive` and any `slots`",
+      ],
+      admin_peer_id: ["optional text or null", "For `admin_changed`, the new admin's ID"],
+      before_peer_id: ["optional text or null", "The previous admin's ID"],
+      term: ["optional number", "The new admin's election term"],
+      epoch: ["optional number", "The same as `term`"],
+      peer_id: ["optional text", "For `watching` and `lost`, the ID of the reporting worker"],
+      rtc: ["optional text", "For `watching`, the connection, as in [`linked`](#linked)"],
+      took_ms: ["optional number", "The time to connect"],
+      reason: ["optional text", "For `lost` and `waiting`, why there is no connection"],
+    } satisfies KeysOf<WatchUpdateJson>,
   },
   "Queue entry": {
     about: "The `waiting` list of `discover` has these keys for each job.",
