@@ -24,6 +24,21 @@ const JOBS = madeUpJobs(SIZE);
 const pageWith = (change: Partial<MonitoredRoom>, jobs = JOBS) =>
   pageModelOf({ ...ROOM, ...change }, jobs, nowMs);
 
+/** Returns the page of the first job, if it had this description. */
+function detailWith(description: object) {
+  const [job] = JOBS;
+  ok(job);
+  return pageDetailOf(job, {
+    room: ROOM,
+    downloads: new Map(),
+    isRoomOwner: false,
+    mayAct: true,
+    maySave: true,
+    nowMs,
+    description: parseDescription(description),
+  });
+}
+
 function pageWithFirst(change: Partial<WorkerView>) {
   const workers = ROOM.list.workers.map((one, index) => index === 0 ? { ...one, ...change } : one);
   return pageWith({ list: { ...ROOM.list, workers } });
@@ -64,36 +79,15 @@ Deno.test("a running video is named by its path everywhere, and its job by its s
 });
 
 Deno.test("a job's page lists only the options that differ from their defaults", () => {
-  const [job] = JOBS;
-  ok(job);
   const given = { kind: "track", files: ["a.mp4"], after: BATCH, options: { tracking: true } };
-  const optionsFor = (reattach?: number) =>
-    pageDetailOf(job, {
-      room: ROOM,
-      downloads: new Map(),
-      isRoomOwner: false,
-      mayAct: true,
-      maySave: true,
-      nowMs,
-      description: parseDescription({ ...given, reattach }),
-    }).options;
+  const optionsFor = (reattach?: number) => detailWith({ ...given, reattach }).options;
   deepEqual(optionsFor(), [["files", "a.mp4"], ["tracking", "true"]]);
   deepEqual(optionsFor(60)[0], ["reattach", "60"]);
 });
 
 Deno.test("a training's page has all its labels files as its input", () => {
-  const [job] = JOBS;
-  ok(job);
   const moreFiles = ["/lab/fixes.slp", "/lab/models/first.centroid.n=20"];
-  const { input } = pageDetailOf(job, {
-    room: ROOM,
-    downloads: new Map(),
-    isRoomOwner: false,
-    mayAct: true,
-    maySave: true,
-    nowMs,
-    description: parseDescription({ kind: "train", file: "/lab/mice.slp", moreFiles }),
-  });
+  const { input } = detailWith({ kind: "train", file: "/lab/mice.slp", moreFiles });
   equal(input, "mice.slp, fixes.slp");
 });
 
