@@ -22,6 +22,7 @@ import {
   DAMAGED,
   type FactKind,
   type Listing,
+  PAIR_SEPARATOR,
   type PathFacts,
   type Question,
 } from "./core/inventory.ts";
@@ -65,6 +66,10 @@ export class StudyObserver implements AsyncDisposable {
         const [listed = []] = await labels.listVideos([path]);
         return listed.map(({ files: [first = ""] }) => first);
       }),
+    difference: (pair) => {
+      const [one = "", other = ""] = pair.split(PAIR_SEPARATOR);
+      return this.difference(one, other);
+    },
     provenance: (path) => this.#readRecord(path, nextProvenanceSchema()),
     folderRecord: (path) => this.#readRecord(path, folderRecordSchema),
     oldCopies: (path) => this.#readRecord(path, oldCopyRecordSchema),

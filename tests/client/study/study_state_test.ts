@@ -209,6 +209,12 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     renameSync(at("proofread"), at("checked"));
     deepEqual(await summary(), ["conflict", TRACKED, "checked/cage1.predictions.slp"]);
   },
+  async "a second round counts, although it undoes most of the first"({ laptop, at, summary }) {
+    const first = posesIn(edit(at(COPY), [1, 2, 3, 4]));
+    await laptop.review(at("tracked"), at("second"));
+    savePoses(at("second/final.slp"), { ...first, edits: [1] });
+    deepEqual(await summary(), ["corrected", "second/final.slp"]);
+  },
   async "a review takes no copy of another day's identical video"({ laptop, at }) {
     edit(at(COPY), [1]);
     await laptop.track(at("day2/predictions/cage1"), "cage1", { videoPath: at("day2/cage1.mp4") });

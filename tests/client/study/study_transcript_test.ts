@@ -19,6 +19,7 @@ const NAMES = [
   "renamed_video",
   "lost_origin",
   "model_folder",
+  "second_round",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -9,7 +9,7 @@
 
 import { type ReadResult, unknown } from "../../../base/read_result.ts";
 import type { PoseOutline } from "../../../sleap/labels/core/pose_outline.ts";
-import type { PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
+import type { PoseDifference, PoseSignature } from "../../../sleap/labels/core/pose_signature.ts";
 import type { StudyJob } from "./job_record.ts";
 import type { ExportNames, PathRules } from "./path_rules.ts";
 import type { CorrectionRecord, FolderRecord, TablesRecord } from "./study_records.ts";
@@ -47,6 +47,8 @@ export interface PathFacts {
   readonly outline: PoseOutline;
   /** The first file of each video that it refers to. */
   readonly videoFiles: readonly string[];
+  /** The subject of this fact is the paths of two files, joined by {@linkcode PAIR_SEPARATOR}. */
+  readonly difference: PoseDifference;
 
   // Records. They are unknown if they are damaged, or come from a later release.
   readonly provenance: StudyJob;
@@ -59,6 +61,9 @@ export interface PathFacts {
   /** By task. The subject of this fact is a job's ID, and not a path. */
   readonly seenResults: Readonly<Record<string, SeenResult>>;
 }
+
+/** No path contains it. */
+export const PAIR_SEPARATOR = "\0";
 
 export type FactKind = keyof PathFacts;
 
@@ -111,6 +116,7 @@ export class Inventory {
     signature: new Map(),
     outline: new Map(),
     videoFiles: new Map(),
+    difference: new Map(),
     provenance: new Map(),
     folderRecord: new Map(),
     oldCopies: new Map(),

@@ -2,7 +2,7 @@
 
 import { sharePoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { nameOf } from "../../../sleap/runner/foreign_path.ts";
-import type { Decision, Inventory } from "./inventory.ts";
+import { type Decision, type Inventory, PAIR_SEPARATOR } from "./inventory.ts";
 import type { CopyRecord } from "./study_records.ts";
 
 export function isPoseFile(path: string): boolean {
@@ -30,6 +30,15 @@ export function* originOf(inventory: Inventory, file: string): Decision<string |
 export function* poseDigest(inventory: Inventory, file: string): Decision<string | undefined> {
   return (yield* inventory.ifPresent("signature", file))?.digest ??
     (yield* inventory.ifPresent("sha256", file));
+}
+
+/** Returns the number of frames in which two files differ, if both can be read. */
+export function* framesApart(
+  inventory: Inventory,
+  one: string,
+  other: string,
+): Decision<number | undefined> {
+  return (yield* inventory.ifPresent("difference", one + PAIR_SEPARATOR + other))?.frames;
 }
 
 /** Returns whether two files come from the same predictions, if both can be read. */

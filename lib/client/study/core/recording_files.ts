@@ -6,7 +6,7 @@ import { type Decision, type Inventory, remembered, type Unreadable } from "./in
 import { inputOf } from "./job_record.ts";
 import type { PathRules } from "./path_rules.ts";
 import { spellingKey } from "./path_spelling.ts";
-import { areRelated, haveOtherParts, originOf, poseDigest } from "./pose_files.ts";
+import { areRelated, framesApart, haveOtherParts, originOf, poseDigest } from "./pose_files.ts";
 import {
   correctionOf,
   folderFault,
@@ -35,6 +35,9 @@ export interface ReadVersion extends Version, Descent {
   /** Whether it may be a correction or not, so that only the user can make it count. */
   readonly isDoubtful: boolean;
 }
+
+/** A file that has been read, but not yet compared with the others. */
+type ReadFile = Omit<ReadVersion, "ancestors" | "basis" | "isDoubtful">;
 
 /** All that decides which file of a recording counts. */
 export interface RecordingFiles {
@@ -70,7 +73,7 @@ export function* listFiles(
     if (base !== undefined) poses.set(base.sha256, base.poses).set(sha256, base.poses);
   }
   const certain = new Set(poses.values());
-  const read: Omit<ReadVersion, "basis" | "isDoubtful">[] = [];
+  const read: ReadFile[] = [];
   for (const [path, { tracking, copy }] of members) {
     faults.push(yield* fileFault(inventory, path));
     const sha256 = yield* inventory.ifPresent("sha256", path);
@@ -87,8 +90,7 @@ export function* listFiles(
       }
       if (!isAlone) poses.set(sha256, (yield* poseDigest(inventory, path)) ?? sha256);
     }
-    const ancestors = ancestorsOf({ path, copy }, trackings, inventory.paths);
-    const version = { path, sha256, poses: poses.get(sha256) ?? sha256, ancestors, tracking, copy };
+    const version = { path, sha256, poses: poses.get(sha256) ?? sha256, tracking, copy };
     if (!doubtful.has(path)) certain.add(version.poses);
     if (yield* isPreferred(inventory, path)) read.unshift(version);
     else read.push(version);
@@ -99,8 +101,10 @@ export function* listFiles(
     const standsAlone = isDoubtful || isTrackerInput(version.tracking, trackings) ||
       (yield* isOfOtherPredictions(inventory, version));
     const own = version.tracking.downloaded ?? version.tracking.predictions ?? "";
+    const copy = (yield* bypassesCopy(inventory, version, read)) ? undefined : version.copy;
     versions.push({
       ...version,
+      ancestors: ancestorsOf({ path: version.path, copy }, trackings, inventory.paths),
       isDoubtful,
       basis: standsAlone ? undefined : poses.get(own) ?? own,
     });
@@ -214,6 +218,33 @@ function ancestorsOf(
       return other === copy || isBase ? [base.poses, ...base.ancestors] : [];
     })
   );
+}
+
+/**
+ * Returns whether a file beside a copy of corrections may have been saved from an earlier version instead.
+ *
+ *     predictions/a.slp
+ *     round1/a.slp         corrected in frame 1
+ *     round2/a.slp         a copy of that
+ *     round2/final.slp     <- true if it differs from the predictions only in frame 2
+ */
+function* bypassesCopy(
+  inventory: Inventory,
+  { path, poses, copy, tracking }: ReadFile,
+  files: readonly ReadFile[],
+): Decision<boolean> {
+  const base = path === copy?.path ? undefined : copy?.record.base;
+  const copied = files.find((one) => one.poses === base?.poses);
+  if (!base?.is_corrected || copied === undefined || poses === base.poses) return false;
+  const toCopied = (yield* framesApart(inventory, path, copied.path)) ?? Infinity;
+  for (const earlier of files) {
+    if (earlier.sha256 !== tracking.downloaded && !base.ancestors.includes(earlier.poses)) continue;
+    const toEarlier = (yield* framesApart(inventory, path, earlier.path)) ?? 0;
+    const corrected = (yield* framesApart(inventory, copied.path, earlier.path)) ?? 0;
+    // A second swap undoes most of the first, but a file that keeps any corrected frame has continued.
+    if (toEarlier < toCopied && corrected <= toCopied) return true;
+  }
+  return false;
 }
 
 /** Returns whether predictions without tracks were only a step towards another of the trackings. */

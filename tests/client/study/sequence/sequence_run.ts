@@ -42,9 +42,10 @@ export async function playSequence(
   /** Returns the owner's answer if an export refuses. */
   async function play(command: string): Promise<string[]> {
     history.push(command);
-    if (command.startsWith("export")) referee.beforeExport();
+    if (!command.startsWith("export")) return await referee.watch(command).then(() => []);
+    referee.beforeExport();
     const report = await world.run(command);
-    if (!command.startsWith("export") || report === undefined) return [];
+    ok(report !== undefined);
     if (report instanceof UsageError) {
       ok(/has no results|only separate studies/.test(report.message), report.message);
       return [];

@@ -22,9 +22,10 @@ const continues = (later: Poses, earlier: Poses) =>
   later.video === earlier.video && later.model === earlier.model &&
   earlier.edits.every((edit) => later.edits.includes(edit));
 
-/** Returns whether a record names a path: that of its job, or one of copies in a folder above it. */
-function isRecorded(path: string): boolean {
-  if (existsSync(`${path}.provenance.json`)) return true;
+const isRecorded = (path: string) => existsSync(`${path}.provenance.json`) || isCopy(path);
+
+/** Returns whether the record of a folder above a path lists it as a copy. */
+function isCopy(path: string): boolean {
   for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
     const record = join(folder, ".sleap-rtc-study.json");
     const copies = existsSync(record) ? JSON.parse(readFileSync(record, "utf8")).copies : {};
@@ -49,11 +50,21 @@ export class StudyReferee {
   readonly #against = new Map<string, Set<string>>();
   /** The videos for which a script has saved its poses under the name of a file that counts. */
   readonly #scripted = new Set<string>();
+  /** The proofreading copies over which the owner has saved other poses. */
+  readonly #givenUp: Poses[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
   constructor(world: StudyWorld) {
     this.#world = world;
+  }
+
+  /** Carries out a command other than an export, and notes what it saves over. */
+  async watch(command: string): Promise<void> {
+    const target = this.#world.at(command.split(" ").at(-1) ?? "");
+    const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
+    await this.#world.run(command);
+    if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
   }
 
   beforeExport(): void {
@@ -206,6 +217,9 @@ export class StudyReferee {
     if (isShown || this.#rejected.has(keyOf(poses))) return;
     const account = report.files.find(({ file }) => file.toLowerCase() === path.toLowerCase());
     if (account?.reason === "other_study") return;
+    if (account?.reason === "other_version" && this.#givenUp.some((one) => continues(one, poses))) {
+      return;
+    }
     const problem = `${path} (${keyOf(poses)}) is ${account?.reason}`;
     ok(account?.state === "reported" && report.warnings.length > 0, `${problem}, and in no table`);
     const isIgnored = this.#against.entries().some(([folder, videos]) =>
