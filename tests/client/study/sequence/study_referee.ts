@@ -177,11 +177,15 @@ export class StudyReferee {
       ok(foreign[0] !== undefined, `the owner cannot settle: ${said}`);
       return [`delete ${world.nameOf(foreign[0])}`, command];
     }
-    const rank = (path: string) =>
-      Math.max(0, ...posesIn(path).edits) + (posesIn(path).model ?? 0) / 4;
-    const [best] = versions.filter((path) => !isSmoothed(posesIn(path))).sort((one, other) =>
-      rank(other) - rank(one)
-    );
+    const rank = (path: string) => {
+      const poses = posesIn(path);
+      return isSmoothed(poses) ? -1 : Math.max(0, ...poses.edits) + (poses.model ?? 0) / 4;
+    };
+    // A script's output is the last resort, and only if the owner has made it a version.
+    const [best] = versions.filter((path) =>
+      rank(path) >= 0 || this.#scripted.has(posesIn(path).video)
+    )
+      .sort((one, other) => rank(other) - rank(one));
     if (best === undefined) return [`${command} --drop ${row.name}`];
     const rivals = [...versions, ...this.#offeredBeside(best, report)];
     for (const path of rivals.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
