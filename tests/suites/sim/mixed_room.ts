@@ -39,7 +39,7 @@ export function simulateMixedRoom(release: Release, options: SimulationOptions):
     isMixed: share > 0,
     createNode: (node: NodeOptions) =>
       random.next() < share
-        ? withQuorum(new release.MeshNode(withOwnDecoder(node)))
+        ? withServerMetadata(withQuorum(new release.MeshNode(withOwnDecoder(node))))
         : new MeshNode(node),
     createRooms: (limits: RoomsLimits) =>
       new (random.next() < share ? release.Rooms : Rooms)(limits),
@@ -49,6 +49,12 @@ export function simulateMixedRoom(release: Release, options: SimulationOptions):
 /** A release must decode changes itself, since the shared decoder is this version's. */
 function withOwnDecoder({ decode: _shared, ...node }: NodeOptions): NodeOptions {
   return node;
+}
+
+/** Releases up to 0.6.0 call it `presence`. */
+function withServerMetadata(node: SimulatedNode): SimulatedNode {
+  if (!("presence" in node)) return node;
+  return Object.defineProperty(node, "serverMetadata", { get: () => node.presence });
 }
 
 /** Some builds up to 0.2.0 have no `quorum` in their view, and treat a won tie as a majority. */
