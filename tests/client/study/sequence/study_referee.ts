@@ -233,7 +233,7 @@ export class StudyReferee {
     const isLinked = report.recordings.some(({ file }) =>
       file && poses.origin && posesIn(file).origin === poses.origin
     );
-    const isReplaced = own.some((table) => isSmoothed(table.poses));
+    const isReplaced = this.#scripted.has(poses.video);
     ok(
       isSmoothed(poses) || isReplaced || isIgnored || !isLinked,
       `${problem}, although its origin is known`,
