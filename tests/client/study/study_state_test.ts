@@ -215,6 +215,11 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     savePoses(at("second/final.slp"), { ...first, edits: [1] });
     deepEqual(await summary(), ["corrected", "second/final.slp"]);
   },
+  async "the files in a worker's folder are no versions"({ at, summary }) {
+    write(at("gpu/incarnation"), "1\n");
+    edit(at(TRACKED), [1], at("gpu/jobs/job-1/output/predictions.slp"));
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+  },
   async "a review takes no copy of another day's identical video"({ laptop, at }) {
     edit(at(COPY), [1]);
     await laptop.track(at("day2/predictions/cage1"), "cage1", { videoPath: at("day2/cage1.mp4") });

@@ -81,6 +81,11 @@ const isExported = remembered(function* (inventory, folder: string): Decision<bo
   return state === "unknown" ? yield* isListed(inventory, path) : state === "present";
 });
 
+/** A worker keeps its own copies of results, and unfinished ones. Its folder may lie anywhere. */
+function isWorkerFolder({ files, folders }: Listing): boolean {
+  return files.has("incarnation") && folders.has("jobs");
+}
+
 /** How far {@linkcode walkFolders} goes. */
 interface WalkLimits {
   readonly max: number;
@@ -113,6 +118,10 @@ export function* walkFolders(
     const listing = yield* visibleIn(inventory, folder);
     if (folder !== top && listing.files.has(TABLES_RECORD)) {
       leftOut.set(folder, "other_study");
+      continue;
+    }
+    if (folder !== top && isWorkerFolder(listing)) {
+      leftOut.set(folder, "storage_folder");
       continue;
     }
     folders.push(folder);
