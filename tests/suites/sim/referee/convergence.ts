@@ -49,6 +49,8 @@ export function pending(world: World): string | undefined {
     const view = life.view;
     const name = life.name;
     if (view.partitioned) return `${name} believes that it is partitioned`;
+    // The liveness referee limits how long a worker may trust a dead socket.
+    if (life.serverLine.soundSince === Infinity) return `${name} has no working socket`;
     if (view.quorum === "witness") return `${name} needs the server as its witness`;
     if (view.admin !== best) return `${name} follows ${view.admin ?? "nobody"}, not ${best}`;
     if (view.leads !== (name === best)) {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { automergeReady } from "../base/automerge.ts";
+import { SERVER } from "../network/signal_server.ts";
 import { pending } from "../referee/convergence.ts";
 import { between, Lab } from "./story_lab.ts";
 
@@ -43,6 +44,14 @@ Deno.test("a link that is cut is replaced without a death, in a room of two as i
     lab.until(() => pending(lab.world) === undefined, 5_000);
     assert.deepEqual(lab.events("peer_dead"), []);
   }
+});
+
+Deno.test("a room has not converged while its admin trusts a socket that a firewall has forgotten", () => {
+  using lab = new Lab(2);
+  lab.world.forget((one, other) => one === "w0" && other === SERVER);
+  lab.pass(1_000);
+  assert.equal(pending(lab.world), "w0 has no working socket");
+  lab.until(() => pending(lab.world) === undefined, 25_000);
 });
 
 Deno.test("a one-way link is closed on both sides", () => {
