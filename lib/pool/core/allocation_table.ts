@@ -21,7 +21,7 @@ export interface TrackedAllocation extends Allocation {
   start: "awaited" | "joined" | "succeeded" | "failed";
   /** When it entered its current state. */
   readonly since: Instant;
-  /** The incarnation of the worker whose start was last evaluated. */
+  /** The incarnation of a worker whose start is not to be evaluated, or not again. */
   incarnation?: number | undefined;
   /** Whether the pool cancelled it, which does not count as a failure. */
   isCancelled?: boolean;
@@ -30,12 +30,17 @@ export interface TrackedAllocation extends Allocation {
 /** Called once for each start. `failure` is absent if it succeeded. */
 export type StartListener = (allocation: Allocation, now: Instant, failure?: string) => void;
 
+/** Returns the live worker of a seat. */
+type WorkerLookup = (seat: number) => WorkerEntry | undefined;
+
 /** The allocations of one pool. */
 export class AllocationTable {
   readonly #tracked = new Map<string, TrackedAllocation>();
+  readonly #workerAt: WorkerLookup;
   readonly #listener: StartListener;
 
-  constructor(listener: StartListener) {
+  constructor(workerAt: WorkerLookup, listener: StartListener) {
+    this.#workerAt = workerAt;
     this.#listener = listener;
   }
 
@@ -56,12 +61,10 @@ export class AllocationTable {
     const isQueued = state === "pending" || (state === "stuck" && known?.state !== state);
     const start = known === undefined || isQueued ? "awaited" : known.start;
     const since = known?.state === state ? known.since : now;
-    this.#tracked.set(allocation.id, {
-      ...allocation,
-      start,
-      since,
-      incarnation: known?.incarnation,
-    });
+    // The room was observed before the scheduler was asked, so this worker is of an earlier start.
+    const killed = state === "pending" ? this.#workerAt(allocation.seat) : undefined;
+    const incarnation = killed?.incarnation ?? known?.incarnation;
+    this.#tracked.set(allocation.id, { ...allocation, start, since, incarnation });
   }
 
   /**
@@ -86,10 +89,10 @@ export class AllocationTable {
     for (const allocation of listed) if (!hasEnded(allocation)) this.put(allocation, now);
   }
 
-  /** Evaluates starts against the room's members. `workerAt` returns the live worker of a seat. */
-  observe(workerAt: (seat: number) => WorkerEntry | undefined, now: Instant): void {
+  /** Evaluates starts against the room's members. */
+  observe(now: Instant): void {
     for (const known of this.#tracked.values()) {
-      const seen = workerAt(known.seat);
+      const seen = this.#workerAt(known.seat);
       // The killed worker of a requeued allocation looks alive for a few seconds.
       const worker = seen?.incarnation === known.incarnation ? undefined : seen;
       if (known.state === "stuck") this.#settle(known, now, known.reason ?? "a job that is held");

@@ -83,7 +83,10 @@ export class Pool {
   readonly #options: PoolSettings;
   readonly #effects: PoolEffect[] = [];
   readonly #breaker = new StartBreaker();
-  readonly #table = new AllocationTable((...outcome) => this.#onStartOutcome(...outcome));
+  readonly #table = new AllocationTable(
+    (seat) => this.#workerAt(seat),
+    (...outcome) => this.#onStartOutcome(...outcome),
+  );
   #room: RoomSnapshot = { workers: [], waiting: [], workersMax: Infinity };
   #gpus: number;
   #gpuMemoryMb: number | undefined;
@@ -178,7 +181,7 @@ export class Pool {
     const before = liveness();
     this.#room = room;
     if (liveness() !== before) this.#changedAt = now;
-    this.#table.observe((seat) => this.#workerAt(seat), now);
+    this.#table.observe(now);
   }
 
   #onStartOutcome(allocation: Allocation, now: Instant, failure?: string): void {

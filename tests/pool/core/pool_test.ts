@@ -152,3 +152,11 @@ Deno.test("a pool keeps its place in Slurm's queue while a batch's only request 
   }
   deepEqual(requests, ["submit"]);
 });
+
+Deno.test("a new pool does not take the killed worker of a requeued job for that job's next one", () => {
+  const scene = new Scene(1);
+  scene.allocations.push({ id: "1", seat: 1, state: "pending" });
+  scene.workers = [worker("slurm-1", {}, { status: "busy", current_job: request(9) })];
+  equal(scene.after(4), "has 1 worker pending in Slurm");
+  equal(scene.allocations.length, 1);
+});

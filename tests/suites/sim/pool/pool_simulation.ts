@@ -71,8 +71,6 @@ class PoolSimulation {
   #start(): Pool {
     this.#listedAtS = -Infinity;
     this.#cluster.failedStarts = 0;
-    // A new pool cannot tell a worker that was just killed from its successor.
-    for (const death of this.#cluster.dead.values()) death.atS = -Infinity;
     return new Pool({ ...POOL, workersMax: this.#workersMax });
   }
 
