@@ -37,7 +37,8 @@ const parser = merge(
       description: message`Settle a conflict with this version, or these results; may be repeated`,
     })),
     drop: multiple(option("--drop", string({ metavar: "RECORDING" }), {
-      description: message`Leave out a missing recording or unreadable folder; may be repeated`,
+      description:
+        message`Leave out a missing recording, or a missing or unreadable folder; may be repeated`,
     })),
     rtc: rtcOption,
     json: jsonOption,

@@ -47,7 +47,7 @@ export class ExportPasses implements AsyncDisposable {
   readonly sent = new Map<string, string | undefined>();
   /** They hold for the whole export, and not only for its last pass. */
   readonly warnings = new Set<string>();
-  readonly #options: ExportOptions;
+  #options: ExportOptions;
   readonly #context: SummaryContext;
   readonly #drafts = new Map<string, Draft>();
   readonly #changes: TableChanges = { written: new Set(), removed: new Set(), retired: new Set() };
@@ -127,6 +127,8 @@ export class ExportPasses implements AsyncDisposable {
     if (plan.recordings.length === 0 && saved === undefined) throw noRecordings(plan);
     const files = new StudyFiles(home, saved, state);
     await applyPlan(plan, { files, state }, this.#changes);
+    // The record has these now, and their names may pass to other recordings.
+    this.#options = { ...this.#options, drop: [] };
     return { plan, files, state };
   }
 

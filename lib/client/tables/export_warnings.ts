@@ -1,12 +1,15 @@
 /** Says what the user may not expect of a study's tables, in one line for each kind of surprise. */
 
+import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
 import { TABLES_FOLDER } from "../study/core/study_records.ts";
 import { otherStudiesIn } from "../study/core/study_survey.ts";
+import { recordedPath } from "../study/local_paths.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
+import { exportCommand } from "../view/export_command.ts";
 import { asksForPart } from "./core/fact_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
@@ -31,7 +34,7 @@ function pathsWith(files: readonly StudyFile[], wanted: StudyFile["reason"]): st
 
 /** Returns what the tables do not cover. Every export repeats these lines. */
 export function coverageWarnings(
-  { recordings, record, study }: ExportPlan,
+  { recordings, record, study, missingFolders }: ExportPlan,
   rows: readonly IndexRow[],
   files: readonly StudyFile[],
 ): string[] {
@@ -78,6 +81,12 @@ export function coverageWarnings(
     ...lineAbout(
       pathsWith(files, "archive"),
       (paths) => `Cannot read ${someNames(paths)}, which is not known to hold results.`,
+    ),
+    ...missingFolders.map((folder) =>
+      `The proofreading copies in ${shownPath(folder)} are missing, so the tables may lack ` +
+      "corrections. If you have moved that folder, repeat its review with the new place as --output. " +
+      `To forget the old place: ${exportCommand(study.home)} ` +
+      `--drop ${shellWord(recordedPath(study.home, folder))}`
     ),
     ...lineAbout(
       partial,

@@ -23,6 +23,8 @@ const NAMES = [
   "copied_day",
   "copied_choice",
   "misplaced_files",
+  "moved_copies",
+  "dropped_after_move",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */
@@ -35,7 +37,9 @@ async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
     .map((line) =>
       line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replace(/export \S*study'? /, "export ")
     );
-  const tables = world.files(".csv").filter((path) => /^tables(-old)?\//.test(world.nameOf(path)))
+  const tables = world.files(".csv").filter((path) =>
+    /(^|\/)tables(-old)?\//.test(world.nameOf(path))
+  )
     .map((path) => `${world.nameOf(path)}: ${keyOf(tableIn(path))}`);
   return [...said, report.problems.length > 0 ? "-> refuses" : "-> succeeds", ...tables];
 }

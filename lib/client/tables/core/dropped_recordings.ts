@@ -15,13 +15,13 @@ function isNamedBy(typed: string, name: string): boolean {
     found.startsWith(`${wanted}/`);
 }
 
-/** Returns those of the unreadable paths that the user has dropped. */
+/** Returns those of the unreadable or missing paths that the user has dropped. */
 export function dropPaths(
-  unreadable: readonly string[],
+  paths: readonly string[],
   record: TablesRecord,
   typed: readonly string[],
 ): string[] {
-  return unreadable.filter((path) =>
+  return paths.filter((path) =>
     record.dropped_paths?.includes(path) || typed.some((text) => isNamedBy(text, path))
   );
 }
@@ -30,13 +30,18 @@ export function dropPaths(
  * Returns the dropped recordings by their names. One that gets a file, or whose name a new submission
  * takes, belongs to the study again.
  *
+ * @param shown The name that the user sees for each. A held recording still has its earlier one.
  * @throws {UsageError} If a value of `typed` names nothing that can be dropped.
  */
 export function dropRecordings(
   recordings: readonly ListedRecording[],
   record: TablesRecord,
-  typed: readonly string[],
+  { typed, shown }: {
+    readonly typed: readonly string[];
+    readonly shown: ReadonlyMap<string, string | undefined>;
+  },
 ): Map<string, DroppedVideo> {
+  const shownAs = (name: string) => shown.get(name) ?? name;
   const dropped = new Map(
     record.dropped.map((name) => [name, record.dropped_videos?.[name] ?? {}]),
   );
@@ -51,15 +56,15 @@ export function dropRecordings(
         (problem?.type === "unfinished" || video.fingerprint !== old?.fingerprint);
     const hasFile = state?.files.some(({ isDoubtful }) => !isDoubtful) || state?.unreadable.length;
     if (hasFile) dropped.delete(name);
-    else if (isUndescribed || typed.some((text) => isNamedBy(text, name))) {
+    else if (isUndescribed || typed.some((text) => isNamedBy(text, shownAs(name)))) {
       dropped.set(name, { job, fingerprint: video.fingerprint });
     } else if (isNew) dropped.delete(name);
   }
-  const all = [...dropped.keys(), ...record.dropped, ...record.dropped_paths ?? []];
+  const all = [...dropped.keys().map(shownAs), ...record.dropped, ...record.dropped_paths ?? []];
   const idle = typed.find((text) => !all.some((name) => isNamedBy(text, name)));
   if (idle === undefined) return dropped;
   throw new UsageError(
-    recordings.some(({ name }) => isNamedBy(idle, name))
+    recordings.some(({ name }) => isNamedBy(idle, shownAs(name)))
       ? `${idle} has predictions, so it cannot be dropped. Move its .slp files out of the study first.`
       : `The study has no recording ${idle}. Give --drop a name from the index.`,
   );

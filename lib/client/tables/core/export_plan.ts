@@ -49,7 +49,7 @@ import {
   type TableContext,
   type TableSource,
 } from "./table_sources.ts";
-import { mayDecideTable, poseFolders } from "./unknown_folders.ts";
+import { mayDecideTable, missingCopyFolders, poseFolders } from "./unknown_folders.ts";
 import { findUntrackedVideos, type SubmittedVideo } from "./untracked_videos.ts";
 
 /** What the user asks for, and what the export has done so far. */
@@ -102,6 +102,8 @@ export interface ExportPlan {
   readonly forWorker: ReadonlyMap<ReadyRecording, readonly ExportFormat[]>;
   /** The unknown files and folders that could decide a table, besides those of single recordings. */
   readonly unreadable: readonly Unreadable[];
+  /** The folders of proofreading copies that records name outside the study, and that are gone. */
+  readonly missingFolders: readonly string[];
   /** The old tables that cannot be removed, because the user has edited them. */
   readonly edited: readonly string[];
 }
@@ -116,28 +118,30 @@ export function* planExport(
   const { drop = [], use: chosen = [], submitted } = request;
   const record = yield* recordWithOptions(inventory, home, request);
   const untracked = yield* findUntrackedVideos(inventory, study, submitted);
-  const nameOf = ({ path }: Unreadable) => inventory.paths.recordedPath(home, path);
+  const nameOf = (path: string) => inventory.paths.recordedPath(home, path);
   const unknown: Unreadable[] = [];
   for (const fault of [...study.unreadable, ...untracked.unreadable]) {
     if (yield* mayDecideTable(inventory, fault, { study, record, submitted })) unknown.push(fault);
   }
-  record.dropped_paths = dropPaths(unknown.map(nameOf), record, drop);
-  const unreadable = unknown.filter((fault) => !record.dropped_paths?.includes(nameOf(fault)));
+  const missing = yield* missingCopyFolders(inventory, study);
+  const droppable = [...unknown.map(({ path }) => path), ...missing];
+  record.dropped_paths = dropPaths(droppable.map(nameOf), record, drop);
+  const isKept = (path: string) => !record.dropped_paths?.includes(nameOf(path));
+  const unreadable = unknown.filter(({ path }) => isKept(path));
 
   const input = { record, untracked: untracked.videos, unreadable, chosen };
   const listed = yield* listRecordings(inventory, study, input);
-  const dropped = dropRecordings(listed, record, drop);
+  const context = { home, record, drafts: request.drafts, workPlaceOf: request.workPlaceOf };
+  const { planned, toWrite, forWorker } = yield* planRecordings(inventory, listed, {
+    context,
+    request,
+  });
+  const dropped = dropRecordings(listed, record, { typed: drop, shown: shownNames(planned) });
   record.dropped = [...dropped.keys()];
   record.dropped_videos = Object.fromEntries(dropped);
   const isDropped = ({ name, file }: ListedRecording) => dropped.has(name) && file === undefined;
 
-  const context = { home, record, drafts: request.drafts, workPlaceOf: request.workPlaceOf };
-  const wanted = listed.filter((one) => !isDropped(one));
-  const { planned, toWrite, forWorker } = yield* planRecordings(inventory, wanted, {
-    context,
-    request,
-  });
-  const recordings = sortedByName(withHeldNames(planned));
+  const recordings = sortedByName(withHeldNames(planned.filter((one) => !isDropped(one))));
   const changes = yield* planChanges(inventory, recordings, { ...context, study });
   return {
     study,
@@ -164,6 +168,7 @@ export function* planExport(
     toWrite,
     forWorker,
     unreadable: [...unreadable, ...changes.unreadable],
+    missingFolders: missing.filter(isKept),
     edited: changes.edited,
   };
 }
@@ -268,6 +273,12 @@ function withHeldNames(recordings: readonly PlannedRecording[]): PlannedRecordin
       problem: problem ?? { type: "name_taken", name },
     };
   });
+}
+
+/** Maps each recording's name to the one that the index and the problems show. */
+function shownNames(recordings: readonly PlannedRecording[]): Map<string, string | undefined> {
+  const shown = withHeldNames(recordings);
+  return new Map(recordings.map(({ name }, at) => [name, shown[at]?.name]));
 }
 
 type Changes =

@@ -1,8 +1,10 @@
 /** Decides which of a study's unknown folders could change its tables (invariant 2). */
 
+import { copiesListedIn } from "../../study/core/copy_links.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
+import { folderFault, linkedFolders } from "../../study/core/record_lookup.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
@@ -44,6 +46,38 @@ export function* mayDecideTable(
     recordings.some(({ video }) => isInside(video.unreadAt));
   const isLink = yield* isListed(inventory, path);
   return !(hasVideos && isLink);
+}
+
+/**
+ * Returns the folders outside the study that its results name as having their copies, and that have
+ * none. Such a folder may be deleted, but also moved or unmounted with corrections in it.
+ *
+ *     mice/predictions/.sleap-rtc-study.json   names ../../checked
+ *     checked/                                 <- the answer, if it is gone or empty
+ */
+export function* missingCopyFolders(
+  inventory: Inventory,
+  { home, recordings }: SurveyedStudy,
+): Decision<string[]> {
+  const { paths } = inventory;
+  const trackings = recordings.flatMap(({ state }) => state.trackings);
+  const byRun = Map.groupBy(trackings.flatMap(({ copies }) => copies), ({ record }) => record.run);
+  const byFolder = Map.groupBy(
+    trackings,
+    ({ predictions }) => predictions && paths.dirname(predictions),
+  );
+  const missing = new Set<string>();
+  for (const [folder, own] of byFolder) {
+    // Links are relative, so those of a moved or copied folder of results lead nowhere.
+    const found = own.flatMap(({ provenance }) => byRun.get(provenance?.job_id) ?? [])
+      .map((copy) => paths.basename(copy.folder));
+    for (const linked of folder ? yield* linkedFolders(inventory, folder) : []) {
+      if (paths.isWithin(home, linked) || found.includes(paths.basename(linked))) continue;
+      const { byPath } = yield* copiesListedIn(inventory, linked);
+      if (byPath.size === 0 && !(yield* folderFault(inventory, linked))) missing.add(linked);
+    }
+  }
+  return [...missing];
 }
 
 /** Returns the folders that have files of a recording, or had some before they became unknown. */

@@ -52,7 +52,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: "any" | "c
     [1, "add-tail", editable, target],
     [1, "merge", editable, target],
     [1, "smooth", file, below(4, random) ? target : file],
-    [5, "export", below(4, random) ? "." : folder],
+    [5, "export", below(4, random) && existsSync(world.at("models")) ? "." : folder],
     [2, "move", editable, elsewhere],
     [1, "copy", editable, elsewhere],
     [1, "delete", file],

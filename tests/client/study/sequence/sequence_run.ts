@@ -22,7 +22,8 @@ export interface Ground {
 }
 
 /**
- * Every fifth seed keeps to the common path. Returns the number of exports, and of those that have asked.
+ * Every fifth seed keeps to the common path. Every third has no project, so that its first export may mark
+ * a subfolder. Returns the number of exports, and of those that have asked.
  *
  * @throws {Error} With the commands so far, if the referee objects.
  */
@@ -59,6 +60,7 @@ export async function playSequence(
   }
 
   try {
+    if (seed % 3 === 0) await play("delete models");
     for (let step = 0; step <= ACTIONS; step++) {
       const command = step < ACTIONS ? drawAction(world, random, habits) : "export";
       const answers = await play(command);

@@ -52,6 +52,8 @@ export class StudyReferee {
   readonly #scripted = new Set<string>();
   /** The proofreading copies over which the owner has saved other poses. */
   readonly #givenUp: Poses[] = [];
+  /** The folders into which the owner has had copies made, wherever they are now. */
+  #reviewFolders: string[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -61,10 +63,18 @@ export class StudyReferee {
 
   /** Carries out a command other than an export, and notes what it saves over. */
   async watch(command: string): Promise<void> {
-    const target = this.#world.at(command.split(" ").at(-1) ?? "");
+    const [verb, ...names] = command.split(" ");
+    const source = this.#world.at(names[0] ?? "");
+    const target = this.#world.at(names.at(-1) ?? "");
     const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
     await this.#world.run(command);
     if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
+    if (verb === "review") this.#reviewFolders.push(target);
+    this.#reviewFolders = this.#reviewFolders.flatMap((folder) => {
+      if (!isBelow(source, folder)) return folder;
+      if (verb === "delete") return [];
+      return verb === "move" ? join(target, relative(source, folder)) : folder;
+    });
   }
 
   beforeExport(): void {
@@ -99,6 +109,7 @@ export class StudyReferee {
   checkSuccess(report: ExportReport, mayHaveDropped: boolean): void {
     const world = this.#world;
     const home = dirname(report.folder);
+    ok(isBelow(world.root, home), `${home} is above the study`);
     const tables = world.files(".csv", report.folder).map((path) => ({
       path,
       poses: tableIn(path),
@@ -119,6 +130,9 @@ export class StudyReferee {
       !inner.some((one) => isBelow(one, path))
     );
     for (const path of files) this.#checkFile(path, tables, report);
+    if (!said.includes("proofreading copies")) {
+      for (const path of this.#copiesOutside(report)) this.#checkFile(path, tables, report);
+    }
     for (const { path, poses } of tables) {
       const name = relative(report.folder, path).replace(/\.csv$/, "");
       const video = world.videoAt(join(home, `${name}.mp4`)) ?? poses.video;
@@ -199,6 +213,14 @@ export class StudyReferee {
     }
     this.#rejected.delete(keyOf(posesIn(best)));
     return [`${command} --use ${world.nameOf(best)}`];
+  }
+
+  /** Returns the copies that the owner has had made of the study's results, in a folder outside it. */
+  #copiesOutside({ folder, recordings }: ExportReport): string[] {
+    const origins = recordings.flatMap(({ file }) => (file && posesIn(file).origin) ?? []);
+    return this.#reviewFolders.flatMap((output) => this.#world.files(".slp", output))
+      .filter((path) => !isBelow(dirname(folder), path) && isCopy(path))
+      .filter((path) => origins.includes(posesIn(path).origin ?? ""));
   }
 
   /** Two copies of a video may share a version, so one choice can answer several questions. */
