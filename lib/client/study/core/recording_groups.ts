@@ -92,9 +92,8 @@ function mayBeSame(one: Groupable, other: Groupable): boolean {
   return one.job === undefined || one.job !== other.job || one.task === other.task;
 }
 
-/** A second download of the same task is the best match, and then the most similar path. */
+/** Copies of one video differ only in their paths. */
 function likeness(one: Groupable, other: Groupable): number {
-  if (one.task !== undefined && one.task === other.task) return Number.MAX_SAFE_INTEGER;
   const [first, second] = [one, other].map(({ video }) => foreignPathOf(video.recorded).parts);
   return sharedTail(first ?? [], second ?? []);
 }

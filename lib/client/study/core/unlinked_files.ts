@@ -32,19 +32,15 @@ function* predictsOneVideo(inventory: Inventory, file: string): Decision<boolean
   return !(yield* inventory.ifPresent("signature", file))?.isSelection;
 }
 
-/** Records the unlinked files that `--use` names. A folder stands for them only if it has no version. */
+/** Records the unlinked files that `--use` names. */
 export function* planAcceptance(
   inventory: Inventory,
   study: SurveyedStudy,
   named: readonly string[],
 ): Decision<RecordChange[]> {
-  const { paths } = inventory;
-  const versions = study.recordings.flatMap(({ state }) => state.files);
-  const open = named.filter((one) => !versions.some(({ path }) => paths.isWithin(one, path)));
   const { ownerOf } = yield* ownedFilesIn(inventory, yield* wholeTree(inventory, study.home));
   const changes: RecordChange[] = [];
-  for (const file of open.length > 0 ? yield* unlinkedFiles(inventory, study) : []) {
-    if (!open.some((one) => paths.isWithin(one, file))) continue;
+  for (const file of (yield* unlinkedFiles(inventory, study)).intersection(new Set(named))) {
     const tracking = ownerOf.get(file) ?? (yield* trackingAt(inventory, file));
     changes.push(...yield* planAdoption(inventory, file, tracking));
   }

@@ -27,7 +27,6 @@ export function* matchEarlier(
 ): Decision<{ matched: Map<StudyRecording, EarlierRecording>; vanished: EarlierRecording[] }> {
   const predictionsOf: Clue["keyOf"] = (known) => inventory.paths.resolve(home, known.predictions);
   const clues: Clue[] = [
-    { keyOf: predictionsOf, keysOf: ({ state }) => state.files.map(({ path }) => path) },
     { keyOf: predictionsOf, keysOf: ({ state }) => state.judge.members },
     { keyOf: ({ video }) => video, keysOf: ({ video }) => [video.recorded] },
     { keyOf: ({ fingerprint }) => fingerprint, keysOf: ({ video }) => [video.fingerprint] },
