@@ -151,7 +151,9 @@ export class SimKeeper implements Member {
   }
 
   sees(worker: SimHost): boolean {
-    return this.#view?.some(({ peer_id, alive }) => alive && peer_id === worker.id) === true;
+    // A worker's own queue needs no network, so only its scheduler can keep it from a lonely start.
+    return worker === this.#host ||
+      this.#view?.some(({ peer_id, alive }) => alive && peer_id === worker.id) === true;
   }
 
   step(input: SchedulerInput): void {

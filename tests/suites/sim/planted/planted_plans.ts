@@ -121,6 +121,13 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
       "return true || !this.holders.some(",
     ],
   ],
+  14: [[
+    "a keeper that is cut off takes all others for lost",
+    "keeper/core/scheduler.ts",
+    "if (input.workers === undefined) return this.#resetPresence();",
+    "const self = this.presence.workers.filter((one) => isOwnId(this.#role, one.peer_id));\n" +
+    "input = { ...input, workers: input.workers ?? self };",
+  ]],
   15: [
     [
       "a laptop counts its own outage against a worker",
