@@ -20,6 +20,7 @@ const NAMES = [
   "lost_origin",
   "model_folder",
   "second_round",
+  "older_neighbour",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -221,7 +221,7 @@ function ancestorsOf(
 }
 
 /**
- * Returns whether a file beside a copy of corrections may have been saved from an earlier version instead.
+ * Returns whether a file beside a copy of corrections may have been saved from another version instead.
  *
  *     predictions/a.slp
  *     round1/a.slp         corrected in frame 1
@@ -230,15 +230,14 @@ function ancestorsOf(
  */
 function* bypassesCopy(
   inventory: Inventory,
-  { path, poses, copy, tracking }: ReadFile,
+  { path, poses, copy }: ReadFile,
   files: readonly ReadFile[],
 ): Decision<boolean> {
   const base = path === copy?.path ? undefined : copy?.record.base;
   const copied = files.find((one) => one.poses === base?.poses);
   if (!base?.is_corrected || copied === undefined || poses === base.poses) return false;
   const toCopied = (yield* framesApart(inventory, path, copied.path)) ?? Infinity;
-  for (const earlier of files) {
-    if (earlier.sha256 !== tracking.downloaded && !base.ancestors.includes(earlier.poses)) continue;
+  for (const earlier of files.filter((one) => one.poses !== poses)) {
     const toEarlier = (yield* framesApart(inventory, path, earlier.path)) ?? 0;
     const corrected = (yield* framesApart(inventory, copied.path, earlier.path)) ?? 0;
     // A second swap undoes most of the first, but a file that keeps any corrected frame has continued.
