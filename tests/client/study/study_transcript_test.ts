@@ -21,6 +21,7 @@ const NAMES = [
   "model_folder",
   "second_round",
   "older_neighbour",
+  "deleted_copy",
   "copied_day",
   "copied_choice",
   "misplaced_files",

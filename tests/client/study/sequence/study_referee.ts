@@ -5,7 +5,7 @@
 
 import { ok } from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { parse } from "csv-parse/sync";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
 import { type Poses, posesIn, tableIn } from "../study_scene.ts";
@@ -22,16 +22,18 @@ const continues = (later: Poses, earlier: Poses) =>
   later.video === earlier.video && later.model === earlier.model &&
   earlier.edits.every((edit) => later.edits.includes(edit));
 
+const isCopy = (path: string) => sourceOf(path) !== undefined;
 const isRecorded = (path: string) => existsSync(`${path}.provenance.json`) || isCopy(path);
 
-/** Returns whether the record of a folder above a path lists it as a copy. */
-function isCopy(path: string): boolean {
+/** Returns what a file is a copy of, if the record of a folder above it lists it. */
+function sourceOf(path: string): string | undefined {
   for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
     const record = join(folder, ".sleap-rtc-study.json");
     const copies = existsSync(record) ? JSON.parse(readFileSync(record, "utf8")).copies : {};
-    if (relative(folder, path).replaceAll(sep, "/") in copies) return true;
+    const copy = copies[relative(folder, path).replaceAll(sep, "/")];
+    if (copy) return resolve(folder, copy.source);
   }
-  return false;
+  return undefined;
 }
 
 /** A table as it was before an export, and the file that it was made from. */
@@ -218,8 +220,9 @@ export class StudyReferee {
   /** Returns the copies that the owner has had made of the study's results, in a folder outside it. */
   #copiesOutside({ folder, recordings }: ExportReport): string[] {
     const origins = recordings.flatMap(({ file }) => (file && posesIn(file).origin) ?? []);
+    const isOutside = (path = "") => existsSync(path) && !isBelow(dirname(folder), path);
     return this.#reviewFolders.flatMap((output) => this.#world.files(".slp", output))
-      .filter((path) => !isBelow(dirname(folder), path) && isCopy(path))
+      .filter((path) => isOutside(path) && isCopy(path) && !isOutside(sourceOf(path)))
       .filter((path) => origins.includes(posesIn(path).origin ?? ""));
   }
 
