@@ -22,6 +22,7 @@ const NAMES = [
   "second_round",
   "older_neighbour",
   "deleted_copy",
+  "earlier_origin",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -107,13 +107,24 @@ class Assignment {
     }
     for (const file of [...suspects]) yield* this.#give(file, yield* this.#ownerOfChanged(file));
     const unreadable: Unreadable[] = [];
+    const ownerless: string[] = [];
     for (const file of open) {
       const fault = yield* this.#inventory.ifUnknown("outline", file);
       const owner = fault ? this.#byName(file) : yield* this.#origins.trackingOf(file);
-      if (owner === undefined && fault !== undefined) unreadable.push(fault);
-      if (owner && !(yield* this.#isOtherResult(file, owner))) yield* this.#give(file, owner);
+      if (owner !== undefined) yield* this.#offer(file, owner);
+      else if (fault !== undefined) unreadable.push(fault);
+      else ownerless.push(file);
+    }
+    // A file that was assigned by its poses has shown a further origin.
+    for (const file of ownerless) {
+      const owner = nearestTo(this.#inventory, yield* this.#origins.withOriginOf(file), file);
+      if (owner !== undefined) yield* this.#offer(file, owner);
     }
     return unreadable;
+  }
+
+  *#offer(file: string, owner: OpenTracking): Decision<void> {
+    if (!(yield* this.#isOtherResult(file, owner))) yield* this.#give(file, owner);
   }
 
   *#give(file: string, owner: OpenTracking | undefined): Decision<void> {

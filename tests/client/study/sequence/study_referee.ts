@@ -4,7 +4,7 @@
  */
 
 import { ok } from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { parse } from "csv-parse/sync";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
@@ -72,11 +72,14 @@ export class StudyReferee {
     await this.#world.run(command);
     if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
     if (verb === "review") this.#reviewFolders.push(target);
-    this.#reviewFolders = this.#reviewFolders.flatMap((folder) => {
-      if (!isBelow(source, folder)) return folder;
-      if (verb === "delete") return [];
-      return verb === "move" ? join(target, relative(source, folder)) : folder;
-    });
+    if (verb === "delete") {
+      this.#reviewFolders = this.#reviewFolders.filter((folder) => !isBelow(source, folder));
+    }
+    if (verb !== "move" || !statSync(target).isDirectory()) return;
+    const moved = (path: string) =>
+      isBelow(source, path) ? join(target, relative(source, path)) : path;
+    this.#reviewFolders = this.#reviewFolders.map(moved);
+    for (const [key, file] of this.#sources) this.#sources.set(key, moved(file));
   }
 
   beforeExport(): void {
