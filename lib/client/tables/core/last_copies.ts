@@ -20,11 +20,12 @@ export function* lastCopiesAmong(
   const files = new Map(
     study.recordings.flatMap(({ state }) => state.files).map((one) => [one.path, one]),
   );
-  const kept = new Set(files.values().flatMap((one) => [one.sha256, one.poses]));
-  // A file that only lies beside a copy may not come from it.
-  for (const { path, copy, ancestors } of files.values()) {
-    if (path === copy?.path) { for (const poses of ancestors) kept.add(poses); }
-  }
+  const kept = new Set(
+    files.values().flatMap(({ path, copy, sha256, poses, ancestors }) =>
+      // A file that only lies beside a copy may not come from it.
+      path === copy?.path ? [sha256, poses, ...ancestors] : [sha256, poses]
+    ),
+  );
   const owners = new Map(
     Object.entries(record.recordings)
       .flatMap(([name, known]) => EXPORT_FORMATS.map((format) => [tableName(name, format), known])),
