@@ -1,5 +1,6 @@
 /** Lists the trackings that the records in a tree of folders describe, each with its copies. */
 
+import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { copiesListedIn, copiesLyingIn, type RecordedCopy } from "./copy_links.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { videoFingerprint } from "./job_record.ts";
@@ -114,7 +115,11 @@ class TrackingList {
     const isInTree = this.#inventory.paths.isWithin(this.#tree.top, source);
     const named = isInTree && run === undefined ? yield* this.#atSourceOf(copy) : undefined;
     const found = yield* this.#origins.trackingOf(copy.path);
-    if (named !== undefined) return nearestTo(this.#inventory, [named, found ?? named], copy.path);
+    if (named !== undefined) {
+      // Duplicates of one file have the same origin, and only their names tell them apart.
+      const isTwin = found !== undefined && nameOf(found.predictions ?? "") === nameOf(source);
+      return isTwin ? nearestTo(this.#inventory, [named, found], copy.path) : named;
+    }
     return run === undefined || found?.provenance === undefined ? found : undefined;
   }
 
