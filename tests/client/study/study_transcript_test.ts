@@ -23,6 +23,7 @@ const NAMES = [
   "older_neighbour",
   "deleted_copy",
   "earlier_origin",
+  "video_in_inner_study",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -98,7 +98,14 @@ function* videosNamed(
   { name, label }: { readonly name: string; readonly label: string | undefined },
 ): Decision<readonly string[]> {
   const plain = label === undefined ? name : name.replace(` (${label})`, "");
-  return (yield* videosByName(inventory, study)).get(plain) ?? [];
+  const walked = (yield* videosByName(inventory, study)).get(plain) ?? [];
+  // The name may also lead into a folder that the walk leaves out, such as a study of its own.
+  const { paths } = inventory;
+  const folder = paths.dirname(paths.join(study.home, plain));
+  if (walked.length > 0 || study.folders.includes(folder)) return walked;
+  return [...(yield* visibleIn(inventory, folder)).files].filter(isVideoName)
+    .map((file) => paths.join(folder, file))
+    .filter((path) => namesFor(namedAt(inventory, study, { path })).includes(plain));
 }
 
 const videosByName = remembered(
