@@ -252,6 +252,12 @@ export class StudyReferee {
     if (account?.reason === "other_version" && this.#givenUp.some((one) => continues(one, poses))) {
       return;
     }
+    // A script's version of a recorded file outdates a copy that has no corrections of its own.
+    const isOutdated = this.#scripted.has(poses.video) && isCopy(path) &&
+      own.some((one) =>
+        continues({ ...one.poses, model: Math.floor(one.poses.model ?? 0) }, poses)
+      );
+    if (account?.reason === "other_version" && isOutdated) return;
     const problem = `${path} (${keyOf(poses)}) is ${account?.reason}`;
     ok(account?.state === "reported" && report.warnings.length > 0, `${problem}, and in no table`);
     const isIgnored = this.#against.entries().some(([folder, videos]) =>
