@@ -5,6 +5,7 @@ import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { withStagingFile } from "../../remote/run/staging_file.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { readParts, writeFully } from "../../os/file_bytes.ts";
+import { randomName } from "../../os/random_ids.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
 import { recordedPath } from "../study/local_paths.ts";
@@ -16,6 +17,8 @@ import { unreadableText, versionProblem } from "../study/study_warnings.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { copiesListedIn } from "../study/core/copy_links.ts";
 import { describeCopy } from "../study/core/record_upkeep.ts";
+
+const ID_LENGTH = 12;
 
 interface WantedCopy {
   readonly predictions: string;
@@ -98,8 +101,9 @@ export class CopyWriter implements AsyncDisposable {
     const folder = this.#folder;
     await changeFolderRecord(this.#study, {
       folder,
-      apply: ({ copies }) => {
-        for (const [file, record] of this.#records) copies[recordedPath(folder, file)] = record;
+      apply: (own) => {
+        own.id ??= randomName(ID_LENGTH);
+        for (const [file, record] of this.#records) own.copies[recordedPath(folder, file)] = record;
       },
     });
   }

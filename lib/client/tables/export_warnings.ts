@@ -84,7 +84,7 @@ export function coverageWarnings(
     ),
     ...missingFolders.map((folder) =>
       `The proofreading copies in ${shownPath(folder)} are missing, so the tables may lack ` +
-      "corrections. If you have moved that folder, repeat its review with the new place as --output. " +
+      "corrections. If you have moved them or the results, repeat the review with their folder as --output. " +
       `To forget the old place: ${exportCommand(study.home)} ` +
       `--drop ${shellWord(recordedPath(study.home, folder))}`
     ),

@@ -13,6 +13,7 @@ import { needsRoot } from "../../requirements.ts";
 import { Share } from "../../suites/system/harness/share/share.ts";
 import { withFolder } from "../../support/condition.ts";
 import { playSequence } from "./sequence/sequence_run.ts";
+import { studyIn } from "./sequence/study_world.ts";
 import { edit, type JobFacts, Laptop, type Poses, posesIn, tableIn, write } from "./study_scene.ts";
 
 const hasAll = (edits: readonly number[], wanted: readonly number[]) =>
@@ -390,7 +391,7 @@ Deno.test("any file goes to any folder under any name, and no table is wrong or 
   await fc.assert(
     fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), (seed) =>
       withFolder(async (scratch) => {
-        await playSequence(seed, { root: join(scratch, "study"), scratch, foldsNames: false });
+        await playSequence(seed, { root: studyIn(scratch), scratch, foldsNames: false });
       })),
     { numRuns: 100 },
   );

@@ -1,14 +1,13 @@
 /** Plays the short sequences in `tests/fixtures/transcript`, and compares what each export says and leaves. */
 
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { shownPath } from "../../../lib/os/shown_path.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { checkTranscript } from "../../suites/sim/story/transcript.ts";
 import { withFolder } from "../../support/condition.ts";
 import { keyOf } from "./sequence/study_referee.ts";
-import { StudyWorld } from "./sequence/study_world.ts";
+import { studyIn, StudyWorld } from "./sequence/study_world.ts";
 import { tableIn } from "./study_scene.ts";
 
 const NAMES = [
@@ -28,6 +27,7 @@ const NAMES = [
   "copied_choice",
   "misplaced_files",
   "moved_copies",
+  "unplugged_copies",
   "dropped_after_move",
 ];
 
@@ -36,10 +36,15 @@ async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
   const report = command === "" || command.startsWith("#") ? undefined : await world.run(command);
   if (report instanceof Error) throw report;
   if (report === undefined) return [];
-  const root = shownPath(world.root).replaceAll("\\", "/");
+  const [root, disks] = [world.root, world.disks].map((top) =>
+    shownPath(top).replaceAll("\\", "/")
+  );
   const said = [...report.warnings.map((line) => `Warning: ${line}`), ...report.problems]
     .map((line) =>
-      line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replace(/export \S*study'? /, "export ")
+      line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replaceAll(`${disks}/`, "").replace(
+        /export \S*study'? /,
+        "export ",
+      )
     );
   const tables = world.files(".csv").filter((path) =>
     /(^|\/)tables(-old)?\//.test(world.nameOf(path))
@@ -53,7 +58,7 @@ Deno.test("the transcripts of studies", async (t) => {
   for (const name of NAMES.map((one) => `study_${one}`)) {
     await t.step(name, () =>
       withFolder(async (folder) => {
-        const world = new StudyWorld(join(folder, "study"), folder);
+        const world = new StudyWorld(studyIn(folder), folder);
         world.laptop.hasRoom = true;
         const commands = readFileSync(fixture(`transcript/${name}.txt`), "utf8").trimEnd().split(
           "\n",

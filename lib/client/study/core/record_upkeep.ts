@@ -4,7 +4,7 @@ import type { JobId } from "../../../base/id.ts";
 import type { Decision, Inventory, SeenResult } from "./inventory.ts";
 import { taskOf, videoFingerprint } from "./job_record.ts";
 import { poseDigest } from "./pose_files.ts";
-import { correctionOf } from "./record_lookup.ts";
+import { correctionOf, folderRecordOf } from "./record_lookup.ts";
 import type { PoseFile, RecordingState, RecordingVersions } from "./recording_state.ts";
 import { isListed } from "./study_folders.ts";
 import {
@@ -127,7 +127,14 @@ function* copyLinks(
   for (const copy of tracking.copies) {
     const { path, folder, record } = copy;
     const link = paths.recordedPath(results, folder);
-    changes.push({ folder: results, apply: ({ copy_folders }) => addOnce(copy_folders, link) });
+    const { id } = yield* folderRecordOf(inventory, folder);
+    changes.push({
+      folder: results,
+      apply: (own) => {
+        addOnce(own.copy_folders, link);
+        if (id !== undefined) (own.copy_folder_ids ??= {})[link] = id;
+      },
+    });
     const source = paths.recordedPath(folder, predictions);
     if (source === record.source) continue;
     // The predictions were moved, or version 0.3.0 has recorded only their absolute path.

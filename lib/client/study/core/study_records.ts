@@ -63,10 +63,14 @@ export type CopyRecord = z.infer<typeof copySchema>;
 
 export const folderRecordSchema = z.object({
   format: z.literal(1),
+  /** Identifies a folder that a review has filled, wherever it is moved. Absent up to version 0.6.0. */
+  id: z.string().optional(),
   /** The copies in this folder and below it. */
   copies: z.record(copyNameSchema, copySchema),
   /** The folders that record copies of this folder's predictions. */
   copy_folders: z.array(z.string()),
+  /** The IDs that those folders had. */
+  copy_folder_ids: z.record(z.string(), z.string()).optional(),
   /** For a file in this folder, the stems of its exports in other folders. */
   exports: z.record(z.string(), z.array(z.string())),
   /** The files in this folder that the user has decided against, for as long as they have these poses. */

@@ -102,7 +102,7 @@ export interface ExportPlan {
   readonly forWorker: ReadonlyMap<ReadyRecording, readonly ExportFormat[]>;
   /** The unknown files and folders that could decide a table, besides those of single recordings. */
   readonly unreadable: readonly Unreadable[];
-  /** The folders of proofreading copies that records name outside the study, and that are gone. */
+  /** The folders of proofreading copies that records name, and that are gone. */
   readonly missingFolders: readonly string[];
   /** The old tables that cannot be removed, because the user has edited them. */
   readonly edited: readonly string[];

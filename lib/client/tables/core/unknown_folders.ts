@@ -4,7 +4,7 @@ import { copiesListedIn } from "../../study/core/copy_links.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
-import { folderFault, linkedFolders } from "../../study/core/record_lookup.ts";
+import { folderFault, folderRecordOf } from "../../study/core/record_lookup.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
@@ -49,33 +49,38 @@ export function* mayDecideTable(
 }
 
 /**
- * Returns the folders outside the study that its results name as having their copies, and that have
- * none. Such a folder may be deleted, but also moved or unmounted with corrections in it.
+ * Returns the places of the folders of copies that the study's results name, and that are no longer
+ * found. Such a folder may be deleted, but also moved or unmounted with corrections in it.
  *
- *     mice/predictions/.sleap-rtc-study.json   names ../../checked
- *     checked/                                 <- the answer, if it is gone or empty
+ *     mice/predictions/.sleap-rtc-study.json   names ../first with the ID 1, and ../second with 2
+ *     mice/done/.sleap-rtc-study.json          has the ID 1
+ *     mice/second/                             <- the answer
  */
 export function* missingCopyFolders(
   inventory: Inventory,
-  { home, recordings }: SurveyedStudy,
+  { home, folders, recordings }: SurveyedStudy,
 ): Decision<string[]> {
   const { paths } = inventory;
-  const trackings = recordings.flatMap(({ state }) => state.trackings);
-  const byRun = Map.groupBy(trackings.flatMap(({ copies }) => copies), ({ record }) => record.run);
-  const byFolder = Map.groupBy(
-    trackings,
-    ({ predictions }) => predictions && paths.dirname(predictions),
-  );
-  const missing = new Set<string>();
-  for (const [folder, own] of byFolder) {
-    // Links are relative, so those of a moved or copied folder of results lead nowhere.
-    const found = own.flatMap(({ provenance }) => byRun.get(provenance?.job_id) ?? [])
-      .map((copy) => paths.basename(copy.folder));
-    for (const linked of folder ? yield* linkedFolders(inventory, folder) : []) {
-      if (paths.isWithin(home, linked) || found.includes(paths.basename(linked))) continue;
-      const { byPath } = yield* copiesListedIn(inventory, linked);
-      if (byPath.size === 0 && !(yield* folderFault(inventory, linked))) missing.add(linked);
+  const results = recordings.flatMap(({ state }) => state.trackings)
+    .flatMap(({ predictions }) => predictions ? paths.dirname(predictions) : []);
+  const links: { place: string; id: string | undefined }[] = [];
+  for (const folder of new Set(results)) {
+    const { copy_folders, copy_folder_ids } = yield* folderRecordOf(inventory, folder);
+    for (const link of copy_folders) {
+      links.push({ place: paths.resolve(folder, link), id: copy_folder_ids?.[link] });
     }
+  }
+  const found = new Set<string | undefined>();
+  for (const folder of [...folders, ...links.map(({ place }) => place)]) {
+    found.add((yield* folderRecordOf(inventory, folder)).id);
+  }
+  const missing = new Set<string>();
+  for (const { place, id } of links) {
+    // Without an ID, a folder in the study may just have been renamed.
+    const isFound = id === undefined
+      ? paths.isWithin(home, place) || (yield* copiesListedIn(inventory, place)).byPath.size > 0
+      : found.has(id);
+    if (!isFound && !(yield* folderFault(inventory, place))) missing.add(place);
   }
   return [...missing];
 }

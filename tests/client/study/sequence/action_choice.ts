@@ -6,7 +6,7 @@ import { below, pick, type Random } from "../../../../lib/base/random.ts";
 import { posesIn } from "../study_scene.ts";
 import { isSmoothed, type StudyWorld } from "./study_world.ts";
 
-const FOLDERS = [
+const INSIDE = [
   "Day1",
   "Day1/predictions",
   "Day2",
@@ -16,37 +16,62 @@ const FOLDERS = [
   "models/first",
   ".",
 ];
+const OUTSIDE = ["USB/vérifié", "USB/Day1"];
 const VIDEO_NAMES = ["a", "B", "c"];
 const POSE_NAMES = [...VIDEO_NAMES.map((name) => `${name}.predictions`), "final", "labels.v001"];
 
-/** `common` keeps to the path that must never need a choice. */
-export function drawAction(world: StudyWorld, random: Random, habits: "any" | "common"): string {
+/** `common` keeps to the path that must never need a choice, and `disk` also uses an external disk. */
+export type Habits = "any" | "common" | "disk";
+
+function placesFor(habits: Habits): readonly string[] {
+  return habits === "disk" ? [...INSIDE, ...OUTSIDE] : INSIDE;
+}
+
+/** Gets as far as corrections in a folder of copies, which few sequences of free actions would reach. */
+export function* drawOpening(world: StudyWorld, random: Random, habits: Habits): Iterable<string> {
+  const one = <T>(items: readonly T[]) => pick(items, random);
+  const places = placesFor(habits);
+  const video = `${one(places)}/${one(VIDEO_NAMES)}.mp4`;
+  const results = one(places);
+  yield `record ${video}`;
+  yield `track ${video} ${results}`;
+  for (let round = below(2, random); round < 2; round++) {
+    const output = one(habits === "disk" && below(2, random) ? OUTSIDE : places) ?? "";
+    yield `review ${results} ${output}`;
+    const copy = one(world.files(".slp", world.at(output)));
+    if (copy !== undefined && round === 1) yield `correct ${world.nameOf(copy)}`;
+  }
+}
+
+export function drawAction(world: StudyWorld, random: Random, habits: Habits): string {
+  const places = placesFor(habits);
   const one = <T>(items: readonly T[]) => pick(items, random);
   const existing = (ending: string) => world.files(ending).map(world.nameOf);
-  const freeVideo = `${one(FOLDERS)}/${one(VIDEO_NAMES)}.mp4`;
+  const freeVideo = `${one(places)}/${one(VIDEO_NAMES)}.mp4`;
   const video = one(existing(".mp4"));
   const file = one(existing(".slp"));
   if (video === undefined && file === undefined) return `record ${freeVideo}`;
   if (habits === "common") return drawCommonAction(world, random);
-  const folders = FOLDERS.filter((name) => name !== "." && existsSync(world.at(name)));
+  const folders = places.filter((name) => name !== "." && existsSync(world.at(name)));
   const folder = one(folders);
-  const target = `${below(3, random) ? one(FOLDERS) : posix.dirname(file ?? ".")}/${
+  const target = `${below(3, random) ? one(places) : posix.dirname(file ?? ".")}/${
     one(POSE_NAMES)
   }.slp`;
   const elsewhere = posix.normalize(target) === file ? undefined : target;
   const freeFolder = one(
-    [...FOLDERS, "Day3", "backup/Day1"].filter((name) =>
+    [...places, "Day3", "backup/Day1"].filter((name) =>
       !existsSync(world.at(name)) && !name.startsWith(`${folder}/`)
     ),
   );
   const otherVideo = posix.normalize(freeVideo) === video ? undefined : freeVideo;
-  const output = below(2, random) ? `${posix.dirname(video ?? ".")}/predictions` : one(FOLDERS);
+  const output = below(2, random) ? `${posix.dirname(video ?? ".")}/predictions` : one(places);
   // Nobody proofreads a script's output.
   const editable = file && !isSmoothed(posesIn(world.at(file))) ? file : undefined;
+  const [isPlugged, isAway] = ["USB", "AWAY"].map((name) => existsSync(world.at(name)));
   const choices: [weight: number, ...words: (string | number | undefined)[]][] = [
     [2, "record", freeVideo],
     [5, "track", video, output, below(3, random) && 1],
-    [2, "review", folder, one(FOLDERS)],
+    [2, "review", folder, one(places)],
     [3, "correct", editable],
     [3, "correct", editable, target],
     [1, "add-tail", editable, target],
@@ -62,6 +87,8 @@ export function drawAction(world: StudyWorld, random: Random, habits: "any" | "c
     [1, "move", folder, freeFolder],
     [1, "copy", folder, freeFolder],
     [1, "delete", folder],
+    [3, "review", folder, habits === "disk" ? one(OUTSIDE) : undefined],
+    [3, "move", isPlugged === isAway ? undefined : isPlugged ? "USB AWAY" : "AWAY USB"],
   ];
   const possible = choices.filter((words) => !words.includes(undefined))
     .flatMap(([weight, ...words]) => Array<string>(weight).fill(words.join(" ")));

@@ -9,6 +9,7 @@ import { errorMessage } from "../../../../lib/base/error_message.ts";
 import { borrowResultReader } from "../../../../lib/sleap/labels/result_reader.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { playSequence } from "./sequence_run.ts";
+import { studyIn } from "./study_world.ts";
 
 const print = (line: string) => writeSync(1, `${line}\n`);
 const [first, last, disk] = Deno.args;
@@ -17,7 +18,7 @@ const totals = { sequences: 0, failed: 0, exports: 0, questions: 0 };
   await using _reader = borrowResultReader();
   for (let seed = Number(first); seed <= Number(last); seed++, totals.sequences++) {
     await withFolder(async (scratch) => {
-      const root = disk ?? join(scratch, "study");
+      const root = disk ?? studyIn(scratch);
       try {
         const { exports, questions } = await playSequence(seed, {
           root,
@@ -28,7 +29,7 @@ const totals = { sequences: 0, failed: 0, exports: 0, questions: 0 };
         totals.questions += questions;
       } catch (error) {
         totals.failed++;
-        print(errorMessage(error).replaceAll(root, "STUDY"));
+        print(errorMessage(error).replaceAll(root, "STUDY").replaceAll(scratch, ""));
       }
       for (const name of readdirSync(root)) rmSync(join(root, name), { recursive: true });
     });

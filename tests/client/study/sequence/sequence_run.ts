@@ -4,7 +4,7 @@ import { ok } from "node:assert/strict";
 import { errorMessage } from "../../../../lib/base/error_message.ts";
 import { below, SeededRandom } from "../../../../lib/base/random.ts";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
-import { drawAction } from "./action_choice.ts";
+import { drawAction, drawOpening } from "./action_choice.ts";
 import { StudyReferee } from "./study_referee.ts";
 import { StudyWorld } from "./study_world.ts";
 
@@ -22,8 +22,8 @@ export interface Ground {
 }
 
 /**
- * Every fifth seed keeps to the common path. Every third has no project, so that its first export may mark
- * a subfolder. Returns the number of exports, and of those that have asked.
+ * Every fifth seed keeps to the common path, and other even ones use an external disk. Every third has no
+ * project, so that its first export may mark a subfolder. Returns the number of exports, and of those that have asked.
  *
  * @throws {Error} With the commands so far, if the referee objects.
  */
@@ -36,7 +36,7 @@ export async function playSequence(
     foldsNames && below(2, random) ? name.toLowerCase().normalize("NFD") : name;
   const world = new StudyWorld(root, scratch, typed);
   const referee = new StudyReferee(world);
-  const habits = seed % 5 === 0 ? "common" : "any";
+  const habits = seed % 5 === 0 ? "common" : seed % 2 === 0 ? "disk" : "any";
   const history: string[] = [];
   const counts = { exports: 0, questions: 0 };
 
@@ -61,12 +61,15 @@ export async function playSequence(
 
   try {
     if (seed % 3 === 0) await play("delete models");
+    if (habits !== "common" && below(2, random)) {
+      for (const command of drawOpening(world, random, habits)) await play(command);
+    }
     for (let step = 0; step <= ACTIONS; step++) {
       const command = step < ACTIONS ? drawAction(world, random, habits) : "export";
       const answers = await play(command);
       counts.exports += Number(command.startsWith("export"));
       counts.questions += Number(answers.length > 0);
-      ok(habits === "any" || answers.length === 0, "the common path has asked a question");
+      ok(habits !== "common" || answers.length === 0, "the common path has asked a question");
       for (let given = 0, next; (next = answers.shift()); given++) {
         ok(given < ANSWERS_MAX, "the export keeps refusing");
         answers.push(...await play(next));

@@ -12,6 +12,7 @@ import { type Poses, posesIn, tableIn } from "../study_scene.ts";
 import { isSmoothed, type StudyWorld } from "./study_world.ts";
 
 const MARK = ".sleap-rtc-tables.json";
+const RECORD = ".sleap-rtc-study.json";
 
 export function keyOf({ video, model = 0, edits }: Poses): string {
   return `${video} model ${model} edits [${edits}]`;
@@ -28,7 +29,7 @@ const isRecorded = (path: string) => existsSync(`${path}.provenance.json`) || is
 /** Returns what a file is a copy of, if the record of a folder above it lists it. */
 function sourceOf(path: string): string | undefined {
   for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
-    const record = join(folder, ".sleap-rtc-study.json");
+    const record = join(folder, RECORD);
     const copies = existsSync(record) ? JSON.parse(readFileSync(record, "utf8")).copies : {};
     const copy = copies[relative(folder, path).replaceAll(sep, "/")];
     if (copy) return resolve(folder, copy.source);
@@ -54,8 +55,8 @@ export class StudyReferee {
   readonly #scripted = new Set<string>();
   /** The proofreading copies over which the owner has saved other poses. */
   readonly #givenUp: Poses[] = [];
-  /** The folders into which the owner has had copies made, wherever they are now. */
-  #reviewFolders: string[] = [];
+  /** The folders into which the owner has had copies made, and where they are now. */
+  #reviewFolders: { readonly made: string; readonly now: string }[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -71,14 +72,18 @@ export class StudyReferee {
     const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
     await this.#world.run(command);
     if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
-    if (verb === "review") this.#reviewFolders.push(target);
+    // A new review in the place of a missing folder starts over.
+    if (verb === "review" && existsSync(join(target, RECORD))) {
+      const others = this.#reviewFolders.filter(({ made }) => made !== target);
+      this.#reviewFolders = [...others, { made: target, now: target }];
+    }
     if (verb === "delete") {
-      this.#reviewFolders = this.#reviewFolders.filter((folder) => !isBelow(source, folder));
+      this.#reviewFolders = this.#reviewFolders.filter(({ now }) => !isBelow(source, now));
     }
     if (verb !== "move" || !statSync(target).isDirectory()) return;
     const moved = (path: string) =>
       isBelow(source, path) ? join(target, relative(source, path)) : path;
-    this.#reviewFolders = this.#reviewFolders.map(moved);
+    this.#reviewFolders = this.#reviewFolders.map(({ made, now }) => ({ made, now: moved(now) }));
     for (const [key, file] of this.#sources) this.#sources.set(key, moved(file));
   }
 
@@ -114,7 +119,7 @@ export class StudyReferee {
   checkSuccess(report: ExportReport, mayHaveDropped: boolean): void {
     const world = this.#world;
     const home = dirname(report.folder);
-    ok(isBelow(world.root, home), `${home} is above the study`);
+    ok(isBelow(world.root, home) || isBelow(world.disks, home), `${home} is above the study`);
     const tables = world.files(".csv", report.folder).map((path) => ({
       path,
       poses: tableIn(path),
@@ -224,7 +229,7 @@ export class StudyReferee {
   #copiesOutside({ folder, recordings }: ExportReport): string[] {
     const origins = recordings.flatMap(({ file }) => (file && posesIn(file).origin) ?? []);
     const isOutside = (path = "") => existsSync(path) && !isBelow(dirname(folder), path);
-    return this.#reviewFolders.flatMap((output) => this.#world.files(".slp", output))
+    return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
       .filter((path) => isOutside(path) && isCopy(path) && !isOutside(sourceOf(path)))
       .filter((path) => origins.includes(posesIn(path).origin ?? ""));
   }

@@ -13,8 +13,18 @@ export function isSmoothed({ model = 0 }: Poses): boolean {
   return !Number.isInteger(model);
 }
 
+/** A name that begins with this lies on an external disk. Moving the disk to `AWAY` unplugs it. */
+const DISK = /^(USB|AWAY)\b/;
+
+/** Returns a place for a study, so far from the external disk that no first export spans both. */
+export function studyIn(scratch: string): string {
+  return join(scratch, "lab/people/ada/study");
+}
+
 export class StudyWorld {
   readonly root: string;
+  /** Where the external disk is mounted. */
+  readonly disks: string;
   readonly laptop: Laptop;
   /** Spells a path as a user might type it. */
   readonly #typed: (name: string) => string;
@@ -24,17 +34,22 @@ export class StudyWorld {
   /** @param scratch A folder outside the study. */
   constructor(root: string, scratch: string, typed = (name: string) => name) {
     this.root = root;
+    this.disks = join(scratch, "media/ada/disks");
     this.laptop = new Laptop(join(scratch, "home"));
     this.laptop.hasRoom = false;
-    this.#typed = typed;
+    this.#typed = (name) => DISK.test(name) ? name : typed(name);
     write(join(root, "models/first/training_log.csv"), "epoch\n");
   }
 
-  readonly at = (name: string) => join(this.root, name);
-  readonly nameOf = (path: string) => relative(this.root, path).replaceAll(sep, "/");
+  readonly at = (name: string) => join(DISK.test(name) ? this.disks : this.root, name);
+  readonly nameOf = (path: string) =>
+    relative(path.startsWith(this.disks) ? this.disks : this.root, path).replaceAll(sep, "/");
 
-  /** Returns the absolute paths of the files with this ending. */
-  files(ending: string, top = this.root): string[] {
+  /** Returns the absolute paths of the files with this ending. By default, all that can be reached. */
+  files(ending: string, top?: string): string[] {
+    if (top === undefined) {
+      return [this.root, this.at("USB")].flatMap((at) => this.files(ending, at));
+    }
     const names = existsSync(top) ? readdirSync(top, { recursive: true, encoding: "utf8" }) : [];
     return names.filter((name) => name.endsWith(ending)).map((name) => join(top, name))
       .filter((path) => statSync(path).isFile()).sort();
