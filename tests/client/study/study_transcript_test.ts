@@ -23,6 +23,7 @@ const NAMES = [
   "deleted_copy",
   "earlier_origin",
   "video_in_inner_study",
+  "video_on_disk",
   "copied_day",
   "copied_choice",
   "misplaced_files",

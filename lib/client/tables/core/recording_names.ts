@@ -11,6 +11,8 @@ export interface NamedVideo {
   readonly isInStudy: boolean;
   /** The name that it keeps from an earlier export. */
   readonly earlier?: string | undefined;
+  /** A name that it must not get, because another video in the study has it. */
+  readonly avoided?: string;
   /** Tells it from the other recordings of the same video. */
   readonly label?: string | undefined;
 }
@@ -31,7 +33,9 @@ export function nameRecordings(videos: readonly NamedVideo[]): string[] {
     taken.add(spellingKey(name));
   };
   videos.forEach(({ earlier }, at) => claim(at, earlier));
-  const choices = videos.map((video, at) => names[at] === undefined ? namesFor(video) : []);
+  const choices = videos.map((video, at) =>
+    names[at] === undefined ? namesFor(video).filter((name) => name !== video.avoided) : []
+  );
   // If two new recordings want one name, neither gets it.
   for (let round = 0; choices.some(({ length }) => round < length); round++) {
     const open = [...choices.keys()].filter((at) => names[at] === undefined);

@@ -58,10 +58,15 @@ export function* namingOf(
   const old = wasArchived
     ? namesFor({ path: video.recorded, isInStudy: false, label })[0]
     : earlier?.name;
-  if (old === undefined || fitsPath(old, naming)) return { naming: { ...naming, earlier: old } };
-  const isArchived = (video.isMoved || !naming.isInStudy) && fitsFileName(old, naming) &&
-    (yield* videosNamed(inventory, study, { name: old, label })).length === 0;
-  return { naming: isArchived ? { ...naming, earlier: old } : naming };
+  const keepsName = old !== undefined && (fitsPath(old, naming) ||
+    (video.isMoved || !naming.isInStudy) && fitsFileName(old, naming) &&
+      (yield* videosNamed(inventory, study, { name: old, label })).length === 0);
+  const kept = keepsName ? old : undefined;
+  // The last parts of a path outside the study may be the whole path of another video in it.
+  const name = kept ?? namesFor(naming)[0] ?? "";
+  const other = !naming.isInStudy && (yield* namesakeOf(inventory, study, { ...recording, name }));
+  const isTaken = other && !earlier?.known.accepted?.includes(other.fingerprint);
+  return { naming: isTaken ? { ...naming, avoided: name } : { ...naming, earlier: kept } };
 }
 
 function namedAt(
