@@ -123,8 +123,10 @@ export function* planExport(
   for (const fault of [...study.unreadable, ...untracked.unreadable]) {
     if (yield* mayDecideTable(inventory, fault, { study, record, submitted })) unknown.push(fault);
   }
-  const missing = yield* missingCopyFolders(inventory, study);
-  const droppable = [...unknown.map(({ path }) => path), ...missing];
+  const gone = yield* missingCopyFolders(inventory, study);
+  unknown.push(...gone.flatMap(({ fault }) => fault ?? []));
+  const missing = gone.map(({ place }) => place);
+  const droppable = [...new Set([...unknown.map(({ path }) => path), ...missing])];
   record.dropped_paths = dropPaths(droppable.map(nameOf), record, drop);
   const isKept = (path: string) => !record.dropped_paths?.includes(nameOf(path));
   const unreadable = unknown.filter(({ path }) => isKept(path));

@@ -8,7 +8,23 @@ import { folderFault, folderRecordOf } from "../../study/core/record_lookup.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
-import { isListed } from "../../study/core/study_folders.ts";
+import { isListed, visibleIn } from "../../study/core/study_folders.ts";
+
+/** The folders in which macOS and Linux mount disks. */
+const MOUNTS = /^\/(Volumes|mnt|(run\/)?media(\/[^/]+)?)$/;
+const UNMOUNTED: Omit<Unreadable, "path"> = {
+  kind: "listing",
+  reason: "it seems to be unmounted",
+  isDamaged: false,
+  isBusy: false,
+};
+
+/** A folder of proofreading copies that is no longer found. */
+interface MissingFolder {
+  readonly place: string;
+  /** Set if its whole disk seems to be away, so that it is unknown. */
+  readonly fault: Unreadable | undefined;
+}
 
 /**
  * Any folder may hold results, except those of models, and a link to an archive of videos whose
@@ -49,7 +65,7 @@ export function* mayDecideTable(
 }
 
 /**
- * Returns the places of the folders of copies that the study's results name, and that are no longer
+ * Returns the folders of copies that the study's results name, and that are no longer
  * found. Such a folder may be deleted, but also moved or unmounted with corrections in it.
  *
  *     mice/predictions/.sleap-rtc-study.json   names ../first with the ID 1, and ../second with 2
@@ -59,7 +75,7 @@ export function* mayDecideTable(
 export function* missingCopyFolders(
   inventory: Inventory,
   { home, folders, recordings }: SurveyedStudy,
-): Decision<string[]> {
+): Decision<MissingFolder[]> {
   const { paths } = inventory;
   const results = recordings.flatMap(({ state }) => state.trackings)
     .flatMap(({ predictions }) => predictions ? paths.dirname(predictions) : []);
@@ -74,15 +90,35 @@ export function* missingCopyFolders(
   for (const folder of [...folders, ...links.map(({ place }) => place)]) {
     found.add((yield* folderRecordOf(inventory, folder)).id);
   }
-  const missing = new Set<string>();
+  const missing = new Map<string, MissingFolder>();
   for (const { place, id } of links) {
     // Without an ID, a folder in the study may just have been renamed.
     const isFound = id === undefined
       ? paths.isWithin(home, place) || (yield* copiesListedIn(inventory, place)).byPath.size > 0
       : found.has(id);
-    if (!isFound && !(yield* folderFault(inventory, place))) missing.add(place);
+    if (isFound || (yield* folderFault(inventory, place))) continue;
+    const isAway = id !== undefined && !paths.isWithin(home, place) &&
+      (yield* seemsUnmounted(inventory, place));
+    missing.set(place, { place, fault: isAway ? { ...UNMOUNTED, path: place } : undefined });
   }
-  return [...missing];
+  return [...missing.values()];
+}
+
+/**
+ * Judges by the nearest folder that is left of a path.
+ *
+ *     /srv/usb/proofread       true, if usb is empty
+ *     /Volumes/usb/proofread   true, if only Volumes is left, and likewise for a missing drive
+ *     /home/ada/old/proofread  false, if ada has other files
+ */
+function* seemsUnmounted(inventory: Inventory, place: string): Decision<boolean> {
+  for (const above of inventory.paths.ancestorsOf(place)) {
+    if (!(yield* inventory.ifPresent("folder", above))) continue;
+    if (MOUNTS.test(above)) return true;
+    const { files, folders } = yield* visibleIn(inventory, above);
+    return files.size + folders.size === 0;
+  }
+  return true;
 }
 
 /** Returns the folders that have files of a recording, or had some before they became unknown. */

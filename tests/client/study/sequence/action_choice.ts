@@ -67,7 +67,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
   const output = below(2, random) ? `${posix.dirname(video ?? ".")}/predictions` : one(places);
   // Nobody proofreads a script's output.
   const editable = file && !isSmoothed(posesIn(world.at(file))) ? file : undefined;
-  const [isPlugged, isAway] = ["USB", "AWAY"].map((name) => existsSync(world.at(name)));
+  const [hasDisk, isAway] = ["USB", "AWAY"].map((name) => existsSync(world.at(name)));
   const choices: [weight: number, ...words: (string | number | undefined)[]][] = [
     [2, "record", freeVideo],
     [5, "track", video, output, below(3, random) && 1],
@@ -88,7 +88,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
     [1, "copy", folder, freeFolder],
     [1, "delete", folder],
     [3, "review", folder, habits === "disk" ? one(OUTSIDE) : undefined],
-    [3, "move", isPlugged === isAway ? undefined : isPlugged ? "USB AWAY" : "AWAY USB"],
+    [3, world.mayPlug() ? "plug" : hasDisk && !isAway ? "unplug" : undefined],
   ];
   const possible = choices.filter((words) => !words.includes(undefined))
     .flatMap(([weight, ...words]) => Array<string>(weight).fill(words.join(" ")));

@@ -13,6 +13,7 @@ import { isSmoothed, type StudyWorld } from "./study_world.ts";
 
 const MARK = ".sleap-rtc-tables.json";
 const RECORD = ".sleap-rtc-study.json";
+const DISK_MOVES: Record<string, string> = { unplug: "move USB AWAY", plug: "move AWAY USB" };
 
 export function keyOf({ video, model = 0, edits }: Poses): string {
   return `${video} model ${model} edits [${edits}]`;
@@ -66,7 +67,7 @@ export class StudyReferee {
 
   /** Carries out a command other than an export, and notes what it saves over. */
   async watch(command: string): Promise<void> {
-    const [verb, ...names] = command.split(" ");
+    const [verb, ...names] = (DISK_MOVES[command] ?? command).split(" ");
     const source = this.#world.at(names[0] ?? "");
     const target = this.#world.at(names.at(-1) ?? "");
     const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
@@ -141,7 +142,7 @@ export class StudyReferee {
     );
     for (const path of files) this.#checkFile(path, tables, report);
     if (!said.includes("proofreading copies")) {
-      for (const path of this.#copiesOutside(report)) this.#checkFile(path, tables, report);
+      for (const path of this.#copiesOutside(report, files)) this.#checkFile(path, tables, report);
     }
     for (const { path, poses } of tables) {
       const name = relative(report.folder, path).replace(/\.csv$/, "");
@@ -176,6 +177,14 @@ export class StudyReferee {
   answer(report: ExportReport): string[] {
     const world = this.#world;
     const command = `export ${world.nameOf(dirname(report.folder)) || "."}`;
+    if (report.problems.some((line) => line.includes("seems to be unmounted"))) {
+      if (world.mayPlug()) return ["plug", command];
+      const place = report.files.find(({ reason }) => reason === "unreadable")?.file ?? "";
+      this.#reviewFolders = this.#reviewFolders.filter(({ now }) =>
+        isBelow(dirname(report.folder), now)
+      );
+      return [`${command} --drop ${relative(dirname(report.folder), place)}`];
+    }
     const row = report.recordings.find(({ problem }) => problem && problem !== "unfinished");
     ok(row !== undefined, `the owner cannot settle: ${report.problems}`);
     const own = report.files.filter(({ recording }) => recording === row.name).map(({ file }) =>
@@ -226,8 +235,9 @@ export class StudyReferee {
   }
 
   /** Returns the copies that the owner has had made of the study's results, in a folder outside it. */
-  #copiesOutside({ folder, recordings }: ExportReport): string[] {
-    const origins = recordings.flatMap(({ file }) => (file && posesIn(file).origin) ?? []);
+  #copiesOutside({ folder }: ExportReport, files: readonly string[]): string[] {
+    const origins = files.filter((file) => existsSync(`${file}.provenance.json`))
+      .flatMap((file) => posesIn(file).origin ?? []);
     const isOutside = (path = "") => existsSync(path) && !isBelow(dirname(folder), path);
     return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
       .filter((path) => isOutside(path) && isCopy(path) && !isOutside(sourceOf(path)))

@@ -1,6 +1,14 @@
 /** A study on a real disk, and everything that its owner can do to it, as one-line commands. */
 
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { dirname, join, parse, relative, sep } from "node:path";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
@@ -13,7 +21,7 @@ export function isSmoothed({ model = 0 }: Poses): boolean {
   return !Number.isInteger(model);
 }
 
-/** A name that begins with this lies on an external disk. Moving the disk to `AWAY` unplugs it. */
+/** A name that begins with this lies on an external disk. While that is unplugged, it is at `AWAY`. */
 const DISK = /^(USB|AWAY)\b/;
 
 /** Returns a place for a study, so far from the external disk that no first export spans both. */
@@ -23,7 +31,7 @@ export function studyIn(scratch: string): string {
 
 export class StudyWorld {
   readonly root: string;
-  /** Where the external disk is mounted. */
+  /** The folder above `USB` and `AWAY`. */
   readonly disks: string;
   readonly laptop: Laptop;
   /** Spells a path as a user might type it. */
@@ -53,6 +61,11 @@ export class StudyWorld {
     const names = existsSync(top) ? readdirSync(top, { recursive: true, encoding: "utf8" }) : [];
     return names.filter((name) => name.endsWith(ending)).map((name) => join(top, name))
       .filter((path) => statSync(path).isFile()).sort();
+  }
+
+  /** Mounting the disk would hide whatever has been saved in its place. */
+  mayPlug(): boolean {
+    return existsSync(this.at("AWAY")) && readdirSync(this.at("USB")).length === 0;
   }
 
   /** A video's content is its ID. */
@@ -102,6 +115,15 @@ export class StudyWorld {
     move: (from, to) => {
       this.#copy(from, to);
       rmSync(this.at(from), { recursive: true });
+    },
+    /** It leaves an empty folder, as on Linux. */
+    unplug: () => {
+      renameSync(this.at("USB"), this.at("AWAY"));
+      Deno.mkdirSync(this.at("USB"));
+    },
+    plug: () => {
+      rmSync(this.at("USB"), { recursive: true });
+      renameSync(this.at("AWAY"), this.at("USB"));
     },
     delete: (name) => rmSync(this.at(name), { recursive: true }),
   };
