@@ -24,6 +24,7 @@ const NAMES = [
   "earlier_origin",
   "video_in_inner_study",
   "video_on_disk",
+  "copied_again",
   "copied_day",
   "copied_choice",
   "misplaced_files",

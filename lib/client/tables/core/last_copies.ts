@@ -2,6 +2,7 @@
 
 import { EXPORT_FORMATS } from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
+import type { PoseFile } from "../../study/core/recording_state.ts";
 import { tableName, type TableRecord, TABLES_FOLDER } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { ListedRecording } from "./study_listing.ts";
@@ -37,12 +38,17 @@ export function* lastCopiesAmong(
     const source = known && inventory.paths.resolve(study.home, known.source ?? known.predictions);
     const file = source === undefined ? undefined : files.get(source);
     const run = file?.tracking.provenance?.job_id;
-    if (file?.isDoubtful === false && (known?.run ?? run) === run) continue;
+    if (file && !file.isDoubtful && !isAsWritten(file) && (known?.run ?? run) === run) continue;
     // Its file may now belong to a study within this one.
     if (source && (yield* inventory.ifPresent("sha256", source)) === input) continue;
     last.push(table);
   }
   return last;
+}
+
+/** A new download or review may have taken the place of a corrected file that is gone. */
+function isAsWritten({ sha256, copy, tracking }: PoseFile): boolean {
+  return sha256 === tracking.downloaded || sha256 === copy?.record.sha256;
 }
 
 /** Returns the tables of a lost recording under its new name, unless a file is in the way. */
