@@ -25,6 +25,7 @@ const NAMES = [
   "video_in_inner_study",
   "video_on_disk",
   "copied_again",
+  "gathered_results",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -40,11 +40,10 @@ export function* recordedTrackings(
   for (const copy of copies.values()) {
     if (!list.isResult(copy.path)) (yield* list.ownerOrNew(copy)).copies.push(copy);
   }
-  const results = new Set(
-    list.all.flatMap(({ predictions }) => predictions ?? []).map(paths.dirname),
-  );
+  const results = list.all.flatMap(({ predictions }) => predictions ?? []).map(paths.dirname);
   const named = new Set(inventory.copyFolders);
-  for (const folder of results) {
+  // Predictions that are moved one by one leave their folder's record behind.
+  for (const folder of new Set([...results, ...tree.folders])) {
     for (const linked of yield* linkedFolders(inventory, folder)) named.add(linked);
   }
   for (const folder of named) {

@@ -22,7 +22,7 @@ const UNMOUNTED: Omit<Unreadable, "path"> = {
 /** A folder of proofreading copies that is no longer found. */
 interface MissingFolder {
   readonly place: string;
-  /** Set if its whole disk seems to be away, so that it is unknown. */
+  /** Set if it is unknown, because it cannot be read, or its whole disk seems to be away. */
   readonly fault: Unreadable | undefined;
 }
 
@@ -65,7 +65,7 @@ export function* mayDecideTable(
 }
 
 /**
- * Returns the folders of copies that the study's results name, and that are no longer
+ * Returns the folders of copies that the study's records name, and that are no longer
  * found. Such a folder may be deleted, but also moved or unmounted with corrections in it.
  *
  *     mice/predictions/.sleap-rtc-study.json   names ../first with the ID 1, and ../second with 2
@@ -79,11 +79,11 @@ export function* missingCopyFolders(
   const { paths } = inventory;
   const results = recordings.flatMap(({ state }) => state.trackings)
     .flatMap(({ predictions }) => predictions ? paths.dirname(predictions) : []);
-  const links: { place: string; id: string | undefined }[] = [];
-  for (const folder of new Set(results)) {
+  const links: { folder: string; place: string; id: string | undefined }[] = [];
+  for (const folder of new Set([...results, ...folders])) {
     const { copy_folders, copy_folder_ids } = yield* folderRecordOf(inventory, folder);
     for (const link of copy_folders) {
-      links.push({ place: paths.resolve(folder, link), id: copy_folder_ids?.[link] });
+      links.push({ folder, place: paths.resolve(folder, link), id: copy_folder_ids?.[link] });
     }
   }
   const found = new Set<string | undefined>();
@@ -91,15 +91,18 @@ export function* missingCopyFolders(
     found.add((yield* folderRecordOf(inventory, folder)).id);
   }
   const missing = new Map<string, MissingFolder>();
-  for (const { place, id } of links) {
+  for (const { folder, place, id } of links) {
     // Without an ID, a folder in the study may just have been renamed.
     const isFound = id === undefined
       ? paths.isWithin(home, place) || (yield* copiesListedIn(inventory, place)).byPath.size > 0
       : found.has(id);
-    if (isFound || (yield* folderFault(inventory, place))) continue;
-    const isAway = id !== undefined && !paths.isWithin(home, place) &&
+    if (isFound) continue;
+    const fault = yield* folderFault(inventory, place);
+    // That holds the recordings in the folder.
+    if (fault && results.includes(folder)) continue;
+    const isAway = !fault && id !== undefined && !paths.isWithin(home, place) &&
       (yield* seemsUnmounted(inventory, place));
-    missing.set(place, { place, fault: isAway ? { ...UNMOUNTED, path: place } : undefined });
+    missing.set(place, { place, fault: isAway ? { ...UNMOUNTED, path: place } : fault });
   }
   return [...missing.values()];
 }

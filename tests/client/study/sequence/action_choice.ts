@@ -79,6 +79,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
     [1, "smooth", file, below(4, random) ? target : file],
     [5, "export", below(4, random) && existsSync(world.at("models")) ? "." : folder],
     [2, "move", editable, elsewhere],
+    [2, "gather", editable, one(places)],
     [1, "copy", editable, elsewhere],
     [1, "delete", file],
     [2, "move", video, otherVideo],

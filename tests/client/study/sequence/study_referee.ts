@@ -58,6 +58,8 @@ export class StudyReferee {
   readonly #givenUp: Poses[] = [];
   /** The folders into which the owner has had copies made, and where they are now. */
   #reviewFolders: { readonly made: string; readonly now: string }[] = [];
+  /** The files that a command has written, and that the owner has not saved over. */
+  #asWritten: string[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -69,9 +71,18 @@ export class StudyReferee {
   async watch(command: string): Promise<void> {
     const [verb, ...names] = (DISK_MOVES[command] ?? command).split(" ");
     const source = this.#world.at(names[0] ?? "");
-    const target = this.#world.at(names.at(-1) ?? "");
+    const target = join(
+      this.#world.at(names.at(-1) ?? ""),
+      verb === "gather" ? basename(source) : "",
+    );
     const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
+    const isByProgram = verb === "review" || verb === "track";
+    const before = this.#world.files(".slp");
     await this.#world.run(command);
+    this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
+    if (isByProgram) {
+      this.#asWritten.push(...this.#world.files(".slp").filter((path) => !before.includes(path)));
+    }
     if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
     // A new review in the place of a missing folder starts over.
     if (verb === "review" && existsSync(join(target, RECORD))) {
@@ -108,7 +119,8 @@ export class StudyReferee {
     for (const { path, poses } of this.#before) {
       // An owner who saves other poses of the video over a table's file has given the table up.
       const source = this.#sources.get(keyOf(poses));
-      const isOverwritten = source && existsSync(source) && posesIn(source).video === poses.video;
+      const isOverwritten = source && existsSync(source) && !this.#asWritten.includes(source) &&
+        posesIn(source).video === poses.video;
       ok(
         isOverwritten || left.some((one) => continues(one, poses)),
         `${path} is lost: ${keyOf(poses)}`,
@@ -168,7 +180,7 @@ export class StudyReferee {
     for (const row of parse<Record<string, string>>(readFileSync(index), { columns: true })) {
       const { csv, source_file } = row;
       if (csv && source_file) {
-        this.#sources.set(keyOf(tableIn(join(home, csv))), join(home, source_file));
+        this.#sources.set(keyOf(tableIn(join(home, csv))), resolve(home, source_file));
       }
     }
   }

@@ -116,6 +116,17 @@ export class StudyWorld {
       this.#copy(from, to);
       rmSync(this.at(from), { recursive: true });
     },
+    /** Like `mv a.predictions.* FOLDER`, it takes the records beside a file along. */
+    gather: (file, folder) => {
+      const from = dirname(this.at(file));
+      const to = this.at(folder);
+      for (
+        const name of readdirSync(from).filter((one) => one.startsWith(`${parse(file).name}.`))
+      ) {
+        Deno.mkdirSync(to, { recursive: true });
+        renameSync(join(from, name), join(to, name));
+      }
+    },
     /** It leaves an empty folder, as on Linux. */
     unplug: () => {
       renameSync(this.at("USB"), this.at("AWAY"));
