@@ -26,6 +26,7 @@ const NAMES = [
   "video_on_disk",
   "copied_again",
   "gathered_results",
+  "merged_over",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -144,15 +144,18 @@ export function* foreignVideoOf(
   if (!file.isCorrected || tracking.saved.includes(path)) return undefined;
   const [stored] = (yield* inventory.ifPresent("videoFiles", path)) ?? [];
   const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
-  if (!origin) return undefined;
   const known = earlier?.known;
   const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
   // Poses that were tracked once more in place have a new origin.
-  if (known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
+  if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
     return origin === known.origin ? undefined : stored;
   }
   const names = [video.recorded, video.place ?? video.recorded].map(recordingName);
   const isOwn = !tracking.provenance || names.includes(recordingName(stored ?? "")) ||
     (yield* hasInputOf(inventory, tracking, path));
-  return isOwn ? undefined : stored;
+  if (isOwn || stored === undefined) return undefined;
+  // A trainer that writes no origin may name its video in any way.
+  const isKnownOther = origin || known?.origin ||
+    inventory.paths.isAbsolute(stored) && (yield* inventory.ifPresent("file", stored));
+  return isKnownOther ? stored : undefined;
 }

@@ -250,9 +250,11 @@ export class StudyReferee {
   #copiesOutside({ folder }: ExportReport, files: readonly string[]): string[] {
     const origins = files.filter((file) => existsSync(`${file}.provenance.json`))
       .flatMap((file) => posesIn(file).origin ?? []);
-    const isOutside = (path = "") => existsSync(path) && !isBelow(dirname(folder), path);
+    const isOutside = (path: string) => existsSync(path) && !isBelow(dirname(folder), path);
+    // The record of the results' folder names their copies.
+    const linkTo = (copy: string) => join(dirname(sourceOf(copy) ?? ""), RECORD);
     return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
-      .filter((path) => isOutside(path) && isCopy(path) && !isOutside(sourceOf(path)))
+      .filter((path) => isOutside(path) && isCopy(path) && !isOutside(linkTo(path)))
       .filter((path) => origins.includes(posesIn(path).origin ?? ""));
   }
 
