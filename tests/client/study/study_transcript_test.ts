@@ -27,6 +27,7 @@ const NAMES = [
   "copied_again",
   "gathered_results",
   "merged_over",
+  "tracked_over_copy",
   "copied_day",
   "copied_choice",
   "misplaced_files",

@@ -1,13 +1,14 @@
 /** Lists the trackings that the records in a tree of folders describe, each with its copies. */
 
 import { nameOf } from "../../../sleap/runner/foreign_path.ts";
+import { isPredictionsFile } from "../../../sleap/runner/result_files.ts";
 import { copiesListedIn, copiesLyingIn, type RecordedCopy } from "./copy_links.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { videoFingerprint } from "./job_record.ts";
 import { OriginIndex } from "./origin_index.ts";
 import { asListed } from "./path_spelling.ts";
 import { haveOtherParts } from "./pose_files.ts";
-import { linkedFolders } from "./record_lookup.ts";
+import { linkedFolders, provenanceOf } from "./record_lookup.ts";
 import { resultsIn } from "./result_search.ts";
 import { type FolderTree, isListed } from "./study_folders.ts";
 import { nearestTo, type OpenTracking, trackingAt } from "./tracking.ts";
@@ -38,7 +39,7 @@ export function* recordedTrackings(
     for (const [path, copy] of yield* copiesLyingIn(inventory, folder)) copies.set(path, copy);
   }
   for (const copy of copies.values()) {
-    if (!list.isResult(copy.path)) (yield* list.ownerOrNew(copy)).copies.push(copy);
+    if (!(yield* isResult(inventory, copy))) (yield* list.ownerOrNew(copy)).copies.push(copy);
   }
   const results = list.all.flatMap(({ predictions }) => predictions ?? []).map(paths.dirname);
   const named = new Set(inventory.copyFolders);
@@ -50,7 +51,7 @@ export function* recordedTrackings(
     const listed = yield* copiesListedIn(inventory, yield* asWalked(inventory, tree, folder));
     for (const copy of listed.byPath.values().filter(({ path }) => !copies.has(path))) {
       copies.set(copy.path, copy);
-      if (list.isResult(copy.path)) continue;
+      if (yield* isResult(inventory, copy)) continue;
       // Predictions without any record are recognized by their copy, even after a move.
       const owner = copy.record.run === undefined && inventory.copyFolders.includes(folder)
         ? yield* list.ownerOrNew(copy)
@@ -60,6 +61,12 @@ export function* recordedTrackings(
   }
   for (const { copies } of list.all) copies.sort((one, other) => one.path < other.path ? -1 : 1);
   return list.all;
+}
+
+/** A file has one owner. Its provenance record outranks the record of a copy at the same path. */
+function* isResult(inventory: Inventory, { path }: RecordedCopy): Decision<boolean> {
+  return isPredictionsFile(inventory.paths.basename(path)) &&
+    (yield* provenanceOf(inventory, path)) !== undefined;
 }
 
 /** Returns the path by which the tree has a folder, if it has it under another spelling or link. */
@@ -91,11 +98,6 @@ class TrackingList {
     if (run) this.#byRun.set(run, [...this.#byRun.get(run) ?? [], tracking]);
     if (video) this.#byVideo.set(video, [...this.#byVideo.get(video) ?? [], tracking]);
     return tracking;
-  }
-
-  /** A file has one owner. Its provenance record outranks the record of a copy at the same path. */
-  isResult(path: string): boolean {
-    return this.#byPath.get(path)?.provenance !== undefined;
   }
 
   /** A copy stands for its tracking if the predictions are archived. */
