@@ -8,6 +8,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { parse } from "csv-parse/sync";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
+import { shownPath } from "../../../../lib/os/shown_path.ts";
 import { type Poses, posesIn, tableIn } from "../study_scene.ts";
 import { isSmoothed, type StudyWorld } from "./study_world.ts";
 
@@ -220,7 +221,7 @@ export class StudyReferee {
         /(\S+\.slp) has the poses of another/.exec(line)?.[1] ?? []
       );
       ok(foreign[0] !== undefined, `the owner cannot settle: ${said}`);
-      return [`delete ${world.nameOf(foreign[0])}`, command];
+      return [`delete ${world.nameOf(resolve(foreign[0]))}`, command];
     }
     const rank = (path: string) => {
       const poses = posesIn(path);
@@ -260,7 +261,7 @@ export class StudyReferee {
 
   /** Two copies of a video may share a version, so one choice can answer several questions. */
   #offeredBeside(file: string, { problems }: ExportReport): string[] {
-    const names = (question: string, path: string) => question.includes(`--use ${path}`);
+    const names = (question: string, path: string) => question.includes(`--use ${shownPath(path)}`);
     const questions = problems.join("\n").replaceAll("'", "").split(/\n(?! )/)
       .filter((question) => names(question, file));
     return this.#world.files(".slp").filter((path) =>
