@@ -28,6 +28,7 @@ const NAMES = [
   "gathered_results",
   "merged_over",
   "tracked_over_copy",
+  "copies_moved_up",
   "copied_day",
   "copied_choice",
   "misplaced_files",

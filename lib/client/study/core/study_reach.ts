@@ -77,9 +77,10 @@ function* reachOf(inventory: Inventory, folder: string): Decision<string> {
   const [copy] = (yield* copiesLyingIn(inventory, folder)).values();
   const source = copy && paths.resolve(copy.folder, copy.record.source);
   const results = source ? paths.dirname(source) : folder;
+  const withVideos = yield* withInputs(inventory, results);
   const related = [
     results,
-    yield* withInputs(inventory, results),
+    withVideos,
     copy?.folder ?? folder,
     ...yield* linkedFolders(inventory, results),
   ];
@@ -89,7 +90,8 @@ function* reachOf(inventory: Inventory, folder: string): Decision<string> {
     const common = paths.commonFolder([folder, other]);
     if (common === undefined || !around.includes(common)) continue;
     if (!(yield* maySearch(inventory, common))) continue;
-    if (yield* existsUnderAnyName(inventory, other, folder)) shared.push(common);
+    const isNamed = other === results || other !== withVideos;
+    if (!isNamed || (yield* existsUnderAnyName(inventory, other, folder))) shared.push(common);
   }
   const reach = outermost(paths, shared);
   const isUnlinked = yield* hasOldCopiesBeside(inventory, reach, results);
@@ -114,7 +116,10 @@ function* existsUnderAnyName(
     if ((yield* inventory.fact("folder", one)).state !== "absent") break;
     missing = one;
   }
-  if (missing === undefined) return true;
+  // A path such as `../..` exists wherever its record has been moved.
+  if (missing === undefined) {
+    return !paths.isWithin(named, folder) || (yield* hasResultsOrCopies(inventory, named));
+  }
   const { files, folders } = yield* visibleIn(inventory, paths.dirname(missing));
   for (const name of folders.difference(files)) {
     const sibling = paths.join(paths.dirname(missing), name);

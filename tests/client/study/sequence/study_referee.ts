@@ -77,6 +77,10 @@ export class StudyReferee {
       verb === "gather" ? basename(source) : "",
     );
     const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
+    // The record in a folder of results may be all that names their copies.
+    if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
+      this.#reviewFolders = [];
+    }
     const isByProgram = verb === "review" || verb === "track";
     const before = this.#world.files(".slp");
     await this.#world.run(command);
@@ -302,6 +306,11 @@ export class StudyReferee {
       isSmoothed(poses) || isReplaced || isIgnored || !isLinked,
       `${problem}, although its origin is known`,
     );
+  }
+
+  #hasLinks(folder: string): boolean {
+    return this.#world.files(RECORD, folder)
+      .some((record) => JSON.parse(readFileSync(record, "utf8")).copy_folders.length > 0);
   }
 
   #tables(folder: RegExp): OldTable[] {
