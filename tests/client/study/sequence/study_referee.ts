@@ -207,7 +207,8 @@ export class StudyReferee {
     const own = report.files.filter(({ recording }) => recording === row.name).map(({ file }) =>
       file
     );
-    const versions = own.filter((path) => path.endsWith(".slp"));
+    const listed = own.filter((path) => path.endsWith(".slp"));
+    const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
     if (row.problem === "other_video") {
       const said = report.problems.join("\n");
       const video = own.findLast((path) =>
@@ -237,8 +238,7 @@ export class StudyReferee {
     )
       .sort((one, other) => rank(other) - rank(one));
     if (best === undefined) return [`${command} --drop ${row.name}`];
-    const rivals = [...versions, ...this.#offeredBeside(best, report)];
-    for (const path of rivals.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
+    for (const path of versions.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
       this.#rejected.add(keyOf(posesIn(path)));
       for (let folder = dirname(path); isBelow(world.root, folder); folder = dirname(folder)) {
         this.#against.set(
