@@ -165,7 +165,7 @@ export const tablesRecordSchema = z.object({
   /** What had each of those names then, so that a later video of that name is not given up too. */
   dropped_videos: z.record(
     z.string(),
-    z.object({ job: z.string().optional(), fingerprint: z.string().optional() }),
+    knownSchema.pick({ fingerprint: true, origin: true }).extend({ job: z.string().optional() }),
   ).optional(),
   /** The paths that the user has dropped, for as long as they cannot be read. */
   dropped_paths: z.array(z.string()).optional(),

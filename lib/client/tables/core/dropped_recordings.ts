@@ -45,7 +45,7 @@ export function dropRecordings(
   const dropped = new Map(
     record.dropped.map((name) => [name, record.dropped_videos?.[name] ?? {}]),
   );
-  for (const { name, state, video, problem } of recordings) {
+  for (const { name, state, video, problem, earlier } of recordings) {
     const job = problem && "job" in problem ? problem.job : undefined;
     const old = record.dropped_videos?.[name];
     // Version 0.5.0 has recorded only the names.
@@ -57,7 +57,7 @@ export function dropRecordings(
     const hasFile = state?.files.some(({ isDoubtful }) => !isDoubtful) || state?.unreadable.length;
     if (hasFile) dropped.delete(name);
     else if (isUndescribed || typed.some((text) => isNamedBy(text, shownAs(name)))) {
-      dropped.set(name, { job, fingerprint: video.fingerprint });
+      dropped.set(name, { job, fingerprint: video.fingerprint, origin: earlier?.known.origin });
     } else if (isNew) dropped.delete(name);
   }
   const all = [...dropped.keys().map(shownAs), ...record.dropped, ...record.dropped_paths ?? []];

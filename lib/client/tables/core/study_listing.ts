@@ -11,7 +11,7 @@ import { type EarlierRecording, isOtherContent, matchEarlier } from "./known_rec
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
-import { foreignVideoOf, namingOf, REPLACED } from "./video_identity.ts";
+import { foreignVideoOf, type KnownOrigins, namingOf, REPLACED } from "./video_identity.ts";
 
 /** One recording of a study. */
 export interface ListedRecording
@@ -56,10 +56,14 @@ export function* listRecordings(
   { record, untracked, unreadable, chosen }: ListingInput,
 ): Decision<ListedRecording[]> {
   const { matched, vanished } = yield* matchEarlier(inventory, study, record);
+  const byOrigin = new Map(
+    [...Object.values(record.dropped_videos ?? {}), ...Object.values(record.recordings)]
+      .map((known) => [known.origin, known]),
+  );
   const found: UnnamedRecording[] = [];
   for (const recording of study.recordings) {
     const earlier = matched.get(recording);
-    found.push(yield* examine(inventory, study, { recording, earlier, chosen }));
+    found.push(yield* examine(inventory, study, { recording, earlier, byOrigin, chosen }));
   }
   for (const { video, kind, job } of untracked) {
     const unnamed = { video, earlier: undefined, label: undefined };
@@ -105,9 +109,10 @@ function withFreeNames(gone: ListedRecording[], names: readonly string[]): Liste
 function* examine(
   inventory: Inventory,
   study: SurveyedStudy,
-  { recording: { video, state, sharesVideo }, earlier, chosen }: {
+  { recording: { video, state, sharesVideo }, earlier, byOrigin, chosen }: {
     readonly recording: StudyRecording;
     readonly earlier: EarlierRecording | undefined;
+    readonly byOrigin: KnownOrigins;
     readonly chosen: readonly string[];
   },
 ): Decision<UnnamedRecording> {
@@ -137,7 +142,7 @@ function* examine(
     });
   }
   for (const one of state.files.filter(({ isRejected }) => !isRejected)) {
-    const foreign = yield* foreignVideoOf(inventory, one, { video, earlier });
+    const foreign = yield* foreignVideoOf(inventory, one, { video, earlier, byOrigin });
     if (foreign) doubts.set(foreign, { type: "other_video", video: foreign, file: one.path });
   }
   const isChosen = file &&

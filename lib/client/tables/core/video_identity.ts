@@ -6,6 +6,7 @@ import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile } from "../../study/core/recording_state.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
+import type { KnownRecording } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isVideoName } from "../../study/core/video_search.ts";
 import { type EarlierRecording, isOtherContent } from "./known_recordings.ts";
@@ -20,6 +21,9 @@ interface Unnamed {
   readonly earlier: EarlierRecording | undefined;
   readonly label: string | undefined;
 }
+
+/** The last export's recordings and the dropped ones, by the origin of the file that counted. */
+export type KnownOrigins = ReadonlyMap<string | undefined, Pick<KnownRecording, "fingerprint">>;
 
 /** A video that has a recording's name, but not its content. */
 export interface Namesake {
@@ -138,13 +142,18 @@ const videosByName = remembered(
 export function* foreignVideoOf(
   inventory: Inventory,
   file: PoseFile,
-  { video, earlier }: Pick<Unnamed, "video" | "earlier">,
+  { video, earlier, byOrigin }: Pick<Unnamed, "video" | "earlier"> & {
+    readonly byOrigin: KnownOrigins;
+  },
 ): Decision<string | undefined> {
   const { path, tracking } = file;
-  if (!file.isCorrected || tracking.saved.includes(path)) return undefined;
+  if (!file.isCorrected) return undefined;
   const [stored] = (yield* inventory.ifPresent("videoFiles", path)) ?? [];
   const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
   const known = earlier?.known;
+  const other = origin ? byOrigin.get(origin) : undefined;
+  if (other && other !== known && isOtherContent(video, other)) return stored;
+  if (tracking.saved.includes(path)) return undefined;
   const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
   // Poses that were tracked once more in place have a new origin.
   if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
