@@ -118,7 +118,8 @@ function* existsUnderAnyName(
   }
   // A path such as `../..` exists wherever its record has been moved.
   if (missing === undefined) {
-    return !paths.isWithin(named, folder) || (yield* hasResultsOrCopies(inventory, named));
+    return !paths.isWithin(named, folder) || (yield* hasResultsOrCopies(inventory, named)) ||
+      (yield* visibleIn(inventory, named)).files.values().some(isPoseFile);
   }
   const { files, folders } = yield* visibleIn(inventory, paths.dirname(missing));
   for (const name of folders.difference(files)) {
