@@ -60,6 +60,7 @@ export function* listRecordings(
     [...Object.values(record.dropped_videos ?? {}), ...Object.values(record.recordings)]
       .map((known) => [known.origin, known]),
   );
+  for (const known of Object.values(record.recordings)) byOrigin.set(known.video, known);
   const found: UnnamedRecording[] = [];
   for (const recording of study.recordings) {
     const earlier = matched.get(recording);

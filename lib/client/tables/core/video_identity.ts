@@ -22,7 +22,10 @@ interface Unnamed {
   readonly label: string | undefined;
 }
 
-/** The last export's recordings and the dropped ones, by the origin of the file that counted. */
+/**
+ * The last export's recordings and the dropped ones, by the origin of the file that counted. For a file
+ * that has lost its origin, they are also listed by the path of their video.
+ */
 export type KnownOrigins = ReadonlyMap<string | undefined, Pick<KnownRecording, "fingerprint">>;
 
 /** A video that has a recording's name, but not its content. */
@@ -151,7 +154,9 @@ export function* foreignVideoOf(
   const [stored] = (yield* inventory.ifPresent("videoFiles", path)) ?? [];
   const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
   const known = earlier?.known;
-  const other = origin ? byOrigin.get(origin) : undefined;
+  const places = [video.recorded, video.place ?? video.recorded];
+  const key = origin ?? (stored && !places.includes(stored) ? stored : undefined);
+  const other = key ? byOrigin.get(key) : undefined;
   if (other && other !== known && isOtherContent(video, other)) return stored;
   if (tracking.saved.includes(path)) return undefined;
   const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
@@ -159,7 +164,7 @@ export function* foreignVideoOf(
   if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
     return origin === known.origin ? undefined : stored;
   }
-  const names = [video.recorded, video.place ?? video.recorded].map(recordingName);
+  const names = places.map(recordingName);
   const isOwn = !tracking.provenance || names.includes(recordingName(stored ?? "")) ||
     (yield* hasInputOf(inventory, tracking, path));
   if (isOwn || stored === undefined) return undefined;
