@@ -5,6 +5,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
+import { isTrackerOnly } from "../study/core/job_record.ts";
 import { TABLES_FOLDER } from "../study/core/study_records.ts";
 import { otherStudiesIn } from "../study/core/study_survey.ts";
 import { recordedPath } from "../study/local_paths.ts";
@@ -49,6 +50,9 @@ export function coverageWarnings(
   });
   const replaced = recordings.filter(({ video, namesake, problem }) =>
     video.isReplaced && !video.place && !namesake && !problem && !study.videos.has(video.recorded)
+  );
+  const unverified = recordings.filter(({ video, file }) =>
+    video.isUnverified && isTrackerOnly(file?.tracking.provenance) && study.videos.size > 0
   );
   const timed = record.combined ? rows.filter(({ tables }) => tables.csv) : [];
   return [
@@ -98,6 +102,12 @@ export function coverageWarnings(
         `Another video now has the path of ${
           recordingNames(some)
         }. The tables show the one that was tracked.`,
+    ),
+    ...lineAbout(
+      unverified,
+      (some) =>
+        `The poses of ${recordingNames(some)} were tracked without their video, so only its name ` +
+        "is known. Check that no table is misnamed or doubled.",
     ),
     ...lineAbout(
       rows.filter(({ name }) => isFormula(name)),

@@ -56,6 +56,8 @@ export interface Poses {
   readonly path?: string | undefined;
   /** The start of the run that has made it, as sleap-nn records it. */
   readonly origin?: string | undefined;
+  /** The input of that run, if that was not the video. */
+  readonly input?: string | undefined;
   /** Whether its skeleton has a second body part. */
   readonly hasTail?: boolean | undefined;
 }
@@ -77,7 +79,8 @@ export function exchange(one: string, other: string): void {
 
 /** Like SLEAP, it never writes the same bytes twice. */
 export function savePoses(path: string, poses: Poses): string {
-  const { video, edits, model = 0, path: source_file = `${video}.mp4`, origin } = poses;
+  const { video, edits, model = 0, path: filename = `${video}.mp4`, origin } = poses;
+  const source_file = poses.input ?? filename;
   const parts = [poses.part ?? "nose", ...poses.hasTail ? ["tail"] : []];
   const file = new File(write(path, ""), "w");
   const table = (name: string, rowOf: (row: number) => Record<string, number>, length = FRAMES) => {
@@ -91,7 +94,7 @@ export function savePoses(path: string, poses: Poses): string {
     file.create_dataset({
       name,
       data: values.map((value) => JSON.stringify(value)),
-      dtype: "S500",
+      dtype: "S1000",
     });
   table(
     "frames",
@@ -118,7 +121,7 @@ export function savePoses(path: string, poses: Poses): string {
     }),
     FRAMES * parts.length,
   );
-  texts("videos_json", [{ backend: { filename: source_file } }]);
+  texts("videos_json", [{ backend: { filename } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
   const metadata = file.create_group("metadata");
   metadata.create_attribute("format_id", 1.2, [], "<d");
@@ -200,6 +203,12 @@ export interface JobFacts {
   readonly isBare?: boolean;
   /** False for a trainer that writes no provenance into its predictions. */
   readonly hasOrigin?: boolean;
+  /** False for a job without `--tracking`. */
+  readonly hasTracks?: boolean;
+  /** False for a job that only gives existing poses their tracks. */
+  readonly hasModel?: boolean;
+  /** The video of the poses that it has read. */
+  readonly linkedVideo?: string | undefined;
   readonly taskId?: JobId;
 }
 
@@ -230,23 +239,16 @@ export class Laptop {
     for (const [path, content] of Object.entries(results)) {
       files.push({ path, ...await digestFile(write(join(folder.files, path), content)) });
     }
-    const digest = await digestFile(input);
-    const described = {
-      path: input,
-      ...digest,
-      modified: null,
-      fingerprint: await fingerprintFile(input),
-    };
+    const described = await describeInput(input);
+    const weights = { ...described, path: `model${model}/best.ckpt`, sha256: `model ${model}` };
     const request_facts = {
       submitted_at: new Date().toISOString(),
       sleap_rtc_version: version,
       inputs: { files: [described] },
-      models: {
-        files: [{ ...described, path: `model${model}/best.ckpt`, sha256: `model ${model}` }],
-      },
-      videos: { files: [] },
+      models: { files: facts.hasModel === false ? [] : [weights] },
+      videos: { files: facts.linkedVideo ? [await describeInput(facts.linkedVideo)] : [] },
       worker_videos: [],
-      options: { max_tracks: 2, tracking: true },
+      options: { max_tracks: 2, tracking: facts.hasTracks ?? true },
     };
     const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
     await saveProvenance(saved, { request_facts }, {
@@ -278,6 +280,20 @@ export class Laptop {
       },
       facts,
     );
+    return place.predictions;
+  }
+
+  /** Gives the poses in `input` new tracks, which differ from its own in one frame. */
+  async trackPoses(stem: string, input: string, frame: number): Promise<string> {
+    const place = new VideoPlace(stem);
+    const old = posesIn(input);
+    const poses = { ...old, edits: [...old.edits, frame], origin: crypto.randomUUID(), input };
+    const { "predictions.csv": _, ...measures } = exported(poses, {});
+    const predictions = Deno.readFileSync(savePoses(join(this.#home, "result.slp"), poses));
+    await this.download(place, input, { "predictions.slp": predictions, ...measures }, {
+      hasModel: false,
+      linkedVideo: old.path && existsSync(old.path) ? old.path : undefined,
+    });
     return place.predictions;
   }
 
@@ -372,6 +388,11 @@ export class Laptop {
     await using study = new StudyState(this.store.predictions);
     return await study.video(file);
   }
+}
+
+async function describeInput(path: string) {
+  const fingerprint = await fingerprintFile(path);
+  return { path, ...await digestFile(path), modified: null, fingerprint };
 }
 
 function exported(poses: Poses, { ending = "csv" }: JobFacts): Record<string, string> {

@@ -35,6 +35,8 @@ const NAMES = [
   "moved_copies",
   "unplugged_copies",
   "dropped_after_move",
+  "tracked_poses",
+  "foreign_poses",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

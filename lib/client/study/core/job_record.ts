@@ -70,6 +70,12 @@ export function inputOf(record: StudyJob | undefined): RecordedInput | undefined
   return record?.request.inputs.files[0];
 }
 
+/** Returns whether a job has predicted nothing, and has only given existing poses their tracks. */
+export function isTrackerOnly(record: StudyJob | undefined): boolean {
+  const { models, model_job, model_name } = record?.request ?? {};
+  return models?.files.length === 0 && model_job === undefined && model_name === undefined;
+}
+
 /** Identifies the video of predictions, or the poses that were tracked without it. */
 export function videoFingerprint(record: StudyJob | undefined): string | undefined {
   return (record?.request.videos.files[0] ?? inputOf(record))?.fingerprint;

@@ -10,7 +10,7 @@ import {
 } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { inputOf, taskOf } from "./job_record.ts";
-import { isPoseFile } from "./pose_files.ts";
+import { isPoseFile, sharesPosesWith } from "./pose_files.ts";
 import { recordedIn } from "./record_lookup.ts";
 import { type Groupable, groupByRecording, type TrackedVideo } from "./recording_groups.ts";
 import { isListed, visibleIn } from "./study_folders.ts";
@@ -64,7 +64,48 @@ export function* groupResults(
     if (typeof result === "string") leftOut.set(tracking, result);
     else results.push(result);
   }
-  return { groups: groupByRecording(results), leftOut };
+  return { groups: groupByRecording(yield* withSourceVideos(inventory, results)), leftOut };
+}
+
+/**
+ * Gives the results of `track FILE.slp --tracking` the video that their poses were predicted in. A tracker
+ * reads no video, so the path in its input may have led to another one by then, or to none.
+ *
+ *     day1/a.mp4                  since replaced by next week's video
+ *     day1/a.predictions.slp      its record has the content of the first
+ *     tracked/predictions.slp     <- has those poses, and so it is of the first too
+ */
+function* withSourceVideos(
+  inventory: Inventory,
+  results: readonly FoundResult[],
+): Decision<FoundResult[]> {
+  const sources = Map.groupBy(
+    results.filter(({ tracking }) => hasReadVideo(tracking)),
+    ({ video }) => video.recorded,
+  );
+  const linked: FoundResult[] = [];
+  for (const result of results) {
+    const { tracking, video: { recorded, fingerprint, isUnverified } } = result;
+    const candidates = hasReadVideo(tracking) ? [] : sources.get(recorded) ?? [];
+    const isSame = ({ video }: FoundResult) => video.fingerprint === fingerprint;
+    const related: FoundResult[] = [];
+    for (const source of !isUnverified && candidates.every(isSame) ? [] : candidates) {
+      const known = { others: filesOf(source.tracking), copies: source.tracking.copies };
+      const file = yield* firstFileOf(inventory, tracking);
+      if (yield* sharesPosesWith(inventory, file, known)) related.push(source);
+    }
+    // Of several copies of that video, it keeps the one that it has found.
+    const video = related.some(isSame)
+      ? { ...result.video, isUnverified: false }
+      : related[0]?.video;
+    linked.push(video ? { ...result, video } : result);
+  }
+  return linked;
+}
+
+function hasReadVideo({ provenance }: Tracking): boolean {
+  const input = inputOf(provenance);
+  return input !== undefined && !isPoseFile(input.path);
 }
 
 /** Returns the first of a tracking's files that is there, or else where its predictions belong. */
@@ -79,7 +120,7 @@ function* videoOf(inventory: Inventory, tracking: Tracking): Decision<TrackedVid
   const file = yield* firstFileOf(inventory, tracking);
   const folder = paths.dirname(predictions ?? file);
   const input = inputOf(provenance);
-  const isOfLabels = input === undefined || isPoseFile(input.path);
+  const isOfLabels = !hasReadVideo(tracking);
   const named = isOfLabels ? yield* inventory.ifPresent("videoFiles", file) : undefined;
   const option = provenance?.request.options["video_index"];
   const index = typeof option === "number" ? option : undefined;

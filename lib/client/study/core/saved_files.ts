@@ -12,6 +12,7 @@
 import { addsPoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { copiesLyingIn } from "./copy_links.ts";
 import type { Decision, Inventory } from "./inventory.ts";
+import { isTrackerOnly } from "./job_record.ts";
 import { areRelated, isPoseFile, sharesPosesWith } from "./pose_files.ts";
 import { correctionOf, folderRecordOf } from "./record_lookup.ts";
 import { wasExported } from "./study_tables.ts";
@@ -83,7 +84,11 @@ function* compare(
 ): Decision<SavedKind> {
   const known = { others: references, copies: tracking.copies };
   const isRelated = yield* sharesPosesWith(inventory, file, known);
-  if (isRelated && isBeside(inventory, tracking, file)) return "version";
+  if (isRelated && isBeside(inventory, tracking, file)) {
+    // Every version of a tracker's input has the poses of its result too.
+    if (!isTrackerOnly(tracking.provenance)) return "version";
+    if (yield* hasOriginOf(inventory, file, references)) return "version";
+  }
   const skeleton = yield* skeletonOf(inventory, file);
   const videos = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
   let hasSkeleton = false;
@@ -98,6 +103,18 @@ function* compare(
   const isScripted = hasSkeleton &&
     (!isRelated || (yield* movesPredictions(inventory, file, tracking)));
   return isProject || isScripted ? "derived" : "doubtful";
+}
+
+function* hasOriginOf(
+  inventory: Inventory,
+  file: string,
+  others: readonly string[],
+): Decision<boolean> {
+  const origin = (yield* inventory.ifPresent("outline", file))?.origin;
+  for (const other of others) {
+    if ((yield* inventory.ifPresent("outline", other))?.origin === origin) return true;
+  }
+  return false;
 }
 
 /** SLEAP makes a label of each pose that a proofreader moves or adds. A script that fills gaps does not. */

@@ -1,10 +1,9 @@
 /** Accounts for every video and pose file in a study (invariant 1). */
 
 import { videoPattern } from "../../../base/video_type.ts";
-import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { isEvaluationFile, isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
-import { inputOf } from "../../study/core/job_record.ts";
+import { inputOf, type RecordedInput } from "../../study/core/job_record.ts";
 import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
@@ -87,6 +86,7 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
   for (const { path } of study.unreadable) add(path, "archive");
   for (const [path, rule] of study.leftOut) if (paths.isWithin(study.home, path)) add(path, rule);
   const unlinked = yield* unlinkedFiles(inventory, study);
+  const inputs = replacedInputs(plan);
   let reasonFor: ReturnType<typeof reasonsForOthers> | undefined;
   for (const folder of study.folders) {
     const names = (yield* visibleIn(inventory, folder)).files;
@@ -95,7 +95,10 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
       const path = paths.join(folder, name);
       if (accounts.has(path)) continue;
       reasonFor ??= reasonsForOthers(study, unlinked);
-      add(path, isEvaluationFile(name, names) ? "model" : reasonFor(path, name));
+      const reason = isEvaluationFile(name, names) ? "model" : reasonFor(path, name);
+      const isInput = (reason === "unlinked" || reason === "labels") &&
+        (yield* isAmong(inventory, inputs, path));
+      add(path, isInput ? "tracker_input" : reason);
     }
   }
   for (const file of yield* labelledVideos(inventory, study, [...accounts.values()])) {
@@ -132,6 +135,31 @@ function* labelledVideos(
   return apart.filter((file) => places.has(file));
 }
 
+/** Returns the pose files that were tracked, if their results are still there and have not lost to others. */
+function replacedInputs({ recordings }: ExportPlan): RecordedInput[] {
+  return recordings.flatMap(({ file, state }) => {
+    const contenders = state?.files.filter((one) => !file || one.tracking === file.tracking) ?? [];
+    return contenders.filter(({ path, tracking }) => path === tracking.predictions)
+      .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
+      .filter(({ path }) => isPoseFile(path));
+  });
+}
+
+/** Returns whether a job has read exactly this file. A later edit of it is in no table. */
+function* isAmong(
+  inventory: Inventory,
+  inputs: readonly RecordedInput[],
+  file: string,
+): Decision<boolean> {
+  for (const { sha256, fingerprint } of inputs) {
+    // A fingerprint begins with the size, so a large package is not read for nothing.
+    if ((yield* inventory.ifPresent("file", file))?.bytes !== parseInt(fingerprint)) continue;
+    const found = yield* inventory.ifPresent(sha256 === null ? "fingerprint" : "sha256", file);
+    if (found === (sha256 ?? fingerprint)) return true;
+  }
+  return false;
+}
+
 function stateFor(reason: Reason): StudyFile["state"] {
   if (EXPORTED.includes(reason)) return "exported";
   return REPORTED.includes(reason) ? "reported" : "left_out";
@@ -144,10 +172,6 @@ function reasonsForOthers(
 ): (path: string, name: string) => Reason {
   const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
   const trackedStems = new Set(study.videos.values().map(withoutExtension));
-  const inputNames = new Set(
-    study.recordings.flatMap(({ state }) => state.trackings)
-      .map(({ provenance }) => nameOf(inputOf(provenance)?.path ?? "")),
-  );
   return (path, name) => {
     if (name.startsWith(".")) return "hidden";
     if (isRenderedVideo(name)) return "rendered";
@@ -155,7 +179,6 @@ function reasonsForOthers(
       const isConverted = !READABLE_VIDEO.test(name) && trackedStems.has(withoutExtension(path));
       return isConverted ? "converted" : "untracked";
     }
-    if (inputNames.has(name)) return "tracker_input";
     return unlinked.has(path) ? "unlinked" : "labels";
   };
 }

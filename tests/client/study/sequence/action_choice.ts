@@ -70,7 +70,8 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
   const [hasDisk, isAway] = ["USB", "AWAY"].map((name) => existsSync(world.at(name)));
   const choices: [weight: number, ...words: (string | number | undefined)[]][] = [
     [2, "record", freeVideo],
-    [5, "track", video, output, below(3, random) && 1],
+    [5, below(3, random) ? "track" : "predict", video, output, below(3, random) && 1],
+    [3, "track-poses", editable, below(2, random) ? posix.dirname(file ?? ".") : one(places)],
     [2, "review", folder, one(places)],
     [3, "correct", editable],
     [3, "correct", editable, target],

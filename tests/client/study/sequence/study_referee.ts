@@ -61,6 +61,8 @@ export class StudyReferee {
   #reviewFolders: { readonly made: string; readonly now: string }[] = [];
   /** The files that a command has written, and that the owner has not saved over. */
   #asWritten: string[] = [];
+  /** Poses that were tracked while their path led to no video, or to another one. */
+  readonly #withoutVideo: Poses[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -81,12 +83,16 @@ export class StudyReferee {
     if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
       this.#reviewFolders = [];
     }
-    const isByProgram = verb === "review" || verb === "track";
+    const isByProgram = ["review", "track", "predict", "track-poses"].includes(verb ?? "");
     const before = this.#world.files(".slp");
     await this.#world.run(command);
     this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
     if (isByProgram) {
-      this.#asWritten.push(...this.#world.files(".slp").filter((path) => !before.includes(path)));
+      const written = this.#world.files(".slp").filter((path) => !before.includes(path));
+      this.#asWritten.push(...written);
+      for (const poses of verb === "track-poses" ? written.map(posesIn) : []) {
+        if (this.#world.videoAt(poses.path ?? "") !== poses.video) this.#withoutVideo.push(poses);
+      }
     }
     if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
     // A new review in the place of a missing folder starts over.
@@ -161,7 +167,8 @@ export class StudyReferee {
     if (!said.includes("proofreading copies")) {
       for (const path of this.#copiesOutside(report, files)) this.#checkFile(path, tables, report);
     }
-    for (const { path, poses } of tables) {
+    const proven = tables.filter(({ poses }) => !this.#isKnownOnlyByPath(poses, files));
+    for (const { path, poses } of proven) {
       const name = relative(report.folder, path).replace(/\.csv$/, "");
       const video = world.videoAt(join(home, `${name}.mp4`)) ?? poses.video;
       ok(video === poses.video, `${path} shows ${poses.video}, but is named after ${video}`);
@@ -169,7 +176,7 @@ export class StudyReferee {
       const isCurrent = world.files(".slp").some((file) => keyOf(posesIn(file)) === keyOf(poses));
       ok(isCurrent, `no file has the poses of ${path}`);
       const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
-      const twins = tables.filter((one) => one.poses.video === poses.video);
+      const twins = proven.filter((one) => one.poses.video === poses.video);
       ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
     }
     for (const { path, poses } of mayHaveDropped || inner.length > 0 ? [] : this.#before) {
@@ -286,6 +293,7 @@ export class StudyReferee {
     if (account?.reason === "other_version" && this.#givenUp.some((one) => continues(one, poses))) {
       return;
     }
+    if (account?.reason === "other_version" && this.#hasNoTraceOfDescent(poses)) return;
     // A script's version of a recorded file outdates a copy that has no corrections of its own.
     const isOutdated = this.#scripted.has(poses.video) && isCopy(path) &&
       own.some((one) =>
@@ -305,6 +313,29 @@ export class StudyReferee {
     ok(
       isSmoothed(poses) || isReplaced || isIgnored || !isLinked,
       `${problem}, although its origin is known`,
+    );
+  }
+
+  /** Only the study's own predictions of such poses show which video they are of. */
+  #isKnownOnlyByPath(poses: Poses, files: readonly string[]): boolean {
+    const predictions = files.filter((path) => existsSync(`${path}.provenance.json`))
+      .filter((path) => !basename(path).startsWith("tracked")).map(posesIn);
+    return this.#withoutVideo.some((tracked) =>
+      continues(poses, tracked) &&
+      !predictions.some(({ video, model, path }) =>
+        video === tracked.video && model === tracked.model && path === tracked.path
+      )
+    );
+  }
+
+  /** Returns whether a file beside a copy of `poses` counts, and no earlier version is left to compare. */
+  #hasNoTraceOfDescent(poses: Poses): boolean {
+    const files = this.#world.files(".slp");
+    return files.filter((path) => isCopy(path) && continues(posesIn(path), poses)).some((copy) =>
+      [...this.#sources.values()].some((source) =>
+        dirname(source) === dirname(copy) && files.includes(source) && !isRecorded(source) &&
+        !files.map(posesIn).some((one) => continues(poses, one) && continues(posesIn(source), one))
+      )
     );
   }
 

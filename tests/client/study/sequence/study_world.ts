@@ -12,7 +12,7 @@ import {
 import { dirname, join, parse, relative, sep } from "node:path";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
-import { Laptop, type Poses, posesIn, savePoses, write } from "../study_scene.ts";
+import { type JobFacts, Laptop, type Poses, posesIn, savePoses, write } from "../study_scene.ts";
 
 /** A script's copy shifts every pose by this fraction of a model's offset. */
 const SMOOTHING = 0.5;
@@ -91,12 +91,11 @@ export class StudyWorld {
 
   readonly #actions: Record<string, (first: string, second: string, model: number) => unknown> = {
     record: (video) => write(this.at(video), `video${++this.#videos}`),
-    /** Like `--resume`, it leaves a video alone if the folder has predictions of that name. */
-    track: async (video, folder, model) => {
-      const stem = join(this.at(folder), parse(video).name);
-      if (existsSync(`${stem}.predictions.slp`)) return;
-      const facts = { model, isBare: true, videoPath: this.at(this.#typed(video)) };
-      await this.laptop.track(stem, this.videoAt(this.at(video)) ?? "", facts);
+    track: (video, folder, model) => this.#track(video, folder, { model }),
+    predict: (video, folder, model) => this.#track(video, folder, { model, hasTracks: false }),
+    "track-poses": (file, folder) => {
+      const frame = ++this.#edits;
+      return this.laptop.trackPoses(this.at(`${folder}/tracked${frame}`), this.at(file), frame);
     },
     review: (folder, output) =>
       this.laptop.review(this.at(this.#typed(folder)), this.at(this.#typed(output))),
@@ -138,6 +137,14 @@ export class StudyWorld {
     },
     delete: (name) => rmSync(this.at(name), { recursive: true }),
   };
+
+  /** Like `--resume`, it leaves a video alone if the folder has predictions of that name. */
+  async #track(video: string, folder: string, facts: JobFacts): Promise<void> {
+    const stem = join(this.at(folder), parse(video).name);
+    if (existsSync(`${stem}.predictions.slp`)) return;
+    const all = { ...facts, isBare: true, videoPath: this.at(this.#typed(video)) };
+    await this.laptop.track(stem, this.videoAt(this.at(video)) ?? "", all);
+  }
 
   readonly #withEdit = (poses: Poses): Poses => ({
     ...poses,
