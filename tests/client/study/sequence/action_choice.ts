@@ -77,6 +77,8 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
     [3, "correct", editable, target],
     [1, "add-tail", editable, target],
     [1, "merge", editable, target],
+    [2, "relink", editable, below(2, random) ? target : file],
+    [1, "track-locally", editable, below(3, random) ? target : file],
     [1, "smooth", file, below(4, random) ? target : file],
     [5, "export", below(4, random) && existsSync(world.at("models")) ? "." : folder],
     [2, "move", editable, elsewhere],

@@ -104,6 +104,24 @@ export class StudyWorld {
       this.#save(file, target, (poses) => ({ ...this.#withEdit(poses), hasTail: true })),
     merge: (file, target) =>
       this.#save(file, target, (poses) => ({ ...this.#withEdit(poses), origin: undefined })),
+    /** SLEAP asks for a video that has moved, and saves its new path. */
+    relink: (file, target) =>
+      this.#save(file, target, (poses) => ({
+        ...this.#withEdit(poses),
+        input: poses.input ?? poses.path,
+        path: this.files(".mp4").find((path) => this.videoAt(path) === poses.video) ?? poses.path,
+      })),
+    /** sleap-nn's own tracker, which leaves no record. */
+    "track-locally": (file, target) =>
+      this.#save(
+        file,
+        target,
+        (poses) => ({
+          ...this.#withEdit(poses),
+          origin: crypto.randomUUID(),
+          input: this.at(file),
+        }),
+      ),
     smooth: (file, target) =>
       this.#save(
         file,
