@@ -37,6 +37,7 @@ const NAMES = [
   "dropped_after_move",
   "tracked_poses",
   "foreign_poses",
+  "overwritten_copy",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

@@ -3,8 +3,14 @@
 import { EXPORT_FORMATS } from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import type { PoseFile } from "../../study/core/recording_state.ts";
-import { tableName, type TableRecord, TABLES_FOLDER } from "../../study/core/study_records.ts";
+import {
+  type KnownRecording,
+  tableName,
+  type TableRecord,
+  TABLES_FOLDER,
+} from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
+import { isOtherContent } from "./known_recordings.ts";
 import type { ListedRecording } from "./study_listing.ts";
 import { occupantOf, type TableContext, type TableSource } from "./table_sources.ts";
 
@@ -20,6 +26,9 @@ export function* lastCopiesAmong(
   if (outgoing.size === 0) return [];
   const files = new Map(
     study.recordings.flatMap(({ state }) => state.files).map((one) => [one.path, one]),
+  );
+  const videos = new Map(
+    study.recordings.flatMap(({ state, video }) => state.files.map((one) => [one, video])),
   );
   const kept = new Set(
     files.values().flatMap(({ path, copy, sha256, poses, ancestors }) =>
@@ -37,8 +46,8 @@ export function* lastCopiesAmong(
     const known = owners.get(table);
     const source = known && inventory.paths.resolve(study.home, known.source ?? known.predictions);
     const file = source === undefined ? undefined : files.get(source);
-    const run = file?.tracking.provenance?.job_id;
-    if (file && !file.isDoubtful && !isAsWritten(file) && (known?.run ?? run) === run) continue;
+    const video = file && videos.get(file);
+    if (known && file && video && !isOtherContent(video, known) && isEditOf(file, known)) continue;
     // Its file may now belong to a study within this one.
     if (source && (yield* inventory.ifPresent("sha256", source)) === input) continue;
     last.push(table);
@@ -47,8 +56,13 @@ export function* lastCopiesAmong(
 }
 
 /** A new download or review may have taken the place of a corrected file that is gone. */
-function isAsWritten({ sha256, copy, tracking }: PoseFile): boolean {
-  return sha256 === tracking.downloaded || sha256 === copy?.record.sha256;
+function isEditOf(
+  { sha256, copy, tracking, isDoubtful }: PoseFile,
+  known: KnownRecording,
+): boolean {
+  const run = tracking.provenance?.job_id;
+  const isAsWritten = sha256 === tracking.downloaded || sha256 === copy?.record.sha256;
+  return !isDoubtful && !isAsWritten && (known.run ?? run) === run;
 }
 
 /** Returns the tables of a lost recording under its new name, unless a file is in the way. */
