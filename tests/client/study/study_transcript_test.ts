@@ -38,6 +38,7 @@ const NAMES = [
   "tracked_poses",
   "foreign_poses",
   "overwritten_copy",
+  "two_successors",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

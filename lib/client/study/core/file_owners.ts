@@ -168,7 +168,8 @@ class Assignment {
       return own;
     }
     // Two corrected files that have exchanged their names leave no witness of either origin.
-    if (found.length === 0 && own.provenance && !(yield* hasInputOf(inventory, own, file))) {
+    const madeBy = own.copies.find(({ path }) => path === file)?.record.run ?? run;
+    if (found.length === 0 && run && madeBy === run && !(yield* hasInputOf(inventory, own, file))) {
       for (const other of yield* this.#origins.namesakesOf(file)) {
         if (yield* hasInputOf(inventory, other, file)) found.push(other);
       }
