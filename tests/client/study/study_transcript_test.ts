@@ -39,6 +39,7 @@ const NAMES = [
   "foreign_poses",
   "overwritten_copy",
   "two_successors",
+  "marked_rival",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

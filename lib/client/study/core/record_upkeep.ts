@@ -38,7 +38,7 @@ export function* planUpkeep(
     for (const tracking of recording.trackings) {
       upkeep.changes.push(...yield* copyLinks(inventory, recording, tracking));
     }
-    for (const [file, mark] of wantedMarks(inventory, recording)) {
+    for (const [file, mark] of yield* wantedMarks(inventory, recording)) {
       const old = yield* correctionOf(inventory, file);
       if (JSON.stringify(mark) !== JSON.stringify(old)) upkeep.marks.set(file, mark);
     }
@@ -154,12 +154,22 @@ function* copyLinks(
 }
 
 /** Marks each file whose corrections are in another file. A lost or doubtful one changes no mark. */
-function wantedMarks({ paths }: Inventory, recording: RecordingVersions): Upkeep["marks"] {
+function* wantedMarks(
+  inventory: Inventory,
+  recording: RecordingVersions,
+): Decision<Upkeep["marks"]> {
+  const { paths } = inventory;
   const marks: Upkeep["marks"] = new Map();
   if (recording.superseded.length > 0 || recording.isInDoubt) return marks;
   const contenders = contendersOf(recording);
   const corrected = contenders.find(({ isCorrected }) => isCorrected);
   for (const { path, poses } of recording.files) {
+    const old = yield* correctionOf(inventory, path);
+    // The mark may be all that leads to one side of a conflict.
+    if (old && recording.versions.includes(paths.resolve(paths.dirname(path), old.corrected_in))) {
+      marks.set(path, { format: 1, poses: old.poses, corrected_in: old.corrected_in });
+      continue;
+    }
     if (corrected === undefined || contenders.some((one) => one.poses === poses)) {
       marks.set(path, undefined);
       continue;
