@@ -40,6 +40,7 @@ const NAMES = [
   "overwritten_copy",
   "two_successors",
   "marked_rival",
+  "namesake_poses",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

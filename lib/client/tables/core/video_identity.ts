@@ -164,10 +164,14 @@ export function* foreignVideoOf(
   if (origin && known?.origin && run && known.run === run && !isPoseFile(source ?? "")) {
     return origin === known.origin ? undefined : stored;
   }
-  const names = places.map(recordingName);
-  const isOwn = !tracking.provenance || names.includes(recordingName(stored ?? "")) ||
-    (yield* hasInputOf(inventory, tracking, path));
-  if (isOwn || stored === undefined) return undefined;
+  if (!tracking.provenance || stored === undefined) return undefined;
+  if (yield* hasInputOf(inventory, tracking, path)) return undefined;
+  if (places.map(recordingName).includes(recordingName(stored))) {
+    // A worker may have stored its own path of the video, but cameras also reuse their names.
+    const isLocal = source && !isPoseFile(source) && inventory.paths.isAbsolute(source);
+    const fingerprint = isLocal ? yield* inventory.ifPresent("fingerprint", source) : undefined;
+    return isOtherContent(video, { fingerprint }) ? stored : undefined;
+  }
   // A trainer that writes no origin may name its video in any way.
   const isKnownOther = origin || known?.origin ||
     inventory.paths.isAbsolute(stored) && (yield* inventory.ifPresent("file", stored));
