@@ -139,7 +139,7 @@ function* labelledVideos(
 function replacedInputs({ recordings }: ExportPlan): RecordedInput[] {
   return recordings.flatMap(({ file, state }) => {
     const contenders = state?.files.filter((one) => !file || one.tracking === file.tracking) ?? [];
-    return contenders.filter(({ path, tracking }) => path === tracking.predictions)
+    return contenders.filter((one) => one.path === one.tracking.predictions && !one.isRejected)
       .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
       .filter(({ path }) => isPoseFile(path));
   });

@@ -165,7 +165,9 @@ export class StudyReferee {
     );
     for (const path of files) this.#checkFile(path, tables, report);
     if (!said.includes("proofreading copies")) {
-      for (const path of this.#copiesOutside(report, files)) this.#checkFile(path, tables, report);
+      for (const path of this.#copiesOutside(report, files, inner)) {
+        this.#checkFile(path, tables, report);
+      }
     }
     const proven = tables.filter(({ poses }) => !this.#isKnownOnlyByPath(poses, files));
     for (const { path, poses } of proven) {
@@ -259,7 +261,11 @@ export class StudyReferee {
   }
 
   /** Returns the copies that the owner has had made of the study's results, in a folder outside it. */
-  #copiesOutside({ folder }: ExportReport, files: readonly string[]): string[] {
+  #copiesOutside(
+    { folder }: ExportReport,
+    files: readonly string[],
+    inner: readonly string[],
+  ): string[] {
     const origins = files.filter((file) => existsSync(`${file}.provenance.json`))
       .flatMap((file) => posesIn(file).origin ?? []);
     const isOutside = (path: string) => existsSync(path) && !isBelow(dirname(folder), path);
@@ -267,6 +273,7 @@ export class StudyReferee {
     const linkTo = (copy: string) => join(dirname(sourceOf(copy) ?? ""), RECORD);
     return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
       .filter((path) => isOutside(path) && isCopy(path) && !isOutside(linkTo(path)))
+      .filter((path) => !inner.some((one) => isBelow(one, linkTo(path))))
       .filter((path) => origins.includes(posesIn(path).origin ?? ""));
   }
 
@@ -320,10 +327,11 @@ export class StudyReferee {
   #isKnownOnlyByPath(poses: Poses, files: readonly string[]): boolean {
     const predictions = files.filter((path) => existsSync(`${path}.provenance.json`))
       .filter((path) => !basename(path).startsWith("tracked")).map(posesIn);
-    return this.#withoutVideo.some((tracked) =>
-      continues(poses, tracked) &&
-      !predictions.some(({ video, model, path }) =>
-        video === tracked.video && model === tracked.model && path === tracked.path
+    return this.#withoutVideo.filter((tracked) => continues(poses, tracked)).some((tracked) =>
+      files.map(posesIn).filter((one) => continues(one, tracked)).some((one) =>
+        !predictions.some(({ video, model, path }) =>
+          video === one.video && model === one.model && path === one.path
+        )
       )
     );
   }
