@@ -41,6 +41,7 @@ const NAMES = [
   "two_successors",
   "marked_rival",
   "namesake_poses",
+  "tracked_beside_merged",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

@@ -2,7 +2,7 @@
 
 import { foreignPathOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
 import type { Decision, Inventory } from "./inventory.ts";
-import { inputOf } from "./job_record.ts";
+import { inputOf, isTrackerOnly } from "./job_record.ts";
 import { isPoseFile, recordingName, sharesPosesWith, videoNameIn } from "./pose_files.ts";
 import { filesOf, isBeside, nearestTo, type Tracking } from "./tracking.ts";
 
@@ -94,7 +94,9 @@ export class OriginIndex<One extends Tracking> {
         found.push(tracking);
       }
     }
-    return found;
+    // A tracker's result has the poses of its input, so those are no sign of coming from it.
+    const predicted = found.filter(({ provenance }) => !isTrackerOnly(provenance));
+    return predicted.length > 0 ? predicted : found;
   }
 
   *#hasOrigin(tracking: Tracking): Decision<boolean> {
