@@ -270,6 +270,7 @@ export class StudyReferee {
       .flatMap((file) => posesIn(file).origin ?? []);
     const isOutside = (path: string) => existsSync(path) && !isBelow(dirname(folder), path);
     // The record of the results' folder names their copies.
+    if (!this.#hasLinks(dirname(folder))) return [];
     const linkTo = (copy: string) => join(dirname(sourceOf(copy) ?? ""), RECORD);
     return this.#reviewFolders.flatMap(({ now }) => this.#world.files(".slp", now))
       .filter((path) => isOutside(path) && isCopy(path) && !isOutside(linkTo(path)))
