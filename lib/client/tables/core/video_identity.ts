@@ -24,7 +24,7 @@ interface Unnamed {
 
 /**
  * The last export's recordings and the dropped ones, by the origin of the file that counted. For a file
- * that has lost its origin, they are also listed by the path of their video.
+ * that has none of those origins, they are also listed by the path of their video.
  */
 export type KnownOrigins = ReadonlyMap<string | undefined, Pick<KnownRecording, "fingerprint">>;
 
@@ -155,8 +155,8 @@ export function* foreignVideoOf(
   const { origin, source } = (yield* inventory.ifPresent("outline", path)) ?? {};
   const known = earlier?.known;
   const places = [video.recorded, video.place ?? video.recorded];
-  const key = origin ?? (stored && !places.includes(stored) ? stored : undefined);
-  const other = key ? byOrigin.get(key) : undefined;
+  const other = (origin && byOrigin.get(origin)) ||
+    (stored && !places.includes(stored) && byOrigin.get(stored));
   if (other && other !== known && isOtherContent(video, other)) return stored;
   if (tracking.saved.includes(path)) return undefined;
   const run = file.copy ? file.copy.record.run : tracking.provenance?.job_id;
