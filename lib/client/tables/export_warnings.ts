@@ -51,8 +51,10 @@ export function coverageWarnings(
   const replaced = recordings.filter(({ video, namesake, problem }) =>
     video.isReplaced && !video.place && !namesake && !problem && !study.videos.has(video.recorded)
   );
+  // A study of nothing but poses has no video to confuse.
+  const knowsVideos = recordings.some(({ video }) => video.fingerprint);
   const unverified = recordings.filter(({ video, file }) =>
-    video.isUnverified && isTrackerOnly(file?.tracking.provenance) && study.videos.size > 0
+    video.isUnverified && isTrackerOnly(file?.tracking.provenance) && knowsVideos
   );
   const timed = record.combined ? rows.filter(({ tables }) => tables.csv) : [];
   return [

@@ -79,14 +79,17 @@ function* withSourceVideos(
   inventory: Inventory,
   results: readonly FoundResult[],
 ): Decision<FoundResult[]> {
-  const sources = Map.groupBy(
-    results.filter(({ tracking }) => hasReadVideo(tracking)),
-    ({ video }) => video.recorded,
-  );
+  const sources = new Map<string | undefined, FoundResult[]>();
+  for (const source of results.filter(({ tracking }) => hasReadVideo(tracking))) {
+    for (const path of [source.video.recorded, ...filesOf(source.tracking)]) {
+      sources.set(path, [...sources.get(path) ?? [], source]);
+    }
+  }
   const linked: FoundResult[] = [];
   for (const result of results) {
     const { tracking, video: { recorded, fingerprint, isUnverified } } = result;
-    const candidates = hasReadVideo(tracking) ? [] : sources.get(recorded) ?? [];
+    const paths = hasReadVideo(tracking) ? [] : [inputOf(tracking.provenance)?.path, recorded];
+    const candidates = paths.flatMap((path) => sources.get(path) ?? []);
     const isSame = ({ video }: FoundResult) => video.fingerprint === fingerprint;
     const related: FoundResult[] = [];
     for (const source of !isUnverified && candidates.every(isSame) ? [] : candidates) {
