@@ -61,6 +61,8 @@ export class StudyReferee {
   #reviewFolders: { readonly made: string; readonly now: string }[] = [];
   /** The files that a command has written, and that the owner has not saved over. */
   #asWritten: string[] = [];
+  /** The versions that a job has given new tracks. */
+  readonly #tracked = new Set<string>();
   /** Poses that were tracked while their path led to no video, or to another one. */
   readonly #withoutVideo: Poses[] = [];
   #before: OldTable[] = [];
@@ -83,6 +85,7 @@ export class StudyReferee {
     if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
       this.#reviewFolders = [];
     }
+    if (verb === "track-poses") this.#tracked.add(keyOf(posesIn(source)));
     const isByProgram = ["review", "track", "predict", "track-poses"].includes(verb ?? "");
     const before = this.#world.files(".slp");
     await this.#world.run(command);
@@ -302,6 +305,10 @@ export class StudyReferee {
       return;
     }
     if (account?.reason === "other_version" && this.#hasNoTraceOfDescent(poses)) return;
+    // The tracks of a job are no corrections, so their copy is not missed once that job's files are gone.
+    const isLeftBehind = basename(path).startsWith("tracked") && this.#asWritten.includes(path) &&
+      !existsSync(sourceOf(path) ?? path);
+    if (account?.reason === "other_version" && isLeftBehind) return;
     // A script's version of a recorded file outdates a copy that has no corrections of its own.
     const isOutdated = this.#scripted.has(poses.video) && isCopy(path) &&
       own.some((one) =>
@@ -318,8 +325,9 @@ export class StudyReferee {
       file && poses.origin && posesIn(file).origin === poses.origin
     );
     const isReplaced = this.#scripted.has(poses.video);
+    const isInput = this.#tracked.has(keyOf(poses));
     ok(
-      isSmoothed(poses) || isReplaced || isIgnored || !isLinked,
+      isSmoothed(poses) || isInput || isReplaced || isIgnored || !isLinked,
       `${problem}, although its origin is known`,
     );
   }
