@@ -63,6 +63,7 @@ export class StudyReferee {
   #asWritten: string[] = [];
   /** The versions that a job has given new tracks. */
   readonly #tracked = new Set<string>();
+  readonly #trackerResults = new Set<string>();
   /** Poses that were tracked while their path led to no video, or to another one. */
   readonly #withoutVideo: Poses[] = [];
   #before: OldTable[] = [];
@@ -94,6 +95,7 @@ export class StudyReferee {
       const written = this.#world.files(".slp").filter((path) => !before.includes(path));
       this.#asWritten.push(...written);
       for (const poses of verb === "track-poses" ? written.map(posesIn) : []) {
+        this.#trackerResults.add(keyOf(poses));
         if (this.#world.videoAt(poses.path ?? "") !== poses.video) this.#withoutVideo.push(poses);
       }
     }
@@ -306,7 +308,7 @@ export class StudyReferee {
     }
     if (account?.reason === "other_version" && this.#hasNoTraceOfDescent(poses)) return;
     // The tracks of a job are no corrections, so their copy is not missed once that job's files are gone.
-    const isLeftBehind = basename(path).startsWith("tracked") && this.#asWritten.includes(path) &&
+    const isLeftBehind = this.#trackerResults.has(keyOf(poses)) &&
       !existsSync(sourceOf(path) ?? path);
     if (account?.reason === "other_version" && isLeftBehind) return;
     // A script's version of a recorded file outdates a copy that has no corrections of its own.
@@ -336,8 +338,11 @@ export class StudyReferee {
   #isKnownOnlyByPath(poses: Poses, files: readonly string[]): boolean {
     const predictions = files.filter((path) => existsSync(`${path}.provenance.json`))
       .filter((path) => !basename(path).startsWith("tracked")).map(posesIn);
-    return this.#withoutVideo.filter((tracked) => continues(poses, tracked)).some((tracked) =>
-      files.map(posesIn).filter((one) => continues(one, tracked)).some((one) =>
+    // A script may have shifted the result since.
+    const comesFrom = (one: Poses, tracked: Poses) =>
+      continues({ ...one, model: Math.floor(one.model ?? 0) }, tracked);
+    return this.#withoutVideo.filter((tracked) => comesFrom(poses, tracked)).some((tracked) =>
+      files.map(posesIn).filter((one) => comesFrom(one, tracked)).some((one) =>
         !predictions.some(({ video, model, path }) =>
           video === one.video && model === one.model && path === one.path
         )
