@@ -41,6 +41,7 @@ const NAMES = [
   "two_successors",
   "marked_rival",
   "namesake_poses",
+  "unplugged_source",
   "tracked_beside_merged",
 ];
 

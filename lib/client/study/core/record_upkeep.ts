@@ -136,7 +136,9 @@ function* copyLinks(
       },
     });
     const source = paths.recordedPath(folder, predictions);
-    if (source === record.source) continue;
+    // The copy's own predictions may only be unplugged, and its record is all that leads to them.
+    const run = tracking.provenance?.job_id;
+    if (source === record.source || run && record.run && run !== record.run) continue;
     // The predictions were moved, or version 0.3.0 has recorded only their absolute path.
     const base = record.base?.file === record.source
       ? { ...record.base, file: source }
