@@ -43,6 +43,7 @@ const NAMES = [
   "namesake_poses",
   "unplugged_source",
   "tracked_beside_merged",
+  "tracked_twice",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

@@ -13,8 +13,9 @@
 
 import { isEvaluationFile } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
+import { isTrackerOnly } from "./job_record.ts";
 import { hasInputOf, OriginIndex } from "./origin_index.ts";
-import { isPoseFile, recordingName } from "./pose_files.ts";
+import { hasOriginOf, isPoseFile, recordingName } from "./pose_files.ts";
 import { recordedTrackings } from "./recorded_trackings.ts";
 import { type FolderTree, visibleIn } from "./study_folders.ts";
 import {
@@ -171,7 +172,11 @@ class Assignment {
     const madeBy = own.copies.find(({ path }) => path === file)?.record.run ?? run;
     if (found.length === 0 && run && madeBy === run && !(yield* hasInputOf(inventory, own, file))) {
       for (const other of yield* this.#origins.namesakesOf(file)) {
-        if (yield* hasInputOf(inventory, other, file)) found.push(other);
+        if (!(yield* hasInputOf(inventory, other, file))) continue;
+        // Any tracker may have read the same pose file, so only the origin shows which one did.
+        const isOfOtherTracker = isTrackerOnly(other.provenance) &&
+          !(yield* hasOriginOf(inventory, file, recordedFilesOf(other)));
+        if (!isOfOtherTracker) found.push(other);
       }
     }
     return nearestTo(inventory, found, file) ?? own;

@@ -26,6 +26,19 @@ export function* originOf(inventory: Inventory, file: string): Decision<string |
     (yield* videoNameIn(inventory, file));
 }
 
+/** Returns whether a file has the same origin as one of the others, or lacks one as that does. */
+export function* hasOriginOf(
+  inventory: Inventory,
+  file: string,
+  others: readonly string[],
+): Decision<boolean> {
+  const origin = (yield* inventory.ifPresent("outline", file))?.origin;
+  for (const other of others) {
+    if ((yield* inventory.ifPresent("outline", other))?.origin === origin) return true;
+  }
+  return false;
+}
+
 /** Returns a digest of a file's poses, or of its bytes if those cannot be compared. */
 export function* poseDigest(inventory: Inventory, file: string): Decision<string | undefined> {
   return (yield* inventory.ifPresent("signature", file))?.digest ??

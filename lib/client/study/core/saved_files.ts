@@ -13,7 +13,7 @@ import { addsPoses } from "../../../sleap/labels/core/pose_signature.ts";
 import { copiesLyingIn } from "./copy_links.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { isTrackerOnly } from "./job_record.ts";
-import { areRelated, isPoseFile, sharesPosesWith } from "./pose_files.ts";
+import { areRelated, hasOriginOf, isPoseFile, sharesPosesWith } from "./pose_files.ts";
 import { correctionOf, folderRecordOf } from "./record_lookup.ts";
 import { wasExported } from "./study_tables.ts";
 import { filesOf, isBeside, type Tracking } from "./tracking.ts";
@@ -103,18 +103,6 @@ function* compare(
   const isScripted = hasSkeleton &&
     (!isRelated || (yield* movesPredictions(inventory, file, tracking)));
   return isProject || isScripted ? "derived" : "doubtful";
-}
-
-function* hasOriginOf(
-  inventory: Inventory,
-  file: string,
-  others: readonly string[],
-): Decision<boolean> {
-  const origin = (yield* inventory.ifPresent("outline", file))?.origin;
-  for (const other of others) {
-    if ((yield* inventory.ifPresent("outline", other))?.origin === origin) return true;
-  }
-  return false;
 }
 
 /** SLEAP makes a label of each pose that a proofreader moves or adds. A script that fills gaps does not. */
