@@ -5,6 +5,8 @@ import { dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
 import { isMetadataFile } from "../base/system_file.ts";
+import { pathExistsSync } from "../os/disk/existence.ts";
+import { EARLIER_TAG, taggedPath } from "../os/disk/tagged_path.ts";
 import { renamePathSync } from "../os/platform/renaming.ts";
 
 /** Synchronous, so that an image is complete before its epoch is announced. */
@@ -26,6 +28,7 @@ export class PreviewFolder implements Disposable {
     const path = join(this.#folder, name);
     try {
       mkdirSync(this.#folder, { recursive: true });
+      if (!this.#written.has(path)) moveEarlierImage(path);
       this.#written.add(aside).add(path);
       writeFileSync(aside, png);
       renamePathSync(aside, path);
@@ -49,5 +52,13 @@ export class PreviewFolder implements Disposable {
       // SLEAP removes the folder itself after Cancel.
       this.#log.write("debug", `Cannot remove preview images: ${errorMessage(error)}`);
     }
+  }
+}
+
+/** An image of an earlier training in this folder would be overwritten, and then removed. */
+function moveEarlierImage(path: string): void {
+  for (let number = 1; pathExistsSync(path); number++) {
+    const aside = taggedPath(path, EARLIER_TAG, number);
+    if (!pathExistsSync(aside)) renamePathSync(path, aside);
   }
 }

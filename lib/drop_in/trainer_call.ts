@@ -1,5 +1,6 @@
 /** Describes a sleap-nn command line as a job, and where its caller expects the results. */
 
+import type { UsualNames } from "../client/local/usual_names.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import type { EndRequest } from "../protocol/job/run.ts";
 import type { PreparedJob } from "../planning/input_option.ts";
@@ -7,15 +8,11 @@ import type { ResultPlace } from "../planning/result_place.ts";
 import type { ViewerPorts } from "./loss_viewer.ts";
 
 /** One invocation of sleap-nn. */
-export interface TrainerCall {
+export interface TrainerCall extends UsualNames {
   /** Inspects the inputs. `maps` rewrite path prefixes for workers. */
   prepare(maps: readonly PathMap[]): Promise<PreparedJob>;
   /** @throws {UsageError} If a result would replace an input. */
   place(job: PreparedJob): ResultPlace;
-  /** Whether sleap-nn overwrites a file of this name. A worker must not overwrite any other. */
-  overwrites(name: string): boolean;
-  /** Maps result names to the names that sleap-nn would use, where they differ. */
-  renames?(names: readonly string[]): ReadonlyMap<string, string>;
   /** What Ctrl-C does to the job. */
   readonly ending: EndRequest;
   readonly viewer: ViewerPorts;

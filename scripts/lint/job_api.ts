@@ -19,6 +19,7 @@ const INTERNALS = [
 
 /** Exceptions in those folders that do not act on jobs: rules, wording and local file formats. */
 const PASSIVE = [
+  "lib/client/local/usual_names.ts",
   "lib/keeper/core/",
   "lib/keeper/disk_usage.ts",
   "lib/remote/run/provenance.ts",

@@ -22,7 +22,6 @@ const USERS: Readonly<Record<string, readonly string[]>> = {
     "lib/client/review/prediction_origin.ts",
     "lib/client/study/",
     "lib/client/watch/saved_recordings.ts",
-    "lib/cli/drop_in/remote_trainer.ts",
   ],
   trackingRecord: ["lib/client/study/", "lib/client/review/prediction_origin.ts"],
 };

@@ -4,22 +4,19 @@
 
 import { join } from "node:path";
 import type { Room } from "../../api/room.ts";
+import { takeUsualNames } from "../../client/local/usual_names.ts";
 import type { PreparedPlan } from "../../client/submit/prepared_plan.ts";
 import { requireExports } from "../../client/view/export_failure.ts";
 import { resultOf } from "../../client/view/follow_result.ts";
 import { onlyProgress } from "../../client/view/job_event.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
-import type { FinishedRun } from "../../remote/run/following.ts";
-import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
-import { moveProvenance, readProvenance, recordedOutcomes } from "../../remote/run/provenance.ts";
+import { recordedOutcomes } from "../../remote/run/provenance.ts";
 import { placeOfResult } from "../../remote/run/result_layout.ts";
 import { LossViewer } from "../../drop_in/loss_viewer.ts";
 import { PreviewFolder } from "../../drop_in/preview_folder.ts";
 import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { systemClock } from "../../os/clock.ts";
-import { FileSet } from "../../os/disk/file_set.ts";
-import { renamePath } from "../../os/platform/renaming.ts";
 import type { EndRequest } from "../../protocol/job/run.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { ResultPlace } from "../../planning/result_place.ts";
@@ -120,7 +117,12 @@ export class RemoteTrainer {
       const result = resultOf(await room.newJob(plan).follow({ watch: onlyProgress(watch) }));
       const warnings = await readWarnings(result);
       const outcomes = await recordedOutcomes(result);
-      await overwrite(result, call);
+      for (const [name, aside] of await takeUsualNames(result, call)) {
+        this.io.err(
+          `Kept the earlier ${join(result.folder, name)} as ${aside}, ` +
+            "because it was edited or has no provenance record.",
+        );
+      }
       requireExports(result.folder, warnings, outcomes);
       return EXIT.ok;
     } catch (error) {
@@ -182,35 +184,4 @@ function ignoreBrokenPipe(write: Writers["out"]): Writers["out"] {
       if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
     }
   };
-}
-
-/**
- * Overwrites older files as sleap-nn would. The download has put the job's ID in the name of any
- * result that collided with one. A result keeps its name if another has taken sleap-nn's.
- */
-export async function overwrite(
-  { jobId, folder, files }: Pick<FinishedRun, "jobId" | "folder" | "files">,
-  call: Pick<TrainerCall, "overwrites" | "renames">,
-): Promise<void> {
-  // Another training has finished in this folder meanwhile, and the files there describe its model.
-  if (files.some(({ path }) => path === `best.${jobId}.ckpt`)) return;
-  const originalName = (path: string) => path.replace(`.${jobId}`, "");
-  const renamed = call.renames?.(files.map(({ path }) => originalName(path)));
-  const names = new Map(files.map(({ path }) => [path, path]));
-  for (const { path } of files) {
-    const name = renamed?.get(originalName(path)) ?? originalName(path);
-    if (name === path || !call.overwrites(name)) continue;
-    // Only the disk knows whether `Left` and `left` are one name.
-    const results = new FileSet([...names.values()].map((each) => join(folder, each)));
-    if (results.find(join(folder, name)) !== undefined) continue;
-    await renamePath(join(folder, path), join(folder, name));
-    names.set(path, name);
-  }
-  const finalName = (path: string) => names.get(path) ?? path;
-  const recordOf = (name: string) => provenancePathOf(join(folder, name));
-  for (const [from, to] of names) await moveProvenance(recordOf(from), recordOf(to), finalName);
-  const record = join(folder, PROVENANCE_NAME);
-  if ((await readProvenance(record))?.job_id === jobId) {
-    await moveProvenance(record, record, finalName);
-  }
 }

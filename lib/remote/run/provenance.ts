@@ -265,15 +265,18 @@ export async function readModelProvenance(folder: string): Promise<Provenance | 
   return isListed ? shared : own;
 }
 
-/** Moves a record along with its results, which `rename` gives their new names. */
+/** Moves a record along with its results, which `rename` gives their new names or leaves out. */
 export async function moveProvenance(
   from: string,
   to: string,
-  rename: (path: string) => string,
+  rename: (path: string) => string | undefined,
 ): Promise<void> {
   const record = await readProvenance(from);
   if (record === undefined) return;
-  const results = record.results.map((file) => ({ ...file, path: rename(file.path) }));
+  const results = record.results.flatMap((file) => {
+    const path = rename(file.path);
+    return path === undefined ? [] : { ...file, path };
+  });
   // The results that the older record at `to` describes have just been replaced.
   if (await readProvenance(to) === undefined) await write(to, { ...record, results });
   else await replaceProvenance(to, { ...record, results });

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Failure } from "../../base/failure.ts";
 import { isSystemFile } from "../../base/system_file.ts";
 import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { taggedPath } from "../../os/disk/tagged_path.ts";
 import { allNamesIn, infoIfPresent, unlessMissing } from "../../os/folder_content.ts";
 import { firstOccupant } from "../../os/folder_occupant.ts";
 import { flushNames, flushTree } from "../../os/platform/flushing.ts";
@@ -48,8 +49,7 @@ export async function saveWithoutOverwriting(
   return await withStagingFile(path, async (aside) => {
     await Deno.writeFile(aside, bytes);
     for (let number = 0;; number++) {
-      const suffix = number === 0 ? "" : number === 1 ? `.${tag}` : `.${tag}.${number}`;
-      const place = path.replace(/(\.\w+)?$/, (extension) => `${suffix}${extension}`);
+      const place = number === 0 ? path : taggedPath(path, tag, number);
       const isSame = await hasFilesAt(place, whole).catch((error: unknown) => {
         if (error instanceof Deno.errors.PermissionDenied) return false;
         throw error;

@@ -62,7 +62,7 @@ Deno.test("e2e: provenance of results", (test) =>
       );
     });
 
-    await test.step("the drop-in replaces an earlier output together with its record", async () => {
+    await test.step("the drop-in moves an edited output aside together with its record", async () => {
       await Deno.writeTextFile(at("out/a.predictions.slp"), "stale");
       await run(
         0,
@@ -76,7 +76,8 @@ Deno.test("e2e: provenance of results", (test) =>
         at("out/a.predictions.slp"),
       );
       await checkedRecord(at("out/a.predictions.slp.provenance.json"), at("day2/a.mp4"));
-      equal(readdirSync(at("out")).length, 2);
+      equal(await Deno.readTextFile(at("out/a.predictions.earlier.slp")), "stale");
+      equal(readdirSync(at("out")).length, 4);
     });
 
     await test.step("a model is downloaded although the prediction after it fails", async () => {
