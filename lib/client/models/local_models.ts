@@ -6,8 +6,9 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { JobId } from "../../base/id.ts";
 import { isSystemFile } from "../../base/system_file.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
+import { jointStamp } from "../../os/disk/file_stamp.ts";
 import { modelTypes } from "../../remote/run/provenance.ts";
-import { isPublicFolder, modifiedMs, namesIn, pathKind } from "../../os/folder_content.ts";
+import { isPublicFolder, namesIn, pathKind } from "../../os/folder_content.ts";
 import { ancestorsOf, isWithin, pathKey } from "../../os/platform/paths.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { decodeNames } from "../../text/name_encoding.ts";
@@ -25,7 +26,7 @@ export class LocalModels {
   readonly #store: LocalStore;
   readonly #warn: (note: string) => void;
   /** Configurations and metrics are slow to parse, and the dashboard asks again and again. */
-  readonly #known = new Map<string, { readonly changedMs: number; readonly step: ModelStep }>();
+  readonly #known = new Map<string, { readonly stamp: string; readonly step: ModelStep }>();
 
   /** @param warn Called for each file or folder that is skipped because it cannot be read. */
   constructor(store: LocalStore, warn: (note: string) => void) {
@@ -57,12 +58,12 @@ export class LocalModels {
     const steps: ModelStep[] = [];
     for (const { name, modelFiles } of await pathKind(folder) === "folder" ? RUNNERS : []) {
       for (const model of modelFiles ? await findModels(resolve(folder), modelFiles) : []) {
-        const changedMs = await modifiedMs(model.folder) ?? 0;
+        const stamp = await modelStamp(model.folder);
         const known = this.#known.get(model.folder);
-        const step = known?.changedMs === changedMs
+        const step = known !== undefined && known.stamp === stamp
           ? known.step
           : await describeStep(model, name, { tasks: this.#store.tasks, warn: this.#warn });
-        this.#known.set(model.folder, { changedMs, step });
+        if (stamp !== undefined) this.#known.set(model.folder, { stamp, step });
         steps.push(step);
       }
       if (steps.length > 0) break;
@@ -180,6 +181,16 @@ export class LocalModels {
     }
     return roots;
   }
+}
+
+/**
+ * Returns a text that changes with any file that describes a model, or `undefined` if one has no stamp.
+ * The folder's own stamp would miss a file that is rewritten in place, and the record of a pair,
+ * which lies beside the folder.
+ */
+async function modelStamp(folder: string): Promise<string | undefined> {
+  const files = (await namesIn(folder)).map((name) => join(folder, name));
+  return await jointStamp([folder, join(dirname(folder), PROVENANCE_NAME), ...files]);
 }
 
 /** Returns the absolute path of `folder`, or of its parent if it is a project's `models` folder. */

@@ -37,6 +37,12 @@ export function fileStampSync(path: string): string | undefined {
   }
 }
 
+/** Returns one stamp for several paths. They have none if any of them has none. */
+export async function jointStamp(paths: readonly string[]): Promise<string | undefined> {
+  const stamps = await Promise.all(paths.map(fileStamp));
+  return stamps.includes(undefined) ? undefined : stamps.join("\n");
+}
+
 function stampAfter(error: unknown): string | undefined {
   return error instanceof Deno.errors.NotFound ? ABSENT : undefined;
 }

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
+import { stampOf } from "../../os/disk/file_stamp.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { VideoShape, VideoSource } from "../../protocol/job/video_source.ts";
 import { MISSING_MAX } from "../../protocol/link/job_message.ts";
@@ -163,8 +164,9 @@ async function cached<T>(
   [path, detail]: readonly [string, (string | undefined)?],
   read: (path: string) => Promise<T>,
 ): Promise<T> {
-  const { ino, size, mtime, ctime } = await Deno.stat(path);
-  const key = JSON.stringify([path, detail, ino, size, mtime, ctime]);
+  const stamp = stampOf(await Deno.stat(path));
+  if (stamp === undefined) return await read(path);
+  const key = JSON.stringify([path, detail, stamp]);
   const value = cache.get(key) ?? await read(path);
   if (cache.size >= CACHED_MAX) cache.clear();
   cache.set(key, value);

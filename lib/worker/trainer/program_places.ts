@@ -3,10 +3,11 @@
  * Python's package folders, and the paths that a shell script mentions.
  */
 
-import { readlink, stat } from "node:fs/promises";
+import { readlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import { SECOND_MS } from "../../base/time.ts";
+import { jointStamp } from "../../os/disk/file_stamp.ts";
 import { pathExists } from "../../os/disk/existence.ts";
 import {
   explainStartError,
@@ -130,16 +131,11 @@ async function interpreterOf(
 async function pythonPaths(python: string, environment: ProcessVariables): Promise<string[]> {
   const key = JSON.stringify([python, pathVariables(environment)]);
   const known = pathCache.get(key);
-  if (known && known.stamp === await stampOf([python, ...known.places])) return known.places;
+  if (known && known.stamp === await jointStamp([python, ...known.places])) return known.places;
   const places = await askPython(python, environment);
-  pathCache.set(key, { places, stamp: await stampOf([python, ...places]) });
+  const stamp = await jointStamp([python, ...places]);
+  if (stamp !== undefined) pathCache.set(key, { places, stamp });
   return places;
-}
-
-async function stampOf(paths: readonly string[]): Promise<string> {
-  // A missing or inaccessible folder has no timestamp.
-  const times = paths.map(async (path) => (await ifAccessible(path, (one) => stat(one)))?.mtime);
-  return JSON.stringify(await Promise.all(times));
 }
 
 async function askPython(python: string, environment: ProcessVariables): Promise<string[]> {

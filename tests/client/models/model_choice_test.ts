@@ -243,6 +243,30 @@ function test(what: string, body: (project: Project) => Promise<void>): void {
   Deno.test(`models: ${what}`, () => withFolder((folder) => body(new Project(folder))));
 }
 
+test("a model is read again when one of its files changes, however soon or late", async (project) => {
+  const name = "a.bottomup.n=22";
+  const folder = join(project.folder, "models", name);
+  const errorPx = async () => (await project.local.stepsIn(folder))[0]?.errorMedianPx;
+  const measure = (px: number) =>
+    project.write(name, "metrics.val.0.json", `{"distance_metrics": {"p50": ${px}}}`);
+  project.train(FIRST, name);
+  for (const px of [1, 2]) {
+    measure(px);
+    equal(await errorPx(), px);
+  }
+  // Files get a stamp only once their last change is some seconds old.
+  const realNow = Date.now;
+  Date.now = () => realNow() + 60_000;
+  try {
+    const [step] = await project.local.stepsIn(folder);
+    equal((await project.local.stepsIn(folder))[0], step);
+    measure(30);
+    equal(await errorPx(), 30);
+  } finally {
+    Date.now = realNow;
+  }
+});
+
 test("a pair is one row, with the error of its second step", async (project) => {
   project.train(FIRST, "a.centered_instance.n=22", "a.centroid.n=22");
   project.train(undefined, "b.centroid.n=30");
