@@ -1,4 +1,4 @@
-/** Decodes text that people saved or pasted, and quotes it safely in error messages. */
+/** Cleans up text that people have pasted, and quotes it safely in error messages. */
 
 const QUOTE_PAIRS = ['""', "''", "``", "“”", "‘’", "„“", "«»"];
 /** An invite, even a damaged one. Paths such as `sleap1.4_models` and `sleap1.slp` do not match. */
@@ -11,43 +11,6 @@ const PASTE_PROBLEMS: readonly (readonly [RegExp, string])[] = [
 ];
 /** Characters of a value that an error message repeats. */
 const QUOTED_LENGTH_MAX = 80;
-
-/**
- * Decodes UTF-8 or UTF-16, drops the byte order mark and turns CRLF and CR into LF. A line that is
- * not valid UTF-8 is read as Windows-1252, which Excel and older versions of Notepad write.
- *
- * @returns `undefined` if the bytes are binary data.
- */
-export function decodeText(bytes: Uint8Array): string | undefined {
-  const utf16 = detectUtf16(bytes);
-  const text = utf16 === undefined
-    ? decodeStrictly(bytes, "utf-8") ?? decodeLegacyLines(bytes)
-    : decodeStrictly(bytes, utf16);
-  if (text === undefined || text.includes("\0")) return undefined;
-  return text.replace(/\r\n?/g, "\n").replace(/^\ufeff+/gm, "");
-}
-
-/** Without a byte order mark, UTF-16 shows in the zero half of its first character. */
-function detectUtf16([first, second]: Uint8Array): string | undefined {
-  if (first === 0xff && second === 0xfe || first !== 0 && second === 0) return "utf-16le";
-  if (first === 0xfe && second === 0xff || first === 0 && second !== 0) return "utf-16be";
-  return undefined;
-}
-
-function decodeStrictly(bytes: Uint8Array, encoding: string): string | undefined {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (error) {
-    if (error instanceof TypeError) return undefined;
-    throw error;
-  }
-}
-
-function decodeLegacyLines(bytes: Uint8Array): string {
-  const legacy = new TextDecoder("windows-1252").decode(bytes).split("\n");
-  return new TextDecoder().decode(bytes).split("\n")
-    .map((line, index) => line.includes("\ufffd") ? legacy[index] : line).join("\n");
-}
 
 /** Removes surrounding white space and one pair of straight or typographic quotes. */
 export function unquote(text: string): string {

@@ -330,7 +330,7 @@ function looksLikeTrainingConfig(text: string): boolean {
  */
 export async function readConfig(file: string): Promise<string> {
   try {
-    const kind = { what: "training configuration", bytesMax: CONFIG_BYTES_MAX };
+    const kind = { what: "training configuration", bytesMax: CONFIG_BYTES_MAX, anyEncoding: true };
     return withoutHeldOutFiles(await readText(file, kind));
   } catch (cause) {
     if (!(cause instanceof TextFileError)) throw cause;

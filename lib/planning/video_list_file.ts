@@ -14,7 +14,7 @@ import { deepLabCutConversion, isDeepLabCutTable } from "../sleap/labels/convers
 import { headOf } from "../sleap/labels/input_bundle.ts";
 import { hashRowsAmong, isMediaPath, sortListRows } from "./video_list_rows.ts";
 
-const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024 };
+const LIST = { what: "video list", bytesMax: 4 * 1024 * 1024, anyEncoding: true };
 const LINE_LENGTH_MAX = 8_192;
 /** Skipped rows that a note quotes. */
 const QUOTED_MAX = 5;

@@ -25,7 +25,11 @@ export const LOCAL_CONFIG = "sleap-rtc.toml";
 const ORIGINAL_KEYS = ["default", "environments", "path_mappings", "worker.io"];
 
 /** A file in the format of the settings. */
-export const SETTINGS_FILE: TextKind = { what: "settings file", bytesMax: 256 * 1024 };
+export const SETTINGS_FILE: TextKind = {
+  what: "settings file",
+  bytesMax: 256 * 1024,
+  anyEncoding: true,
+};
 
 /**
  * Reads the file that `SLEAP_RTC_CONFIG` names, or else `sleap-rtc.toml` in the current folder, or

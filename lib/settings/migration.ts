@@ -9,7 +9,7 @@
 import { dirname, join } from "node:path";
 import { pathExistsSync } from "../os/disk/existence.ts";
 import { readText } from "../os/disk/text_file.ts";
-import { writeWhole } from "../os/disk/whole_file.ts";
+import { makeWhole, writeWhole } from "../os/disk/whole_file.ts";
 import { lockFile } from "../os/platform/file_lock.ts";
 import { linkFolder } from "../os/platform/links.ts";
 import { renamePathSync } from "../os/platform/renaming.ts";
@@ -65,7 +65,8 @@ async function hasOurSettings(path: string): Promise<boolean> {
 
 async function copyFile(from: string, to: string): Promise<string> {
   await Deno.mkdir(dirname(to), { recursive: true, mode: 0o700 });
-  await writeWhole(to, await readText(from, { what: "file", bytesMax: 1024 * 1024 }));
+  const bytes = await Deno.readFile(from);
+  await makeWhole(to, (temporary) => Deno.writeFile(temporary, bytes, { mode: 0o600 }));
   return `Copied ${from} to ${to}, which is used from now on`;
 }
 

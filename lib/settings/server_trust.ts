@@ -18,7 +18,7 @@ const FILE_BYTES_MAX = 1024 * 1024;
  */
 export function readAuthority({ value: path, from }: Sourced<string>): string {
   try {
-    const kind = { what: "CA certificate", bytesMax: FILE_BYTES_MAX };
+    const kind = { what: "CA certificate", bytesMax: FILE_BYTES_MAX, anyEncoding: true };
     const text = readTextSync(fromStartFolder(path), kind);
     new X509Certificate(text);
     return text;

@@ -18,6 +18,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["@zip.js/zip.js", "lib/os/disk/zip_stream.ts"],
   ["@zip.js/zip.js", "lib/sleap/labels/archive/unpacking.ts"],
   ["asciichart", "lib/cli/view/plot.ts"],
+  ["chardet", "lib/os/disk/encoding_matches.cjs"],
   ["esbuild", "lib/web/page_files.ts"],
   ["jose", "signaling/identity/id_token.ts"],
   ["mediainfo.js", "lib/sleap/labels/videos/video_shape.ts"],

@@ -99,9 +99,11 @@ export async function roomLayer(flags: RoomFlags, io: Io): Promise<Layer> {
 
 /** Reads the secret for an option or command from a file, or from standard input for `-`. */
 export async function readSecret(flag: string, file: string, io: Io): Promise<string> {
-  const text = file === "-"
-    ? await io.stdin()
-    : await readText(file, { what: `file for ${flag}`, bytesMax: SECRET_FILE_BYTES_MAX });
+  const text = file === "-" ? await io.stdin() : await readText(file, {
+    what: `file for ${flag}`,
+    bytesMax: SECRET_FILE_BYTES_MAX,
+    anyEncoding: true,
+  });
   if (file !== "-") await warnIfShared(file, `the secret of ${flag}`, io.err);
   const secret = text.trim();
   if (secret === "") {

@@ -254,7 +254,7 @@ export async function metricsTokenOf(path: string | undefined): Promise<string |
 }
 
 function textOf(option: string, path: string): Promise<string> {
-  return readText(path, { what: `file for ${option}`, bytesMax: 1024 * 1024 });
+  return readText(path, { what: `file for ${option}`, bytesMax: 1024 * 1024, anyEncoding: true });
 }
 
 async function pemOf(from: string, path: string): Promise<string> {

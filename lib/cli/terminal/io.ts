@@ -180,7 +180,7 @@ function terminalSize(): { columns: number; rows: number } {
 }
 
 function readStdin(): Promise<string> {
-  const kind = { what: "text", bytesMax: STDIN_BYTES_MAX };
+  const kind = { what: "text", bytesMax: STDIN_BYTES_MAX, anyEncoding: true };
   return readTextStream(Deno.stdin.readable, "on standard input", kind);
 }
 

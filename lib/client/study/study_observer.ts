@@ -4,10 +4,10 @@ import { readdir } from "node:fs/promises";
 import type { z } from "zod";
 import { isJobId } from "../../base/id.ts";
 import { ABSENT, present, type ReadResult, unknown } from "../../base/read_result.ts";
-import { decodeText } from "../../base/text.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { unknownAfter } from "../../os/disk/probe.ts";
+import { decodeUserText } from "../../os/disk/text_encoding.ts";
 import { isPublicMode } from "../../os/folder_content.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { nextProvenanceSchema } from "../../remote/run/provenance.ts";
@@ -76,7 +76,8 @@ export class StudyObserver implements AsyncDisposable {
     correction: (path) => this.#readRecord(path, correctionSchema),
     tablesRecord: (path) => this.#readRecord(path, tablesRecordSchema),
     failedVideos: async (path) => {
-      const table = await this.#readText(path);
+      // A spreadsheet may have saved it again.
+      const table = await this.#readText(path, decodeUserText);
       return table.state === "present" ? await failedVideosIn(table.value) : table;
     },
     // If this computer's own folder fails, so does the command.
@@ -167,17 +168,17 @@ export class StudyObserver implements AsyncDisposable {
     });
   }
 
-  async #readText(path: string): Observation<string> {
+  async #readText(path: string, decode: (bytes: Uint8Array) => string): Observation<string> {
     const text = await this.#readFile(
       path,
-      ({ size }) => size > RECORD_BYTES_MAX ? undefined : decodeText(Deno.readFileSync(path)),
+      ({ size }) => size > RECORD_BYTES_MAX ? undefined : decode(Deno.readFileSync(path)),
     );
     if (text.state !== "present") return text;
-    return text.value === undefined ? DAMAGED : present(text.value);
+    return text.value === undefined || text.value.includes("\0") ? DAMAGED : present(text.value);
   }
 
   async #readRecord<Value>(path: string, schema: z.ZodType<Value>): Observation<Value> {
-    const text = await this.#readText(path);
+    const text = await this.#readText(path, (bytes) => new TextDecoder().decode(bytes));
     if (text.state !== "present") return text;
     const decoded = decodeJson(text.value, schema);
     return decoded.ok ? present(decoded.value) : DAMAGED;

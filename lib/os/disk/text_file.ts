@@ -1,8 +1,8 @@
-/** Reads the text files that users write, in any common encoding and up to a size limit. */
+/** Reads text files up to a size limit, and explains why one cannot be used. */
 
 import { Buffer } from "node:buffer";
 import { setImmediate } from "node:timers/promises";
-import { decodeText } from "../../base/text.ts";
+import { decodeUserText } from "./text_encoding.ts";
 
 /** A smaller file is read at once, because a stream costs several times as much. */
 const UNSTREAMED_BYTES_MAX = 64 * 1024;
@@ -12,6 +12,8 @@ export interface TextKind {
   /** Its name in messages, such as "video list". */
   readonly what: string;
   readonly bytesMax: number;
+  /** Whether it may also be UTF-16 or Windows-1252, as people save it. Programs write UTF-8. */
+  readonly anyEncoding?: boolean;
 }
 
 /** A text file that cannot be used. The message is complete and never quotes the file's content. */
@@ -101,9 +103,9 @@ export async function readTextStream(
 
 function toText(bytes: Uint8Array, source: string, kind: TextKind): string {
   if (bytes.length > kind.bytesMax) throw tooLarge(source, kind);
-  const text = decodeText(bytes);
-  if (text !== undefined) return text;
-  throw notText(source, kind);
+  const text = kind.anyEncoding ? decodeUserText(bytes) : new TextDecoder().decode(bytes);
+  if (text.includes("\0")) throw notText(source, kind);
+  return text.replace(/\r\n?/g, "\n");
 }
 
 function notText(source: string, { what }: TextKind): TextFileError {

@@ -65,7 +65,7 @@ export class TrainingLogParser {
       this.#isSkipping = false;
       return [];
     }
-    const line = raw.replace(/\r$/, "").replace(/^\ufeff/, "");
+    const line = raw.replace(/\r$/, "");
     if (line.length > LOG_LINE_LENGTH_MAX) return [tooLong()];
     if (line.trim() === "") return [];
     const cells = cellsOf(line);

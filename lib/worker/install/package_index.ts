@@ -11,7 +11,7 @@ import { isVisibleSync } from "../../os/disk/existence.ts";
 import { readText } from "../../os/disk/text_file.ts";
 
 const PYPI = "https://pypi.org/simple";
-const SETTINGS_FILE = { what: "package settings file", bytesMax: 2 ** 20 };
+const SETTINGS_FILE = { what: "package settings file", bytesMax: 2 ** 20, anyEncoding: true };
 const PROXY_VARIABLES = ["https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
 const TRUST_VARIABLES = ["SSL_CERT_FILE", "SSL_CERT_DIR", "UV_SYSTEM_CERTS", "UV_NATIVE_TLS"];
 const LINUX_STORES = [

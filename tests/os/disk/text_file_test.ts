@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { readText, readTextStream } from "../../../lib/os/disk/text_file.ts";
 
-const KIND = { what: "video list", bytesMax: 1024 };
+const KIND = { what: "video list", bytesMax: 1024, anyEncoding: true };
 const read = (bytes: Uint8Array) => readTextStream(ReadableStream.from([bytes]), "a.txt", KIND);
 
 Deno.test("every encoding and line ending gives the same text", async () => {
@@ -20,9 +20,26 @@ Deno.test("every encoding and line ending gives the same text", async () => {
   }
 });
 
-Deno.test("a Windows-1252 line does not change the UTF-8 lines around it", async () => {
-  const bytes = Buffer.concat([Buffer.from("Mäuse\n", "latin1"), Buffer.from("小鼠")]);
-  equal(await read(bytes), "Mäuse\n小鼠");
+Deno.test("one short name with one letter outside ASCII is read in every encoding", async () => {
+  const names = ["ä", "Müller", "café", "Käfig 1.mp4", "año.mp4", "50µm.mp4", "37°C.avi", "Ø.mp4"];
+  for (const text of names.flatMap((name) => [name, `${name}\n`])) {
+    equal(await read(Buffer.from(text)), text);
+    equal(await read(Buffer.from(text, "latin1")), text);
+    equal(await read(Buffer.from(`\ufeff${text}`, "utf16le")), text);
+  }
+  equal(await read(Uint8Array.of(0x93, 0x80, 0x96, 0x8a, 0x94)), "“€–Š”");
+});
+
+Deno.test("one umlaut at the end of a long list decides its encoding", async () => {
+  const text = `${"a.mp4\n".repeat(150)}ä.mp4`;
+  equal(await read(Buffer.from(text)), text);
+  equal(await read(Buffer.from(text, "latin1")), text);
+});
+
+Deno.test("a file that a program writes is UTF-8, even if one byte is damaged", async () => {
+  const bytes = Buffer.concat([Buffer.from("Mäuse\r\n"), Uint8Array.of(0xff)]);
+  const kind = { what: "training log", bytesMax: 1024 };
+  equal(await readTextStream([bytes], "a.csv", kind), "Mäuse\n\ufffd");
 });
 
 Deno.test("binary data and an endless stream are refused", async () => {
