@@ -33,8 +33,6 @@ const headerSchema = z.object({
   run_suffixes: z.string(),
   /** The mandate's signature, which only holders have. */
   signature: z.string().exactOptional(),
-  /** Set if its client predates tasks, and looks for keepers in the room state. */
-  is_claimed: z.literal(true).exactOptional(),
 });
 /** What a keeper stores about a task besides its record. */
 export type TaskHeader = z.infer<typeof headerSchema>;

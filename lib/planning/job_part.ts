@@ -1,6 +1,5 @@
 /** Defines the parts into which a training or prediction is split to use several GPUs. */
 
-import type { PeerId } from "../base/id.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import type { Dependency, PartRole } from "../protocol/job/run.ts";
 
@@ -10,10 +9,6 @@ export interface JobPart {
   /** Its display name. */
   readonly name: string;
   readonly spec: JobSpec;
-  /** The only workers and pools that may run it. */
-  readonly workers?: readonly PeerId[];
-  /** The version of sleap-nn that those of them with several must use. */
-  readonly preferredTrainer?: string;
   /** The results that it needs, each of an earlier part by its index. */
   readonly after?: readonly (Pick<Dependency, "folders"> & { readonly part: number })[];
 }

@@ -9,7 +9,6 @@ import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
 import { modelInputs, readModelOutput, selectModels } from "../sleap/labels/model_folder.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
 import { PREDICTION_SCRIPT, predictionCommands } from "../sleap/runner/exported_prediction.ts";
-import { frameFields } from "../sleap/runner/frame_selection.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
 import { PREDICTIONS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 import { detectionFault, trackerFault } from "../sleap/runner/tracker_fault.ts";
@@ -106,7 +105,7 @@ function predictionFields(flags: TrackingOptions): Record<string, unknown> {
   return {
     // The frames come last, as in the specifications that are already recorded.
     ...optionFields({ ...flags, frames: undefined }),
-    ...frameFields(flags.frames),
+    frames: flags.frames,
     options: options.length === 0 ? undefined : Object.fromEntries(options),
   };
 }

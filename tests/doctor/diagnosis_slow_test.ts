@@ -99,7 +99,8 @@ Deno.test("doctor: a worker reachable only by relay, and an unknown worker", () 
       deepEqual(parts(other).slice(3), ["error workers"]);
       match(other[3]?.message ?? "", /`tub` not found\. Workers in this room: gpu/);
     }, {
-      disksAsked: (link) => sendToPeer(link, { type: "disk_report", free_bytes: 0, mounts: [] }),
+      disksAsked: (link) =>
+        sendToPeer(link, { type: "disk_report", free_bytes: 0, keepable_bytes: 0, mounts: [] }),
     })
   ));
 

@@ -33,7 +33,7 @@ Deno.test("doctor: a worker's free disk space and unreadable mounts", () => {
   const label = mountLabelSchema.parse("videos");
   const found = (free_bytes: number, fault?: string | null) => {
     const mounts = fault === undefined ? [] : [{ label, fault }];
-    return [...disksOf("gpu", { type: "disk_report", free_bytes, mounts })]
+    return [...disksOf("gpu", { type: "disk_report", free_bytes, keepable_bytes: 0, mounts })]
       .map(({ result, part, message }) => `${result} ${part}: ${message}`);
   };
   deepEqual(found(0), ["error disk: The disk on gpu is full"]);

@@ -48,7 +48,7 @@ function scene(standings: readonly QueueRow["standing"][] = []) {
     compaction: new Compaction({ self: peer("self"), own, membership, state, sync: state }),
     withheld: () =>
       names.filter((name) => state.lackedBy([]).every(({ author }) => author !== name)),
-    /** Connects a worker of an earlier release, which announces no capabilities. */
+    /** Connects a worker. */
     meet(name: string) {
       membership.announce({
         peer_id: peer(name),
@@ -110,20 +110,6 @@ Deno.test("a snapshot waits for a step that has neither written nor received a c
   room.state.merge([other.write("busy")]);
   room.compaction.reconcile(instant(0));
   assert.ok(room.state.isCompactable);
-  room.compaction.reconcile(instant(0));
-  assert.ok(!room.state.isCompactable);
-});
-
-Deno.test("history is not compacted while a worker of an earlier version is in the room", () => {
-  using room = scene();
-  for (let index = 0; index <= HISTORY_MAX; index++) {
-    room.write(index % 2 === 0 ? "busy" : "available");
-  }
-  room.meet("earlier");
-  room.compaction.reconcile(instant(0));
-  room.compaction.reconcile(instant(0));
-  assert.ok(room.state.isCompactable);
-  room.membership.leave(peer("earlier"), 99, instant(0));
   room.compaction.reconcile(instant(0));
   assert.ok(!room.state.isCompactable);
 });

@@ -10,7 +10,6 @@ import {
 } from "../../lib/base/id.ts";
 import { instant } from "../../lib/base/time.ts";
 import type { ServerRecord } from "../../lib/mesh/step/server_record.ts";
-import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import type { Metadata } from "../../lib/protocol/worker/worker.ts";
 
 export function peer(name: string): PeerId {
@@ -36,7 +35,7 @@ export function room(): RoomId {
 }
 
 export function metadataOf(gpu_memory_mb: number, tags: string[] = []): Metadata {
-  return { tags, properties: { gpu_memory_mb, ...capabilityProperties() } };
+  return { tags, properties: { gpu_memory_mb } };
 }
 
 /** Builds a record of the server that has not changed since time 0. */

@@ -1,6 +1,6 @@
 /** Tests which videos a training sends, and whether as files, as packed frames or from a mount. */
 
-import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { type TrainingOptions } from "../../lib/planning/training_inputs.ts";
@@ -83,7 +83,7 @@ function test(what: string, body: (project: Project) => Promise<void>): void {
   });
 }
 
-test("small videos are uploaded once, in the form that older workers take", async (project) => {
+test("small videos are uploaded once, and only named", async (project) => {
   const file = await project.labels("train.slp", ["v.mp4"]);
   const valLabels = [await project.labels("val.slp", ["v.mp4"], 8_000, 1)];
   const { spec, uploads, told } = await project.deliver({ file, valLabels });
@@ -91,16 +91,12 @@ test("small videos are uploaded once, in the form that older workers take", asyn
   equal(told, "Uploading 1 video (8.0 kB)");
 });
 
-test("videos with the same name stay distinct, and older workers do not have to guess", async (project) => {
+test("videos with the same name stay distinct", async (project) => {
   const file = await project.labels("monday/labels.slp", ["v.mp4"]);
   const moreFiles = [await project.labels("tuesday/labels.slp", ["v.mp4"])];
   const { spec, uploads } = await project.deliver({ file, moreFiles });
   deepEqual(uploads, ["monday/v.mp4", "tuesday/v.mp4"]);
   deepEqual(spec.video_sources?.map(({ folder }) => folder), ["videos", "videos-2"]);
-  await Deno.remove(join(project.folder, "monday/v.mp4"));
-  const old = await project.deliver({ file }, PACKS, { support: "outdated" });
-  ok(old.spec.video_sources);
-  match(old.told, /Upgrade a worker/);
 });
 
 test("only the videos that a mount lacks are uploaded", async (project) => {

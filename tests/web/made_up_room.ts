@@ -11,7 +11,6 @@ import { BLANK_LIST } from "../../lib/remote/room/room_change.ts";
 import type { ProgressSummary } from "../../lib/protocol/link/progress_message.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
 import type { RunRecord } from "../../lib/protocol/record/ledger_record.ts";
-import { capabilityProperties } from "../../lib/protocol/worker/capability.ts";
 import type { WorkerView } from "../../lib/protocol/worker/worker.ts";
 import { type ShownJob, shownJob, type ShownRoom } from "../../lib/web/shown_job.ts";
 import { peer } from "../mesh/peers.ts";
@@ -99,7 +98,7 @@ function workerAt(index: number): WorkerView {
     incarnation: 1,
     status: "busy",
     current_job: { job_id: jobId(index), client_id: peerCalled(`laptop${index % 7}`) },
-    metadata: { tags: [], properties: { ...gpu, ...capabilityProperties() } },
+    metadata: { tags: [], properties: gpu },
     is_admin: index === 0,
     alive: true,
     last_heard_ms: 0,

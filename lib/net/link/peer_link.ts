@@ -28,7 +28,7 @@ const OPEN_TIMEOUT_MS = 10 * SECOND_MS;
  * The largest frame of a message, and of data for a peer that does not report its arrival. WebRTC and
  * earlier releases notice only whole frames, and the slowest line delivers this one in two seconds.
  */
-export const PROMPT_FRAME_BYTES = 8 * 1024;
+const PROMPT_FRAME_BYTES = 8 * 1024;
 
 /** A peer link's events. Calls never overlap, and none follows `closed`. */
 export interface PeerLinkHandlers {

@@ -61,11 +61,8 @@ export const copyFromClientSchema = z.discriminatedUnion("type", [
   }),
   /** Asks a keeper for the note that the owner has attached to a task. */
   z.object({ type: z.literal("task_note"), ...job }),
-  /**
-   * From the owner: tells the keeper to drop the job, or to restart it even if its missing worker
-   * had finished.
-   */
-  z.object({ type: z.literal("copy_wish"), ...job, wish: z.enum(["cancel", "restart"]) }),
+  /** Tells a keeper to withdraw a published model. */
+  z.object({ type: z.literal("copy_wish"), ...job, wish: z.literal("cancel") }),
   /**
    * Asks the worker that granted the lease to fetch these files from other workers that are closer
    * than the client.

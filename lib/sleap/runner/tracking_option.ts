@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { VIDEOS_MAX } from "../../protocol/job/job_spec.ts";
-import { frameFields, framesSchema } from "./frame_selection.ts";
+import { framesSchema } from "./frame_selection.ts";
 import { FLOW_OPTIONS, KALMAN_OPTIONS, MODEL_OPTIONS } from "./option_group.ts";
 
 /** An option's type: a flag, an integer, a fraction from 0 to 1, ranges of frames, or its choices. */
@@ -350,7 +350,7 @@ function described({ key, kind }: PredictionOption): [string, z.ZodType][] {
 function specified({ field, kind, max }: PredictionOption): [string, z.ZodType][] {
   const schema = (kind === "flag" ? z.boolean() : schemaOf(kind, max)).optional();
   if (kind !== "frames") return [[field, schema]];
-  // See `frameFields`.
+  // Release 0.7.0 sends `long_frames` with a long list. It has no effect.
   return [[field, schema], ["long_frames", z.literal(true).optional()]];
 }
 
@@ -373,12 +373,13 @@ function schemaOf(kind: OptionKind, max = COUNT_MAX): z.ZodType<string | number 
   }
 }
 
-/** Returns the fields of a job for the options that are set. An older worker refuses unknown ones. */
+/** Returns the fields of a job for the options that are set. A worker refuses those that it does not know. */
 export function optionFields(values: PredictionValues): Record<string, unknown> {
-  return Object.fromEntries(PREDICTION_OPTIONS.flatMap(({ key, field }): [string, unknown][] => {
-    if (key === "frames") return Object.entries(frameFields(values.frames));
-    return [[field, values[key] === false ? undefined : values[key]]];
-  }));
+  return Object.fromEntries(
+    PREDICTION_OPTIONS.map((
+      { key, field },
+    ) => [field, values[key] === false ? undefined : values[key]]),
+  );
 }
 
 /**

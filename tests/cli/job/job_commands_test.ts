@@ -166,7 +166,6 @@ Deno.test("the job of a silent worker is called neither running nor lost", () =>
     jobId: JOB,
     from: WORKER,
     keeper: undefined,
-    hasRestarted: false,
   } as const;
   for (const events of [[STARTED], [STARTED, moving]]) {
     const io = fakeIo();

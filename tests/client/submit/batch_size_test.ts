@@ -19,7 +19,7 @@ function batch(mounted = 0): BatchSize {
 function space(name: string, report: Partial<DiskReport>): KeeperSpace {
   return {
     worker: peer(name),
-    report: { type: "disk_report", free_bytes: 0, mounts: [], ...report },
+    report: { type: "disk_report", free_bytes: 0, keepable_bytes: 0, mounts: [], ...report },
   };
 }
 
@@ -32,10 +32,10 @@ const SMALL = space("small", { keepable_bytes: 100e9 });
 const CASES: readonly (readonly [string, BatchSize, readonly KeeperSpace[], string])[] = [
   ["one worker is enough", batch(), [SMALL, space("big", { keepable_bytes: 2e12 })], `big ${SAFE}`],
   [
-    "an earlier release keeps a quarter of its free space",
+    "the worker with the most space is named",
     batch(),
-    [SMALL, space("old", { free_bytes: 500e9 })],
-    short("old can take 125 GB, about 125 videos"),
+    [SMALL, space("larger", { keepable_bytes: 125e9 })],
+    short("larger can take 125 GB, about 125 videos"),
   ],
   [
     "videos on a worker's mount need no space",

@@ -1,17 +1,15 @@
 /**
- * Tests where jobs and their parts may run if workers differ in their sleap-nn and their release.
+ * Tests where jobs and their parts may run if workers differ in their sleap-nn.
  */
 
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import {
   bindParts,
   trainerForModels,
   trainerForShards,
 } from "../../../lib/client/submit/common_trainer.ts";
-import { workersWithFitTrainer } from "../../../lib/client/submit/task_placement.ts";
 import { keepTrainer, preferredFirst } from "../../../lib/remote/run/trainer_preference.ts";
 import { needsOf } from "../../../lib/remote/run/worker_choice.ts";
-import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { type WorkerView, workerViewSchema } from "../../../lib/protocol/worker/worker.ts";
 import { trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
 
@@ -19,17 +17,14 @@ const JOB = { kind: "track", runner: "sleap-nn", run_name: "run", package: "clip
 const SINGLE = { ...JOB, models: ["a"] };
 const TOP_DOWN = { ...JOB, models: ["a", "b"] };
 
-/** Each worker is its versions, followed by `busy`, `old` for an earlier release, or `wrapper`. */
+/** Each worker is its versions, followed by `busy` or `wrapper`. */
 function room(...workers: string[]): WorkerView[] {
   return workers.map((text, index) => {
     const [versions = "", trait] = text.split(" ");
     const installed = trait === "wrapper" ? { isVersionReported: true } : { python: "python" };
-    const properties = {
-      ...trainerProperties(
-        versions.split("+").map((version) => ({ path: "sleap-nn", version, ...installed })),
-      ),
-      ...(trait === "old" ? { capabilities: ["tasks"] } : capabilityProperties()),
-    };
+    const properties = trainerProperties(
+      versions.split("+").map((version) => ({ path: "sleap-nn", version, ...installed })),
+    );
     return workerViewSchema.parse({
       peer_id: `w${index}`,
       incarnation: 1,
@@ -63,18 +58,12 @@ for (const [workers, spec, version] of choices) {
   });
 }
 
-Deno.test("parts name their version, or their workers if those would refuse the field", () => {
+Deno.test("parts name their version", () => {
   const part = { role: "shard", name: "shard", spec: SINGLE } as const;
-  const bound = (...workers: string[]) =>
-    bindParts([part], trainerForShards({ spec: SINGLE }, room(...workers), freePlaces));
-  deepEqual(bound("0.3.5", "0.3.4 old"), [{
+  const trainer = trainerForShards({ spec: SINGLE }, room("0.3.5", "0.3.4"), freePlaces);
+  deepEqual(bindParts([part], trainer), [{
     ...part,
     spec: { ...SINGLE, trainer_version: "0.3.5" },
-  }]);
-  deepEqual(bound("0.3.5 old", "0.3.4", "0.3.5"), [{
-    ...part,
-    workers: ["w0", "w2"],
-    preferredTrainer: "0.3.5",
   }]);
 });
 
@@ -94,7 +83,7 @@ Deno.test("parts get the version that wrote their inputs, unless another has mor
 });
 
 Deno.test("workers with the preferred version come first", () => {
-  const ranked = preferredFirst(room("0.3.5", "0.3.4 old", "0.3.5+0.3.4"), "0.3.4");
+  const ranked = preferredFirst(room("0.3.5", "0.3.4", "0.3.5+0.3.4"), "0.3.4");
   deepEqual(ranked.map(({ peer_id }) => peer_id), ["w1", "w2", "w0"]);
 });
 
@@ -104,18 +93,9 @@ Deno.test("a resumed run waits for its version only while a worker has it", () =
   const mixed = room("0.3.5", "0.3.5+0.3.4 busy");
   deepEqual(kept(mixed), ["w1"]);
   equal(kept(mixed.map((worker, at) => ({ ...worker, alive: at === 0 }))), undefined);
-  equal(kept(room("0.3.4", "0.3.4 old")), undefined);
+  equal(kept(room("0.3.4", "0.3.4")), undefined);
 });
 
-Deno.test("the client routes around workers of earlier releases that would not refuse", async () => {
-  const request = { spec: TOP_DOWN, packagePath: "clip.mp4", outputFolder: "out", reattachMs: 0 };
-  const limit = (...workers: string[]) =>
-    workersWithFitTrainer({ workers: room(...workers) }, request);
-  deepEqual(await limit("0.3.2 old", "0.3.5 old", "0.3.4 busy"), ["w1", "w2"]);
-  equal(await limit("0.3.2", "0.3.5 old"), undefined);
-  await rejects(limit("0.3.2 old"), /^Failure: No worker accepted the job: w0: sleap-nn 0\.3\.2 /);
-});
-
-Deno.test("a wrapper does not attract the shards of older clients", () => {
+Deno.test("a wrapper does not attract shards", () => {
   equal(room("0.3.5 wrapper")[0]?.metadata.properties["sleap_nn_version"], undefined);
 });

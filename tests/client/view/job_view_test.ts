@@ -17,7 +17,7 @@ import { idOf } from "../../pool/core/members.ts";
 const A = idOf("a");
 const KEEPER = view("a", {
   peer_id: A,
-  metadata: { tags: [], properties: { capabilities: ["tasks"], keep_results_days: 9 } },
+  metadata: { tags: [], properties: { keep_results_days: 9 } },
 });
 const HELD: Partial<TaskRecord> = { holders: [{ worker: A, version: 1, rank: 0, has: "inputs" }] };
 
@@ -46,14 +46,12 @@ function batch(count: number, records: Partial<TaskRecord>[]): Task[] {
 }
 
 const OFFLINE = { ...KEEPER, alive: false };
-const OLD = view("a", { peer_id: A, metadata: { tags: [], properties: {} } });
 const STANDINGS: readonly [string, Partial<TaskRecord>, WorkerView, string][] = [
   ["kept by a worker", HELD, KEEPER, "waiting queued"],
   ["kept by an offline worker", HELD, OFFLINE, "away queued"],
   ["kept by nobody", {}, KEEPER, "away queued"],
   ["running", { runs: [run(1)] }, KEEPER, "running running"],
   ["running on an offline worker", { runs: [run(1)] }, OFFLINE, "ended unknown"],
-  ["gone from a worker of an earlier release", { runs: [run(1)] }, OLD, "ended unknown"],
   ["between two runs", { ...HELD, runs: [run(1, "lost")] }, KEEPER, "waiting queued"],
   ["out of runs", { runs: [run(3, "lost")] }, KEEPER, "lost failed"],
   ["succeeded", { runs: [run(1, "succeeded")] }, OFFLINE, "done succeeded"],

@@ -26,34 +26,32 @@ async function wideLink() {
   return { client, worker };
 }
 
-for (
-  const [receiver, reports_arrival, sentBytes, frameBytes] of [
-    ["that reports arrivals gets 4 KiB before its first report", true, 4_096, 1_024],
-    ["of an earlier release gets small frames without a wait", false, FILE_BYTES, 8_192],
-  ] as const
-) {
-  Deno.test(`slow line: a receiver ${receiver}`, () =>
-    withFolder(async (folder) => {
-      await write(folder, { "a.bin": noise(FILE_BYTES) });
-      const manifest = await describeFolder(folder);
-      const { client, worker } = await wideLink();
-      const sizes: number[] = [];
-      worker.onData = (_index, _offset, bytes) => sizes.push(bytes.length);
-      const pathOf = () => join(folder, "a.bin");
-      const sender = new FileSender(client.link, { ...TRANSFER, manifest, pathOf });
-      const runs = [{ index: 0, first: 0, count: 1 }];
-      const want = { type: "transfer_want", job_id: JOB, purpose: "inputs", runs } as const;
-      sender.receive(reports_arrival ? { ...want, reports_arrival } : want);
-      await until("the first frame", () => sizes.length > 0);
-      await settled();
-      equal(sizes.reduce((sum, bytes) => sum + bytes), sentBytes);
-      equal(Math.max(...sizes), frameBytes);
-      sender.end(new Error("The test is over"));
-      await rejects(sender.done);
-      await sender.closed;
-      client.link.close("The test is over");
-    }));
-}
+Deno.test("slow line: a receiver gets 4 KiB before its first report", () =>
+  withFolder(async (folder) => {
+    await write(folder, { "a.bin": noise(FILE_BYTES) });
+    const manifest = await describeFolder(folder);
+    const { client, worker } = await wideLink();
+    const sizes: number[] = [];
+    worker.onData = (_index, _offset, bytes) => sizes.push(bytes.length);
+    const pathOf = () => join(folder, "a.bin");
+    const sender = new FileSender(client.link, { ...TRANSFER, manifest, pathOf });
+    const runs = [{ index: 0, first: 0, count: 1 }];
+    sender.receive({
+      type: "transfer_want",
+      job_id: JOB,
+      purpose: "inputs",
+      runs,
+      reports_arrival: true,
+    });
+    await until("the first frame", () => sizes.length > 0);
+    await settled();
+    equal(sizes.reduce((sum, bytes) => sum + bytes), 4_096);
+    equal(Math.max(...sizes), 1_024);
+    sender.end(new Error("The test is over"));
+    await rejects(sender.done);
+    await sender.closed;
+    client.link.close("The test is over");
+  }));
 
 Deno.test("slow line: a part of a message is progress, and a ping is not", async () => {
   using checks = holdTimers(CHECK_MS);

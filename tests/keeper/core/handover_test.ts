@@ -51,7 +51,6 @@ Deno.test("handover: it reports a task at once if no worker that stays may have 
     keeper("b", LEAVING_PROPERTIES),
     keeper("b", {}, { status: "draining" }),
     keeper("b", { time_left_ms: 1e9 }),
-    keeper("b", { capabilities: [] }),
     keeper("b", {}, { invite: "stranger" }),
   ];
   for (const other of unfit) deepEqual(progress(leaving("retirement", own, [A, other])), ["last"]);

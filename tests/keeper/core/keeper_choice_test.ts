@@ -39,7 +39,6 @@ const CASES: [string, string | undefined, Case][] = [
   ["an empty room", undefined, { workers: [] }],
   ["one worker", "a", { workers: [a] }],
   ["a worker that has refused", "b", { workers: [a, b], excluded: "a" }],
-  ["a worker of an earlier release", undefined, { workers: [keeper("a", { capabilities: [] })] }],
   ["a draining worker", undefined, { workers: [keeper("a", {}, { status: "draining" })] }],
   ["a worker with a time limit", undefined, { workers: [keeper("a", { time_left_ms: 1 })] }],
   ["a worker that cannot run the task", undefined, { workers: [a], info: large }],

@@ -127,7 +127,7 @@ Deno.test("a task fails if its dependency was cancelled and has only an outdated
   deepEqual([stateWith(read), stateWith(downloaded)], ["failed", "queued"]);
 });
 
-Deno.test("a laptop itself repeats a task whose result a worker of an earlier release has lost", () => {
+Deno.test("a laptop sends a task again whose result a wiped worker has lost", () => {
   const after = (has: "record" | "nothing", { day = 1, copies = [A], runsMax = 3 } = {}) => {
     const runs = [run(1, "succeeded", { copies: copies.map(({ peer_id }) => peer_id) })];
     const done = task({ holders: held(has, ...copies), runs }, { runs_max: runsMax });
@@ -135,8 +135,12 @@ Deno.test("a laptop itself repeats a task whose result a worker of an earlier re
     const operations = bench.scheduler.operationsOf(INFO.id).map(({ type }) => type);
     return [bench.scheduler.nextStep(bench.task).actor, ...operations];
   };
-  deepEqual(after("record"), ["submitter", "start"]);
-  deepEqual(after("nothing"), ["submitter", "start"], "an earlier command has heard the denial");
+  deepEqual(after("record"), ["submitter", "replicate"]);
+  deepEqual(
+    after("nothing"),
+    ["submitter", "replicate"],
+    "an earlier command has heard the denial",
+  );
   deepEqual(after("record", { copies: [A, B] }), ["owner"], "the backup has a copy");
   deepEqual(after("record", { runsMax: 1 }), ["nobody"]);
   deepEqual(after("record", { day: 8 }), ["nobody"], "it may have been downloaded elsewhere");

@@ -19,13 +19,10 @@ const MODEL: Publication = {
   published_at_ms: 0,
 };
 const ID = publicationId("key", MODEL);
-const current = (name: string, properties = {}) =>
-  keeper(name, { capabilities: ["tasks", "models"], ...properties });
-const A = current("a");
-const B = current("b");
-const C = current("c");
-const OLD = keeper("d");
-const TEMPORARY = current("e", { time_left_ms: 1e9 });
+const A = keeper("a");
+const B = keeper("b");
+const C = keeper("c");
+const TEMPORARY = keeper("e", { time_left_ms: 1e9 });
 
 /** Returns the publication, held as given. */
 function published(held: [SeenWorker, Holder["has"]][], record: Partial<TaskRecord> = {}): Task {
@@ -47,8 +44,8 @@ function offers({ scheduler }: SchedulerBench, id = ID): [string, PeerId][] {
   );
 }
 
-Deno.test("publication: only a lasting, current worker gets the second copy, whatever its invite", () => {
-  const bench = new SchedulerBench(A.peer_id, [published([[A, "inputs"]])], [A, OLD, TEMPORARY]);
+Deno.test("publication: only a lasting worker gets the second copy, whatever its invite", () => {
+  const bench = new SchedulerBench(A.peer_id, [published([[A, "inputs"]])], [A, TEMPORARY]);
   deepEqual(offers(bench), []);
   bench.workers = [...bench.workers, { ...B, invite: "bob" }];
   bench.wait(0);
@@ -70,9 +67,9 @@ Deno.test("publication: other workers get the record, and the files once a keepe
   deepEqual(offers(bench), [["model", C.peer_id]]);
 });
 
-Deno.test("publication: a downgraded keeper is replaced, and the failure that it records is ignored", () => {
-  const failed = published([[OLD, "inputs"], [A, "inputs"]], { failure: "Unknown kind of job" });
-  const bench = new SchedulerBench(A.peer_id, [failed], [A, B, OLD]);
+Deno.test("publication: a failure in its record is ignored", () => {
+  const failed = published([[A, "inputs"]], { failure: "Unknown kind of job" });
+  const bench = new SchedulerBench(A.peer_id, [failed], [A, B]);
   deepEqual([offers(bench), bench.releases], [[["model", B.peer_id]], []]);
 });
 
@@ -106,19 +103,16 @@ Deno.test("publication: a leaving worker waits until one that stays knows of a w
 });
 
 Deno.test("publication: a client hands a prediction only to a worker with the model's files", () => {
-  const model = published([[A, "record"], [OLD, "inputs"], [B, "inputs"], [C, "record"]]);
-  const bench = new SchedulerBench(undefined, [], [A, B, C, OLD]);
+  const model = published([[A, "record"], [B, "inputs"], [C, "record"]]);
+  const bench = new SchedulerBench(undefined, [], [A, B, C]);
   bench.step({ type: "task", task: model, hasInputs: false });
   bench.step({ type: "task", task: task({}, { after: [ID] }), hasInputs: true, isNew: true });
   deepEqual([offers(bench, INFO.id), offers(bench)], [[["task", B.peer_id]], []]);
 });
 
-Deno.test("publication: a prediction's backup gets the model first, and is never an older worker", () => {
+Deno.test("publication: a prediction's backup gets the model first", () => {
   const tasks = [published([[A, "inputs"]]), task({}, { after: [ID] })];
-  const bench = new SchedulerBench(A.peer_id, tasks, [A, OLD]);
-  deepEqual(offers(bench, INFO.id), []);
-  bench.workers = [A, OLD, B];
-  bench.wait(0);
+  const bench = new SchedulerBench(A.peer_id, tasks, [A, B]);
   deepEqual(offers(bench, INFO.id), [["model", B.peer_id]]);
   bench.step({
     type: "record_update",

@@ -10,10 +10,9 @@ import { sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
 
-const CURRENT = { capabilities: ["tasks", "copy_checks"] };
-const A = keeper("a", CURRENT);
-const B = keeper("b", CURRENT);
-const C = keeper("c", CURRENT);
+const A = keeper("a");
+const B = keeper("b");
+const C = keeper("c");
 const a = A.peer_id;
 const b = B.peer_id;
 const c = C.peer_id;
@@ -100,16 +99,14 @@ Deno.test("copies: a leaving worker tells a wiped one again that a task has ende
 });
 
 Deno.test("copies: a worker that would not fetch a result again is passed over", () => {
-  for (const [backup, state] of [[keeper("b"), "lost"], [B, "removed"]] as const) {
-    const done = task({ ...ON_BOTH, runs: [withState(b, state, { copies: [a, b] })] });
-    const bench = new SchedulerBench(a, [done], [A, backup]);
-    bench.step({ type: "leaving", departure: "retirement" });
-    const [handover] = bench.scheduler.handovers;
-    deepEqual([handover?.isLastCopy, handover?.isPending], [true, false], state);
-    bench.workers = [A, backup, C];
-    bench.wait(0);
-    deepEqual(operations(bench), [`${INFO.id} to ${c}`], state);
-  }
+  const done = task({ ...ON_BOTH, runs: [withState(b, "removed", { copies: [a, b] })] });
+  const bench = new SchedulerBench(a, [done], [A, B]);
+  bench.step({ type: "leaving", departure: "retirement" });
+  const [handover] = bench.scheduler.handovers;
+  deepEqual([handover?.isLastCopy, handover?.isPending], [true, false]);
+  bench.workers = [A, B, C];
+  bench.wait(0);
+  deepEqual(operations(bench), [`${INFO.id} to ${c}`]);
 });
 
 Deno.test("copies: discarded results are neither fetched nor made again", () => {

@@ -50,7 +50,7 @@ export function keeper(
   properties: Properties = {},
   rest: Partial<SeenWorker> = {},
 ): SeenWorker {
-  const all = { capabilities: ["tasks"], machine: name, ...properties };
+  const all = { machine: name, ...properties };
   return { ...worker(name, all), invite: null, ...rest };
 }
 

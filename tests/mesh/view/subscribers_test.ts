@@ -131,13 +131,15 @@ Deno.test("reports show the admin's death and its successor", () => {
 
 Deno.test("a long history is sent in parts, each on request", () => {
   using lab = new Lab();
-  // No worker compacts while one of an earlier release is in the room.
-  const earlier = { ...newMachine(2, 0), metadata: { tags: [], properties: {} } };
-  lab.world.machines.push(earlier);
-  lab.world.start(earlier);
+  // Each worker compacts its own history, so only many workers make a long one.
+  for (let index = 2; index < 8; index++) {
+    const machine = newMachine(index, 8_000);
+    lab.world.machines.push(machine);
+    lab.world.start(machine);
+  }
   lab.pass(3_000);
   for (let index = 0; index < CHANGES_PER_MESSAGE; index++) {
-    lab.world.worker("w0").work(index % 2 === 0 ? "busy" : "available", null);
+    lab.world.worker(`w${index % 8}`).work(index % 16 < 8 ? "busy" : "available", null);
   }
   lab.pass(100);
   lab.watch("laptop");

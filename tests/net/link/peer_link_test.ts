@@ -257,7 +257,7 @@ Deno.test("no other message is parsed until the handshake succeeds", async () =>
   const frames: [Uint8Array, RegExp][] = [
     ...encodeMessage('{"type":"job_start"}', 100).map((frame): [Uint8Array, RegExp] => [
       frame,
-      /^closed The peer uses protocol 1, but this computer uses 2; update sleap-rtc on the peer$/,
+      /Received a frame of kind 1 instead of a handshake/,
     ]),
     [
       new Uint8Array([5, 3]),

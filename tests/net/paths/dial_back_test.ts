@@ -6,11 +6,8 @@ import type { LinkBackend } from "../../../lib/net/link/lifecycle/link.ts";
 import { DIAL_BACK_BYTES_MIN, DialBack } from "../../../lib/net/paths/dial_back.ts";
 import { dialPort } from "../../../lib/net/paths/direct_dial.ts";
 import type { DirectPortMessage } from "../../../lib/protocol/link/path_message.ts";
-import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { linkOf } from "../link/hello_self.ts";
 import { ManualTimers } from "../link/manual_timers.ts";
-
-const WORKER = { tags: [], properties: capabilityProperties() };
 
 function laptop() {
   const timers = new ManualTimers();
@@ -24,7 +21,7 @@ function laptop() {
 
 Deno.test("dial-back: the port is open until the worker has connected", async () => {
   const { dialBack, timers, told, arrived } = laptop();
-  dialBack.offered(WORKER);
+  dialBack.offered();
   dialBack.expect(DIAL_BACK_BYTES_MIN);
   dialBack.expect(DIAL_BACK_BYTES_MIN);
   equal(timers.pending.size, 1);
@@ -38,7 +35,7 @@ Deno.test("dial-back: the port is open until the worker has connected", async ()
 
 Deno.test("dial-back: the port closes if the worker does not connect", async () => {
   const { dialBack, timers, told } = laptop();
-  dialBack.offered(WORKER);
+  dialBack.offered();
   dialBack.expect(1e9);
   timers.elapse(500);
   const port = await told;
@@ -47,15 +44,14 @@ Deno.test("dial-back: the port closes if the worker does not connect", async () 
 });
 
 for (
-  const [why, worker, bytes] of [
-    ["a small transfer", WORKER, DIAL_BACK_BYTES_MIN - 1],
-    ["an older worker, which would end the link", { tags: [], properties: {} }, 1e9],
-    ["a worker without direct paths", undefined, 1e9],
+  const [why, hasPort, bytes] of [
+    ["a small transfer", true, DIAL_BACK_BYTES_MIN - 1],
+    ["a worker without direct paths", false, 1e9],
   ] as const
 ) {
   Deno.test(`dial-back: none for ${why}`, () => {
     const { dialBack, timers } = laptop();
-    if (worker !== undefined) dialBack.offered({ ...worker, tags: [] });
+    if (hasPort) dialBack.offered();
     dialBack.expect(bytes);
     equal(timers.pending.size, 0);
   });

@@ -15,23 +15,18 @@ Deno.test("the sentences that earlier releases compare are unchanged", () => {
 });
 
 Deno.test("the sentences of earlier releases are classified", () => {
-  const { isPresumedEnd, isUnkept, isNotStarted, mayPass, isDiskFault } = sentences;
-  const classes = { isPresumedEnd, isUnkept, isNotStarted, mayPass, isDiskFault };
+  const { isPresumedEnd, isUnkept, isNotStarted, mayPass } = sentences;
+  const classes = { isPresumedEnd, isUnkept, isNotStarted, mayPass };
   const expected = {
     "its worker is offline": "isPresumedEnd",
     "No worker can store it now. gpu1: its disk is full": "isUnkept",
     "The job has not started: its inputs are still uploading": "isNotStarted",
-    "The job has not started: its package is still on its way": "isNotStarted",
-    "Not enough disk space for /jobs: 5 MB needed": "mayPass,isDiskFault",
+    "Not enough disk space for /jobs: 5 MB needed": "mayPass",
     "sleap-nn has failed its self-test": "mayPass",
     "sleap-nn 0.3.5 is no longer installed": "mayPass",
     "This worker cannot search for the job's files": "mayPass",
-    "The disk for /jobs is full (0 B free)": "isDiskFault",
-    "Cannot write to /jobs: Read-only file system": "isDiskFault",
-    "Expected 5.0 MB on the disk of /jobs, got 0 B; make room on it": "mayPass,isDiskFault",
+    "Expected 5.0 MB on the disk of /jobs, got 0 B; make room on it": "mayPass",
     "The worker cannot look for the job's files now": "mayPass",
-    "The disk of /jobs is full: 0 B are free; make room on it": "isDiskFault",
-    "Nothing can be written to /jobs: Read-only file system": "isDiskFault",
     "The trainer exited with code 1": "",
   };
   for (const [reason, names] of Object.entries(expected)) {
@@ -62,7 +57,5 @@ Deno.test("a stop without any result is told from one that leaves a model", () =
 });
 
 Deno.test("a code outranks the sentence", () => {
-  equal(sentences.isDiskFault({ is_disk_fault: true, reason: "Reworded" }), true);
-  equal(sentences.isDiskFault({ is_disk_fault: false, reason: "Cannot write to me" }), false);
   equal(sentences.mayPass({ is_temporary: true, reason: "Reworded" }), true);
 });

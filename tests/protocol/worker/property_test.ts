@@ -1,10 +1,9 @@
 /** Tests that a worker's properties are written, read and compared by their declared types. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { equal } from "node:assert/strict";
 import { satisfies } from "../../../lib/protocol/worker/condition.ts";
-import { askMatching } from "../../../lib/protocol/worker/match.ts";
 import { declaredProperties, propertyOf } from "../../../lib/protocol/worker/property.ts";
-import { type Condition, workerListSchema } from "../../../lib/protocol/worker/query.ts";
+import { type Condition } from "../../../lib/protocol/worker/query.ts";
 import type { Property } from "../../../lib/protocol/worker/worker.ts";
 
 Deno.test("conditions compare by the property's type", () => {
@@ -51,24 +50,4 @@ Deno.test("a wrong type or name fails the type check, and reads as missing", () 
     ...("rtc" in mistyped ? {} : { cuda: "12" }),
   });
   equal(propertyOf({ properties: misnamed }, "cuda_version"), undefined);
-});
-
-Deno.test("a client compares versions itself, whichever release answers", async () => {
-  const workers = ["9.2", "12.4"].map((cuda_version, at) => ({
-    peer_id: `w${at}`,
-    incarnation: 1,
-    status: "available",
-    current_job: null,
-    metadata: { properties: { cuda_version, gpu_count: 2 } },
-    is_admin: false,
-    alive: true,
-    last_heard_ms: 0,
-  }));
-  const room = { total_count: 2, admin_peer_id: null, term: 0, stale: false, stale_ms: 0 };
-  const { list, sent } = await askMatching(
-    { properties: { cuda_version: { $gte: "12" }, gpu_count: 2 } },
-    (sent) => Promise.resolve({ list: workerListSchema.parse({ ...room, workers }), sent }),
-  );
-  deepEqual(sent, { properties: { gpu_count: 2 } });
-  deepEqual(list.workers.map(({ peer_id }) => peer_id), ["w1"]);
 });

@@ -36,14 +36,14 @@ class Scene {
     this.file = new KnownRoomFile(options.identity.home, options.room.roomId, SILENT_LOG);
   }
 
-  static with(body: (scene: Scene) => Promise<void>, isCapable = true): Promise<void> {
+  static with(body: (scene: Scene) => Promise<void>): Promise<void> {
     return withFolder((folder) =>
       SignalingLab.with(async ({ room }) => {
         const identity = await loadIdentity(join(folder, "laptop"));
         const options = { room, identity, log: SILENT_LOG, signal: SIGNAL, directLimits: PATIENT };
         const scene = new Scene(options);
         await using _held = scene.held;
-        await scene.worker("gpu", room, { hasPort: true, isCapable });
+        await scene.worker("gpu", room, { hasPort: true });
         await scene.untilListed(1);
         await scene.discover({ needsServer: true });
         await body(scene);
@@ -51,10 +51,10 @@ class Scene {
     );
   }
 
-  async worker(name: string, room: RoomAccess, { hasPort = false, isCapable = true } = {}) {
+  async worker(name: string, room: RoomAccess, { hasPort = false } = {}) {
     const at = { port: 0, clock: systemClock, log: SILENT_LOG };
     const port = hasPort ? this.held.use(await DirectPort.open(at)) : undefined;
-    const metadata = { tags: [], properties: isCapable ? capabilityProperties() : {} };
+    const metadata = { tags: [], properties: capabilityProperties() };
     const identity = temporaryIdentity();
     const worker = new Process(room, this.backend, identity, name, 1, { port, metadata });
     let left: Promise<void> | undefined;
@@ -169,13 +169,6 @@ Deno.test("workers first: the server answers while a worker is outside the mesh"
       async () => (await scene.discover()).cost[0] === 0 || undefined,
     );
   }));
-
-Deno.test("workers first: an admin of an earlier release is not called", () =>
-  Scene.with(async (scene) => {
-    equal(scene.file.read()?.admin, undefined);
-    const { via, cost } = await scene.discover();
-    deepEqual([via, cost[0]], ["admin", 1]);
-  }, false));
 
 Deno.test("workers first: old removals are refreshed with one request, for all commands", () =>
   Scene.with(async (scene) => {

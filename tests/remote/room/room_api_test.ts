@@ -59,11 +59,3 @@ Deno.test("a member with a wrong clock retries once with the server's time", asy
   await server.shutdown();
   deepEqual(asked.length, 4);
 });
-
-Deno.test("a server that cannot make a room permanent is told apart", async () => {
-  const error = { code: "BAD_REQUEST", message: "by_seconds: Invalid input" };
-  const { url, server } = serve(() => Response.json({ error }, { status: 400 }));
-  await using _server = server;
-  const room = { server: url, roomId: ROOM, token: "token" };
-  await rejects(extendRoom(room, { bySeconds: null }), /permanent\. Update sleap-rtc there/);
-});

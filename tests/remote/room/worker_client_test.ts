@@ -50,8 +50,3 @@ test("a parked connection is reused, without its subscribers", async (open) => {
   equal(second.link, first.link);
   equal(heard, 1);
 });
-
-test("an older worker is not asked to stop a model", async (open) => {
-  await using client = await open();
-  await rejects(client.stopModel(JOB, 0), { kind: "job_refused", message: /older version/ });
-});

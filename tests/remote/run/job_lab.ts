@@ -23,17 +23,11 @@ import { systemClock } from "../../../lib/os/clock.ts";
 import { selfCommand } from "../../../lib/os/self_command.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import type { EndRequest } from "../../../lib/protocol/job/run.ts";
-import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
+import { FailoverService } from "../../../lib/worker/failover_service.ts";
 import { JobService } from "../../../lib/worker/jobs/job_service.ts";
 import { until } from "../../support/condition.ts";
 import type { SignalingLab } from "../../support/signaling_lab.ts";
-
-/** These workers have no keeper, so clients keep their own tasks. */
-const WITHOUT_KEEPER = Object.fromEntries(
-  Object.entries(capabilityProperties())
-    .map(([name, known]) => [name, [known].flat().map(String).filter((one) => one !== "tasks")]),
-);
 
 /** A worker that runs in the test process. */
 export class InProcessWorker {
@@ -42,6 +36,7 @@ export class InProcessWorker {
   readonly statuses: string[] = [];
   readonly jobService: JobService;
   readonly peer: MeshPeer;
+  readonly #failover: FailoverService;
   /** Intercepts `job_start`. Calling `hear` delivers the message to the job service. */
   onStart: ((hear: () => void) => void) | undefined;
   readonly #links = new Set<PeerLink>();
@@ -71,16 +66,35 @@ export class InProcessWorker {
         this.statuses.push(...slots.map(({ status }) => status));
         this.peer.tell(slots);
       },
+      observe: (effect) => failover.observe(effect),
+      delivered: (runId) => failover.delivered(runId),
+      keeper: () => failover.keeper,
     });
+    const metadata = () => ({
+      tags: [],
+      properties: { gpu_memory_mb: 8_000, runners: [...runners], ...failover.properties },
+    });
+    const failover: FailoverService = new FailoverService({
+      self: this.peerId,
+      folder,
+      home: folder,
+      room: signaling.room,
+      identity,
+      backend,
+      iceServers: [],
+      log: SILENT_LOG,
+      mounts: parts.mounts,
+      cache: this.jobService.cache,
+      jobService: this.jobService,
+      changed: () => this.peer.describe(metadata()),
+    });
+    this.#failover = failover;
     this.peer = new MeshPeer(backend, {
       room: signaling.room,
       identity,
       peerId: this.peerId,
       incarnation: 1,
-      metadata: {
-        tags: [],
-        properties: { gpu_memory_mb: 8_000, runners: [...runners], ...WITHOUT_KEEPER },
-      },
+      metadata: metadata(),
       iceServers: [],
       log: SILENT_LOG,
       handlers: {
@@ -90,13 +104,19 @@ export class InProcessWorker {
           this.#links.add(link);
           this.jobService.onConnect(client, link);
         },
-        clientSaid: (client, message) => {
+        tasks: failover,
+        stepped: () => failover.keeper.stepped(),
+        copyAsked: (client, link, request) => failover.onCopyRequest(client, link, request),
+        clientSaid: (client, message, link) => {
+          if (!failover.admits(client, link, message)) return;
           const hear = () => this.jobService.onMessage(client, message);
           if (message.type === "job_start" && this.onStart !== undefined) this.onStart(hear);
           else hear();
         },
-        clientSent: (client, index, offset, bytes) =>
-          this.jobService.data(client, index, offset, bytes),
+        clientSent: (client, index, offset, bytes) => {
+          const isCopy = failover.keeper.intake.data(client, index, offset, bytes);
+          if (!isCopy) this.jobService.data(client, index, offset, bytes);
+        },
         clientLeft: (client, link) => {
           this.#links.delete(link);
           this.jobService.leave(client, link);
@@ -120,6 +140,7 @@ export class InProcessWorker {
       mount === undefined ? [] : [{ label: "lab", path: mount }],
     );
     const worker = new InProcessWorker(folder, { signaling, backend, mounts });
+    worker.#failover.watch(worker.peer);
     await until("a worker in its room", () => worker.#registered);
     return worker;
   }
@@ -150,6 +171,7 @@ export class InProcessWorker {
   /** Stops the job service, and then leaves the room. */
   async stop(): Promise<void> {
     await this.jobService.stop();
+    await this.#failover.stop();
     await this.leave();
   }
 }

@@ -1,13 +1,9 @@
 /** Tests how a client ranks, lists and queues for a worker with several GPUs. */
 
-import { deepEqual, equal, match, throws } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { workerLines } from "../../../lib/cli/view/worker_table.ts";
 import { queueStatusOf } from "../../../lib/remote/run/queue_status.ts";
-import {
-  chooseWorkers,
-  mismatchOf,
-  requireQueueFor,
-} from "../../../lib/remote/run/worker_choice.ts";
+import { chooseWorkers, mismatchOf } from "../../../lib/remote/run/worker_choice.ts";
 import { matches } from "../../../lib/protocol/worker/match.ts";
 import { ANY, jobOf, machine, row, serving } from "../../mesh/queued.ts";
 
@@ -50,12 +46,6 @@ Deno.test("several GPUs: a queued job is told why free GPUs stay idle", () => {
   }];
   const { waitReasons } = queueStatusOf({ ...LIST, waiting }, jobOf("b"), ANY);
   equal(waitReasons[0]?.reason, "is keeping its free GPUs for job-0000000a, which needs 3");
-});
-
-Deno.test("several GPUs: queueing for them is refused if the room has an older worker", () => {
-  const old = { ...BOX, metadata: { tags: [], properties: { capabilities: ["queue"] } } };
-  requireQueueFor([old], 1);
-  throws(() => requireQueueFor([old], 2), /box.* runs an older version\. Update that worker/);
 });
 
 Deno.test("several GPUs: each has a row in the table", () => {

@@ -1,9 +1,8 @@
-/** Tests which workers a client passes over for a prediction's filters and tracker options. */
+/** Tests which workers a client passes over for a prediction's tracker options. */
 
 import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { trainerRefusals } from "../../../lib/remote/run/trainer_refusal.ts";
-import { capabilityProperties } from "../../../lib/protocol/worker/capability.ts";
 import { prepareTracking } from "../../../lib/planning/tracking_request.ts";
 import type { GivenOptions } from "../../../lib/sleap/runner/option_group.ts";
 import { trainerProperties } from "../../../lib/sleap/runner/trainer_info.ts";
@@ -13,12 +12,8 @@ import { withFolder } from "../../support/condition.ts";
 
 const VERSIONS = ["0.2.0", "0.3.3", "0.3.5"];
 
-/** Returns the versions that are refused. The model has these body parts; without any, there is none. */
-function refused(
-  options: GivenOptions,
-  part_names: string[],
-  capabilities = capabilityProperties(),
-) {
+/** Returns the versions that are refused. The model has these body parts. */
+function refused(options: GivenOptions, part_names: string[]) {
   return withFolder(async (folder) => {
     const head_configs = { single_instance: { confmaps: { part_names } } };
     const config = JSON.stringify({ model_config: { head_configs } });
@@ -28,7 +23,7 @@ function refused(
       file: fixture("predictions.slp"),
       runner: "sleap-nn",
       excludeUserLabeled: false,
-      models: part_names.length > 0 ? [folder] : [],
+      models: [folder],
       exports: [],
       maps: [],
       options: { tracking: true, ...options },
@@ -36,7 +31,7 @@ function refused(
     const workers = VERSIONS.map((version, index) => {
       const trainer = trainerProperties([{ path: "sleap-nn", python: "python", version }]);
       return worker(`w${index}`, {
-        metadata: { tags: [], properties: { ...trainer, ...capabilities } },
+        metadata: { tags: [], properties: trainer },
       });
     });
     const refusals = await trainerRefusals(
@@ -47,34 +42,9 @@ function refused(
   });
 }
 
-Deno.test("an earlier release gets no filters that its sleap-nn would ignore", async () => {
-  const filter = { filter_overlapping: true };
-  const earlier = { capabilities: ["trainer_table"] };
-  deepEqual(await refused(filter, [], earlier), ["0.3.3", "0.3.5"]);
-  deepEqual(await refused(filter, ["head"], earlier), []);
-  deepEqual(await refused(filter, []), []);
-});
-
 Deno.test("a score is refused only for the versions in which it fails", async () => {
   deepEqual(await refused({ scoring_method: "cosine_sim" }, ["head", "tail"]), ["0.2.0", "0.3.3"]);
   deepEqual(await refused({ scoring_method: "cosine_sim" }, ["head"]), ["0.2.0"]);
   deepEqual(await refused({ scoring_method: "oks" }, ["head"]), ["0.3.3", "0.3.5"]);
   deepEqual(await refused({ features: "centroids" }, ["head"]), ["0.2.0"]);
-});
-
-Deno.test("an earlier release gets no export without tracking", async () => {
-  await using job = await prepareTracking({
-    file: fixture("predictions.slp"),
-    runner: "sleap-nn",
-    excludeUserLabeled: false,
-    models: [],
-    exports: ["csv"],
-    maps: [],
-    options: {},
-    isExportOnly: true,
-  });
-  const workers = [{ capabilities: ["tasks"] }, capabilityProperties()]
-    .map((properties, at) => worker(`w${at}`, { metadata: { tags: [], properties } }));
-  const refusals = await trainerRefusals({ ...job, outputFolder: ".", reattachMs: 0 }, workers);
-  deepEqual([...refusals.keys()], [workers[0]?.peer_id]);
 });

@@ -1,8 +1,7 @@
 /** Tests passing long and oversized frame selections to sleap-nn. */
 
-import { deepEqual, equal, fail, match, ok } from "node:assert/strict";
+import { equal, fail, match, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { frameFields } from "../../../lib/sleap/runner/frame_selection.ts";
 import { sleapNn } from "../../../lib/sleap/runner/sleap_nn.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -16,7 +15,7 @@ function tracking(frames: string) {
     package: "a.mp4",
     run_name: "a",
     models: ["m"],
-    ...frameFields(frames),
+    frames,
   };
 }
 
@@ -27,13 +26,6 @@ Deno.test("a selection that a worker cannot run is refused with the reason", () 
     /one range at a time/,
   );
   equal(sleapNn.jobOf(tracking("0-11998,20000")).refusal(EXECUTABLES), undefined);
-});
-
-Deno.test("only selections that break older workers have a field that they refuse", () => {
-  deepEqual(
-    ["0-999999", "0-11998,20000", "0-11999,20000"].map((frames) => frameFields(frames).long_frames),
-    [undefined, undefined, true],
-  );
 });
 
 Deno.test({

@@ -171,7 +171,6 @@ export type FollowerEffect =
     readonly type: "moving";
     readonly from: PeerId;
     readonly keeper: PeerId | undefined;
-    readonly hasRestarted: boolean;
   }
   /** Reports a run that will be restarted, an outage that is waited out, or a failed salvage. */
   | { readonly type: "lost" | "outage" | "warning"; readonly reason: string };
@@ -361,7 +360,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
     if (this.#reported === "moving") return;
     this.#reported = "moving";
     const keeper = keepersOf(task).find((worker) => presence.isAlive(worker));
-    this.#effects.push({ type: "moving", from, keeper, hasRestarted: next !== undefined });
+    this.#effects.push({ type: "moving", from, keeper });
   }
 
   /** A keeper waits for a missing worker, which may well return, and starts nothing meanwhile. */

@@ -157,7 +157,6 @@ export class SimHost {
       metadata: {
         tags: [],
         properties: {
-          capabilities: ["tasks", "models", "copy_checks"],
           machine: this.traits.machine,
           ...this.traits.properties,
           ...(this.#isLeaving && LEAVING_PROPERTIES),
