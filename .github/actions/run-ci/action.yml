@@ -12,6 +12,10 @@ runs:
     - name: Allow the user namespaces that the job sandbox uses
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
+    # In a user namespace, root cannot enter another account's private folder.
+    - name: Let the sandbox of a test that runs as root reach the checkout
+      run: sudo chmod o+x "$HOME"
+      shell: bash
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: |
