@@ -90,6 +90,8 @@ export function isolate(): () => void {
     DENO_NO_UPDATE_CHECK: "1",
     LANG: "C.UTF-8",
     NO_COLOR: "1",
+    // PyTorch's idle threads would spin, and take the cores from other tests.
+    OMP_WAIT_POLICY: "PASSIVE",
     PYTHONDONTWRITEBYTECODE: "1",
     TZ: "UTC",
   });

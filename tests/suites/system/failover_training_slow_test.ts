@@ -29,9 +29,6 @@ import { holdTrainings, slowTrainer, slowTraining } from "./harness/slow_trainer
 import { endsWith, onStage, type Stage } from "./harness/stage.ts";
 import { assertWhole, discover, failed, trained } from "./harness/training_outcome.ts";
 
-// PyTorch's idle threads would spin, and take the cores from other tests.
-Deno.env.set("OMP_WAIT_POLICY", "PASSIVE");
-
 const SLEAP_NN = Deno.env.get("SLEAP_NN");
 
 function proof(name: string, play: (stage: Stage) => Promise<unknown>, ignore = false): void {

@@ -9,9 +9,6 @@ import { pythonOutput } from "../harness/paced_sleap_nn.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { endsWith } from "../harness/stage.ts";
 
-// PyTorch's idle threads would spin, and take the cores from other tests.
-Deno.env.set("OMP_WAIT_POLICY", "PASSIVE");
-
 /** Paints over the lower animal, which the model is not meant to find. */
 const KEEP_ONE_ANIMAL = `
 import sys, sleap_io as sio
