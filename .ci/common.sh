@@ -26,8 +26,16 @@ start() {
   set -m
   (
     export TEST_REPORTS=$results/$1 TEST_COMMAND="$script $1"
-    "${@:2}"
-  ) >>"$results/$1/log" 2>&1 &
+    TIMEFORMAT='%0R %0U %0S'
+    # A failure must end the step, but not the shell that times it.
+    set +e
+    time {
+      (
+        set -e
+        "${@:2}"
+      ) >>"$results/$1/log" 2>&1
+    }
+  ) 2>"$results/$1/time" &
   running[$1]=$!
   set +m
 }
@@ -46,6 +54,18 @@ finish() {
 step() {
   start "$@"
   finish "$1"
+}
+
+# Prints the times of the given steps. The CPU time lacks the processes that outlive their parent.
+print_times() {
+  local name wall user system total=0
+  printf '\n%-16s %8s %8s\n' Step Wall CPU
+  for name in "$@"; do
+    read -r wall user system <"$results/$name/time"
+    printf '%-16s %6d s %6d s\n' "$name" "$wall" $((user + system))
+    total=$((total + user + system))
+  done
+  printf '%-16s %6d s %6d s\n' 'In all' "$SECONDS" "$total"
 }
 
 stop_if_failed() { [ ${#failed[@]} = 0 ] || exit 1; }

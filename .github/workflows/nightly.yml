@@ -1,5 +1,5 @@
-# Runs all tests each night, and tries new seeds and the newest sleap-nn and sleap-io. The tests of a
-# commit always use the same ones.
+# Runs the tests at full size each night, and tries new seeds and the newest sleap-nn and sleap-io. The
+# tests of a commit always use the same ones. These jobs are the parts of `.ci/full nightly`.
 name: Nightly
 
 on:
@@ -14,31 +14,32 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
-  seeds:
+  nightly:
     strategy:
       fail-fast: false
       matrix:
-        generator: [properties, simulator, lab-day, differential]
+        part:
+          - gui
+          - newcomer
+          - root
+          - other-user
+          - slow --shard 1/6
+          - slow --shard 2/6
+          - slow --shard 3/6
+          - slow --shard 4/6
+          - slow --shard 5/6
+          - slow --shard 6/6
+          - share
+          - properties
+          - simulator
+          - lab-day
+          - differential
+          - sleap-nn
+          - sleap-io
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          # Some lab days have a worker of an earlier release.
-          fetch-depth: 0
       - uses: ./.github/actions/run-ci
         with:
-          command: .ci/full seeds ${{ matrix.generator }}
-
-  upgrade:
-    strategy:
-      fail-fast: false
-      matrix:
-        package: [sleap-nn, sleap-io]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - uses: ./.github/actions/run-ci
-        with:
-          command: .ci/full upgrade ${{ matrix.package }}
+          command: .ci/full nightly ${{ matrix.part }}

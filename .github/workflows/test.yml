@@ -38,12 +38,9 @@ jobs:
           - deployment
           - newcomer
           - share
-          - slow --shard 1/6
-          - slow --shard 2/6
-          - slow --shard 3/6
-          - slow --shard 4/6
-          - slow --shard 5/6
-          - slow --shard 6/6
+          - slow --shard 1/3
+          - slow --shard 2/3
+          - slow --shard 3/3
           # The runner's user is not root, so this part runs the root tests with sudo.
           - other-user
           - root
@@ -53,8 +50,8 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          # The compatibility tests run earlier releases.
-          fetch-depth: 0
+          # Only the compatibility check runs an earlier release. A depth of 0 is the whole history.
+          fetch-depth: ${{ matrix.part != 'compat' && 1 || 0 }}
       - uses: ./.github/actions/run-ci
         with:
           command: .ci/full ${{ matrix.part }}
@@ -90,7 +87,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          pattern: results-*
+          pattern: results-{gate,full}-*
           path: dist/reports
       - run: npx -y deno@2.9.6 task check-shards dist/reports
       - name: Every job passed

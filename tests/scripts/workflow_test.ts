@@ -46,21 +46,25 @@ Deno.test("workflows and CI scripts use only scripts and tasks that exist", () =
   for (const task of tasks) ok(task in config.tasks, task);
 });
 
-Deno.test("the workflows run every part of .ci/full, every shard and every generator", () => {
-  const parts = jobsOf("test.yml")["full"]?.strategy?.matrix["part"] ?? [];
-  const names = new Set([...parts.map((part) => part.split(" ")[0]), "complete"]);
-  const listed = [...FULL.matchAll(/PARTS=\((?:"\S+" )?(.*)\)/g)].flatMap(([, words = ""]) =>
-    words.split(" ")
-  );
-  deepEqual(names, new Set(listed));
-  const nightly = Object.values(jobsOf("nightly.yml")).flatMap(({ steps }) =>
-    steps.flatMap((step) => step.with?.command?.split(" ")[1] ?? [])
-  );
-  deepEqual(new Set([...names, ...nightly]), new Set(FULL.match(/(?<=^run_)[\w-]+/gm)));
-  const shards = parts.filter((part) => part.startsWith("slow"));
-  deepEqual(shards, shards.map((_, index) => `slow --shard ${index + 1}/${shards.length}`));
-  const generators = jobsOf("nightly.yml")["seeds"]?.strategy?.matrix["generator"];
-  deepEqual(generators, FULL.match(/(?<=^ +)[a-z-]+(?=\) )/gm));
+/** Returns the words of an array in `.ci/full`. */
+function partsIn(name: string): Set<string> {
+  return new Set(new RegExp(`^${name}=\\(([^)]*)`, "m").exec(FULL)?.[1]?.trim().split(/\s+/));
+}
+
+Deno.test("the workflows run every part and every shard of .ci/full and of its nightly run", () => {
+  const jobs = [
+    { list: "PARTS", job: jobsOf("test.yml")["full"], command: ".ci/full" },
+    { list: "NIGHTLY_PARTS", job: jobsOf("nightly.yml")["nightly"], command: ".ci/full nightly" },
+  ];
+  for (const { list, job, command } of jobs) {
+    equal(job?.steps.at(-1)?.with?.command, `${command} \${{ matrix.part }}`);
+    const parts = job?.strategy?.matrix["part"] ?? [];
+    deepEqual(new Set([...parts.map((part) => part.split(" ")[0]), "complete"]), partsIn(list));
+    const shards = parts.filter((part) => part.startsWith("slow"));
+    deepEqual(shards, shards.map((_, index) => `slow --shard ${index + 1}/${shards.length}`));
+  }
+  const defined = new Set(FULL.match(/(?<=^run_)[\w-]+/gm));
+  deepEqual(partsIn("PARTS").union(partsIn("NIGHTLY_PARTS")), defined);
 });
 
 Deno.test("a pull request runs only the gate, and the nightly run has all tests", () => {

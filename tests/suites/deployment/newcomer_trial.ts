@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { shellWord } from "../../../lib/os/shell_word.ts";
 import { sectionCommands } from "../docs/markdown.ts";
+import { sized } from "../../support/test_size.ts";
 import { given } from "./deployment.ts";
 import { SystemdMachine } from "./systemd_machine.ts";
 
@@ -17,7 +18,8 @@ Deno.test("the README's demo and tests pass for a user under systemd", async (t)
   await machine.run("root", "cp -RT /media/home /home/ben && chown -R ben: /home/ben");
   const commands = sectionCommands("README.md", "sleap-rtc").map((words) => words.join(" "));
   assert.deepEqual(commands.map((command) => command.split(" ").at(-1)), ["demo", "test"]);
-  for (const command of commands) {
+  // The gate runs all quick tests as a newcomer too, although not on so bare a system.
+  for (const command of commands.with(1, commands[1] + sized(" --shard 10/10", ""))) {
     await t.step(command, async () => {
       await machine.run("ben", `cd ./*/sleap-rtc; export PATH=/opt/node/bin:$PATH; ${command}`);
     });
