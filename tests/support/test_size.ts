@@ -13,6 +13,11 @@ export function sized<T>(short: T, full: T): T {
   return IS_FULL ? full : short;
 }
 
+/** Returns all cases at full size, and otherwise every `step`th, starting with the first. */
+export function sampled<T>(cases: readonly T[], step: number): T[] {
+  return cases.filter((_, index) => IS_FULL || index % step === 0);
+}
+
 /** Declares a test that exists only at full size, so the short form does not count it as skipped. */
 export function fullSizeTest(
   options: Omit<Deno.TestDefinition, "fn">,

@@ -12,6 +12,7 @@ import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { needsRoot } from "../../requirements.ts";
 import { Share } from "../../suites/system/harness/share/share.ts";
 import { withFolder } from "../../support/condition.ts";
+import { sized } from "../../support/test_size.ts";
 import { playSequence } from "./sequence/sequence_run.ts";
 import { studyIn } from "./sequence/study_world.ts";
 import { edit, type JobFacts, Laptop, type Poses, posesIn, tableIn, write } from "./study_scene.ts";
@@ -382,7 +383,7 @@ Deno.test("each recording gets one right table, and no advice discards a correct
         }
         await owner.habits.tables(first);
       })),
-    { numRuns: 200 },
+    { numRuns: sized(25, 200) },
   );
 });
 
@@ -393,7 +394,7 @@ Deno.test("any file goes to any folder under any name, and no table is wrong or 
       withFolder(async (scratch) => {
         await playSequence(seed, { root: studyIn(scratch), scratch, foldsNames: false });
       })),
-    { numRuns: 100 },
+    { numRuns: sized(12, 100) },
   );
 });
 
@@ -410,11 +411,12 @@ Deno.test(
       // The node has its own mounts. A folder directly below the root is what `D:\mice` is on Windows.
       const script = 'mount --bind "$0" /mnt && exec "$@" /mnt';
       const main = fileURLToPath(new URL("sequence/main.ts", import.meta.url));
-      const deno = [Deno.execPath(), "run", "--allow-all", main, "11", "30"];
+      const count = sized(3, 20);
+      const deno = [Deno.execPath(), "run", "--allow-all", main, "11", String(10 + count)];
       const { stdout, stderr } = await new Deno.Command(program, {
         args: [...node, "sh", "-c", script, share.mountPoint, ...deno],
       }).output();
       const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-      ok(output.startsWith('{"sequences":20,"failed":0,'), output);
+      ok(output.startsWith(`{"sequences":${count},"failed":0,`), output);
     }),
 );

@@ -22,6 +22,7 @@ import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { needsNonRoot } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
+import { sampled } from "../../support/test_size.ts";
 import { edit, exchange, Laptop, type Poses, tableIn, write } from "../study/study_scene.ts";
 
 /** Applies a fault, and returns the function that undoes it. */
@@ -124,10 +125,13 @@ function exportFailure(root: string, home: string): Promise<string> {
   });
 }
 
-/** @param hidesOnly Whether the faults only keep something from being read, so that no table may change. */
+/**
+ * @param hidesOnly Whether the faults only keep something from being read, so that no table may change.
+ * @param step The short form makes one trial in this many.
+ */
 function tryEach(
   faultsFor: (path: string, all: readonly string[]) => Record<string, Fault>,
-  { hidesOnly = false } = {},
+  { hidesOnly = false, step = 4 } = {},
 ): Promise<void> {
   return withFolder(async (folder) => {
     await using _reader = borrowResultReader();
@@ -144,7 +148,7 @@ function tryEach(
     );
     ok(trials.length > 30);
     const wrong: string[] = [];
-    for (const { path, name, fault } of trials) {
+    for (const { path, name, fault } of sampled(trials, step)) {
       try {
         const undo = fault(path, join(folder, "far", "away", "aside"));
         try {
@@ -239,5 +243,5 @@ Deno.test("any file or folder of a study is exchanged with another of its kind",
         };
       }]),
     );
-  });
+  }, { step: 11 });
 });

@@ -1,4 +1,7 @@
-"""Predicts with and without the shortcuts, and prints what differs as JSON. Argument: FOLDER"""
+"""Predicts with and without the shortcuts, and prints what differs as JSON.
+
+Arguments: FOLDER STEP. Of the combinations of a model and a video, it takes one in STEP.
+"""
 
 import json
 import sys
@@ -121,11 +124,15 @@ def threads_after_lack_of_memory():
 
 
 start_in(sys.argv[1])
-fed = {
-    f"{heads[-1]} {channels} {scale} {path}": compare(heads, channels, scale, path)
+combinations = [
+    (heads, channels, scale, path)
     for heads in (PAIR, ["bottomup"], ["single_instance"])
     for channels, scale in ((1, 1.0), (1, 0.7), (3, 1.0), (3, 0.5))
     for path in (video(channels), video(channels, 83, 70), video(4 - channels))
+]
+fed = {
+    f"{heads[-1]} {channels} {scale} {path}": compare(heads, channels, scale, path)
+    for heads, channels, scale, path in combinations[:: int(sys.argv[2])]
 }
 for size in "1235":
     for channels, scale in ((1, 0.7), (3, 0.5)):

@@ -5,9 +5,13 @@ import { join } from "node:path";
 import { z } from "zod";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
+import { sized } from "../../support/test_size.ts";
 import { pythonOutput } from "../../suites/system/harness/paced_sleap_nn.ts";
 
 const COMPARISON = join(import.meta.dirname ?? ".", "compared_feeding.py");
+
+/** The short form takes one in five of the 36 combinations of a model and a video. */
+const STEP = sized(5, 1);
 
 const casesSchema = z.record(
   z.string(),
@@ -44,11 +48,12 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
       "-B",
       COMPARISON,
       folder,
+      String(STEP),
     );
     const answer = answerSchema.parse(JSON.parse(printed));
 
     await test.step("the network gets the same bytes and strides, on the same thread", () => {
-      assertSame(answer.fed, 48, false);
+      assertSame(answer.fed, sized(20, 48), false);
       deepEqual(answer.steps, []);
     });
 

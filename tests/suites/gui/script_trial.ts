@@ -11,6 +11,7 @@ import { z } from "zod";
 import { STAND_IN_NAMES } from "../../../lib/cli/dispatch.ts";
 import { Program } from "../../../lib/demo/lab/program.ts";
 import { shellWords } from "../../../lib/sleap/runner/exported_prediction.ts";
+import { IS_FULL, sized } from "../../support/test_size.ts";
 import { LONG_HANG_MS } from "../system/harness/condition.ts";
 import { configFor } from "../system/harness/models.ts";
 import { endsWith, onStage, type Stage } from "../system/harness/stage.ts";
@@ -194,6 +195,7 @@ trial("scripts: sleap-train trains the same weights into the same folder", async
     "sleap-train centered_instance.yaml two.slp --prefix fish. --suffix .v1 --cpu",
   );
   await scripts.compareModels("fish.centered_instance.v1");
+  if (!IS_FULL) return;
   await scripts.both(
     "sleap-train centered_instance.yaml moved.slp --video-paths elsewhere,videos --val val.slp " +
       "--base_checkpoint models/fish.centered_instance.v1/best.ckpt --run_name fish.centered_instance.v1",
@@ -227,7 +229,7 @@ trial("scripts: sleap-track writes the same poses and tracks", async (scripts, t
   }
   const [real, room] = scripts.paths("models");
   cpSync(room, real, { recursive: true });
-  for (const [line, output] of PREDICTIONS) {
+  for (const [line, output] of PREDICTIONS.slice(0, sized(3, PREDICTIONS.length))) {
     await test.step(line, async () => {
       await scripts.both(line);
       await scripts.comparePredictions(output);

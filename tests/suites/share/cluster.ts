@@ -7,13 +7,19 @@ import { deepEqual, fail } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { type Line, Program } from "../../../lib/demo/lab/program.ts";
 import { needsRoot } from "../../requirements.ts";
+import { IS_FULL } from "../../support/test_size.ts";
 import { HANG_MS } from "../system/harness/condition.ts";
 import { type Locks, Share } from "../system/harness/share/share.ts";
 import { holdTrainings, slowTrainer, slowTraining } from "../system/harness/slow_trainer.ts";
 import { endsWith, Stage } from "../system/harness/stage.ts";
 
-export const FORMS = ["binary", "pip", "npm"] as const;
+const FORMS = ["binary", "pip", "npm"] as const;
 type Form = typeof FORMS[number];
+
+interface Setup {
+  readonly form: Form;
+  readonly locks: Locks;
+}
 
 /** The wrapper command that runs a program on one node. */
 export type Node = readonly string[];
@@ -36,10 +42,18 @@ export function formsWithShippedRuntime(): Form[] {
   });
 }
 
+/** Pairs each form with each kind of locks at full size, and otherwise with the kinds in turn. */
+export function setupsWith(kinds: readonly Locks[]): Setup[] {
+  return FORMS.flatMap((form, turn) =>
+    kinds.filter((_, index) => IS_FULL || index === turn % kinds.length)
+      .map((locks) => ({ form, locks }))
+  );
+}
+
 /** Registers a test that gets a new cluster. */
 export function clusterTest(
   name: string,
-  { form, locks }: { readonly form: Form; readonly locks: Locks },
+  { form, locks }: Setup,
   body: (cluster: Cluster) => Promise<void>,
 ): void {
   Deno.test(needsRoot(`${form}, ${locks} locks: ${name}`, "cc", "fuse"), async () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SECOND_MS } from "../../../lib/base/time.ts";
 import { HANG_MS } from "../system/harness/condition.ts";
-import { clusterTest, eventOf, FORMS, formsWithShippedRuntime } from "./cluster.ts";
+import { clusterTest, eventOf, formsWithShippedRuntime, setupsWith } from "./cluster.ts";
 
 /** Several times the silence after which a worker counts as dead. */
 const HANG_DURATION_MS = 15 * SECOND_MS;
@@ -37,8 +37,7 @@ for (const form of formsWithShippedRuntime()) {
   });
 }
 
-for (const form of FORMS) {
-  const setup = { form, locks: "node-local" } as const;
+for (const setup of setupsWith(["node-local"])) {
   clusterTest("brief errors of its folder end no trainer", setup, async (cluster) => {
     await eventOf(cluster.worker(await cluster.node("gpu1")), "ready");
     const finish = await cluster.training();

@@ -13,9 +13,9 @@ import {
   type Cluster,
   clusterTest,
   eventOf,
-  FORMS,
   formsWithShippedRuntime,
   type Node,
+  setupsWith,
 } from "./cluster.ts";
 
 const MANUAL = new URL("../../../docs/server_deployment.md", import.meta.url);
@@ -46,38 +46,38 @@ async function backUp(cluster: Cluster, node: Node): Promise<number> {
   return Number((await endsWith(cluster.start(node, ["-ec", script], "sh"), 0)).stdout);
 }
 
-for (const form of FORMS) {
-  for (const locks of ["shared", "node-local"] as const) {
-    clusterTest("a server outlasts backups and errors", { form, locks }, async (cluster) => {
-      const { share } = cluster;
-      const login1 = await cluster.node("login1");
-      const login2 = await cluster.node("login2");
-      const server = serve(cluster, login1);
-      const url = String((await eventOf(server, "ready"))["url"]);
-      await createRoom(url, {});
-      await cluster.assertNothingMapped(server.pid);
-      equal(await backUp(cluster, login2), 1);
-      match(
-        (await endsWith(serve(cluster, login2), EXIT.usage)).stderr,
-        /server on login1 is using/,
-      );
+for (const setup of setupsWith(["shared", "node-local"])) {
+  clusterTest("a server outlasts backups and errors", setup, async (cluster) => {
+    const { share } = cluster;
+    const login1 = await cluster.node("login1");
+    const login2 = await cluster.node("login2");
+    const server = serve(cluster, login1);
+    const url = String((await eventOf(server, "ready"))["url"]);
+    await createRoom(url, {});
+    await cluster.assertNothingMapped(server.pid);
+    equal(await backUp(cluster, login2), 1);
+    match(
+      (await endsWith(serve(cluster, login2), EXIT.usage)).stderr,
+      /server on login1 is using/,
+    );
 
-      for (const error of ["EIO", "ESTALE"] as const) {
-        await share.fail(error);
-        await rejects(createRoom(url, {}));
-        equal(await statusOf(`${url}/ready`), 503);
-        await share.recover();
-        await readiness(url, 200);
-      }
+    for (const error of ["EIO", "ESTALE"] as const) {
+      await share.fail(error);
+      await rejects(createRoom(url, {}));
+      equal(await statusOf(`${url}/ready`), 503);
+      await share.recover();
+      await readiness(url, 200);
+    }
 
-      await createRoom(url, {});
-      equal(await backUp(cluster, login1), 2);
-      equal((await server.end(HANG_MS)).code, EXIT.ok);
-      await eventOf(serve(cluster, login2), "ready");
-    });
-  }
+    await createRoom(url, {});
+    equal(await backUp(cluster, login1), 2);
+    equal((await server.end(HANG_MS)).code, EXIT.ok);
+    await eventOf(serve(cluster, login2), "ready");
+  });
+}
 
-  clusterTest("a server names the cause", { form, locks: "missing" }, async (cluster) => {
+for (const setup of setupsWith(["missing"])) {
+  clusterTest("a server names the cause", setup, async (cluster) => {
     const { stderr } = await endsWith(serve(cluster, await cluster.node("login1")), EXIT.usage);
     match(stderr, /its file system has no locks/);
   });

@@ -7,7 +7,7 @@ import { HANG_MS } from "../system/harness/condition.ts";
 import { endsWith } from "../system/harness/stage.ts";
 import { standInSlurm } from "../system/harness/stand_in_slurm.ts";
 import { PoolLab } from "../system/pool/pool_lab.ts";
-import { type Cluster, clusterTest, eventOf, FORMS } from "./cluster.ts";
+import { type Cluster, clusterTest, eventOf, setupsWith } from "./cluster.ts";
 
 const REFUSAL = /A worker on gpu1 is using .*scratch\. Give each node its own --folder/;
 const WAIT = /to see whether gpu1 still uses/;
@@ -16,27 +16,25 @@ function scratch({ share }: Cluster): string {
   return `--folder=${join(share.mountPoint, "scratch")}`;
 }
 
-for (const form of FORMS) {
-  for (const locks of ["shared", "node-local", "missing"] as const) {
-    clusterTest("nodes share a home, but no folder", { form, locks }, async (cluster) => {
-      const gpu1 = await cluster.node("gpu1");
-      const gpu2 = await cluster.node("gpu2");
-      const gpu3 = await cluster.node("gpu3");
-      const owner = cluster.worker(gpu1, scratch(cluster));
-      for (const worker of [owner, cluster.worker(gpu2)]) {
-        await eventOf(worker, "ready");
-        await cluster.assertNothingMapped(worker.pid);
-      }
-      const finish = await cluster.training("--worker=gpu1");
-      match((await endsWith(cluster.worker(gpu3, scratch(cluster)), EXIT.usage)).stderr, REFUSAL);
-      await endsWith(cluster.start(gpu3, ["clean", scratch(cluster)]), EXIT.ok);
-      await finish();
-      await owner.end(HANG_MS);
-      const next = cluster.worker(gpu3, scratch(cluster));
-      await eventOf(next, "ready");
-      doesNotMatch(next.text.stderr, WAIT);
-    });
-  }
+for (const setup of setupsWith(["shared", "node-local", "missing"])) {
+  clusterTest("nodes share a home, but no folder", setup, async (cluster) => {
+    const gpu1 = await cluster.node("gpu1");
+    const gpu2 = await cluster.node("gpu2");
+    const gpu3 = await cluster.node("gpu3");
+    const owner = cluster.worker(gpu1, scratch(cluster));
+    for (const worker of [owner, cluster.worker(gpu2)]) {
+      await eventOf(worker, "ready");
+      await cluster.assertNothingMapped(worker.pid);
+    }
+    const finish = await cluster.training("--worker=gpu1");
+    match((await endsWith(cluster.worker(gpu3, scratch(cluster)), EXIT.usage)).stderr, REFUSAL);
+    await endsWith(cluster.start(gpu3, ["clean", scratch(cluster)]), EXIT.ok);
+    await finish();
+    await owner.end(HANG_MS);
+    const next = cluster.worker(gpu3, scratch(cluster));
+    await eventOf(next, "ready");
+    doesNotMatch(next.text.stderr, WAIT);
+  });
 }
 
 const PIP = { form: "pip", locks: "node-local" } as const;

@@ -3,6 +3,7 @@
  */
 
 import assert from "node:assert/strict";
+import { sampled } from "../../support/test_size.ts";
 import { automergeReady } from "./base/automerge.ts";
 import { assertFound, SEEDS } from "./finding.ts";
 import { withPlantedJobs } from "./planted/planted_fault.ts";
@@ -27,7 +28,7 @@ Deno.test("rooms run jobs, and every job outcome occurs", () => {
 });
 
 const PLANTED = [...PLANTED_IN_SLOTS, ...PLANTED_IN_WORKERS];
-for (const { name, replacements, report, firstSeed } of PLANTED) {
+for (const { name, replacements, report, firstSeed } of sampled(PLANTED, 12)) {
   Deno.test(`rooms with jobs: planted fault found within ${SEEDS} seeds: ${name}`, async () => {
     await withPlantedJobs(
       replacements,

@@ -3,6 +3,7 @@
  * partition are planted in scenarios instead, such as `story/cut_room_slow_test.ts`.
  */
 
+import { sampled } from "../../support/test_size.ts";
 import { automergeReady } from "./base/automerge.ts";
 import { assertFound } from "./finding.ts";
 import { PLANTED_IN_ELECTIONS, PLANTED_IN_WITNESS } from "./planted/planted_election.ts";
@@ -27,7 +28,7 @@ const PLANTED = [
   ...PLANTED_IN_GPU_ROOMS,
 ];
 
-for (const { name, replacements, report, firstSeed } of PLANTED) {
+for (const { name, replacements, report, firstSeed } of sampled(PLANTED, 12)) {
   Deno.test(`planted fault found within 100 seeds: ${name}`, async () => {
     await withPlantedFault(
       replacements,
@@ -36,7 +37,7 @@ for (const { name, replacements, report, firstSeed } of PLANTED) {
   });
 }
 
-for (const { name, replacements, report, firstSeed } of PLANTED_IN_RECONNECTION) {
+for (const { name, replacements, report, firstSeed } of sampled(PLANTED_IN_RECONNECTION, 12)) {
   Deno.test(`planted fault found within 100 seeds: ${name}`, async () => {
     await withPlantedReconnection(
       replacements,
@@ -45,7 +46,7 @@ for (const { name, replacements, report, firstSeed } of PLANTED_IN_RECONNECTION)
   });
 }
 
-for (const { name, replacements, report, firstSeed } of PLANTED_IN_WITNESS) {
+for (const { name, replacements, report, firstSeed } of sampled(PLANTED_IN_WITNESS, 12)) {
   Deno.test(`planted fault found within 100 seeds: ${name}`, async () => {
     await withPlantedRooms(
       replacements,

@@ -9,6 +9,7 @@ import { parentJobId } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { HANDED_OVER } from "../../../lib/worker/handover_report.ts";
 import { lacks } from "../../requirements.ts";
+import { sized } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -141,7 +142,8 @@ Deno.test("e2e: a job whose results were lost can be cancelled, and does not run
     assert.equal(await shownState(stage, jobId), "cancelled");
   }));
 
-for (const names of [["a.mp4"], ["a.mp4", "b.mp4"]]) {
+const BATCH = ["a.mp4", "b.mp4"];
+for (const names of sized([BATCH], [["a.mp4"], BATCH])) {
   Deno.test(`e2e: the background download of ${names} fails if the results were lost long ago`, () =>
     onStage("auto", async (stage) => {
       const scene = await trackerScene(stage, names, 1);

@@ -3,6 +3,7 @@
 import { deepEqual, doesNotMatch, ok } from "node:assert/strict";
 import { existsSync, globSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
+import { sampled } from "../../support/test_size.ts";
 import { waitFor } from "./harness/condition.ts";
 import {
   cameHome,
@@ -50,7 +51,7 @@ function unflushedFiles(folder: string): string[] {
     });
 }
 
-for (const { state, lose, survivors } of LOSSES) {
+for (const { state, lose, survivors } of sampled(LOSSES, 3)) {
   Deno.test(`e2e: a batch ends whole if a power cut leaves unflushed files ${state}`, () =>
     onStage("auto", async (stage) => {
       const workload = await Workload.create(stage, { trainings: 0, videos: 5 });

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { BLOCK_BYTES } from "../../../lib/files/core/block.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
+import { sampled } from "../../support/test_size.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { appendNoise, noisyPackage } from "./harness/copy_trainer.ts";
 import { onStage } from "./harness/stage.ts";
@@ -51,7 +52,7 @@ const cases = [
   ["sender", "werift", "native"],
   ["receiver", "native", "werift"],
 ] as const;
-for (const [victim, rtc, rtcThen] of cases) {
+for (const [victim, rtc, rtcThen] of sampled(cases, 3)) {
   Deno.test(`e2e: a killed ${victim} on ${rtc} resumes on ${rtcThen}, and at most one block is resent`, () =>
     withLab(async (lab, folder) => {
       await lab.start("sender", rtc);

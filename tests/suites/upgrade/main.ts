@@ -83,7 +83,7 @@ async function tryRelease(
   const failed: string[] = [];
   for (const test of COMPARISONS) {
     await Deno.writeTextFile(join(cwd, INVENTORY), forcedInventory(candidate.versions, failed));
-    const args = ["task", "--quiet", "test", "--all", test];
+    const args = ["task", "--quiet", "test", "--all", "--full", test];
     const { success } = await new Deno.Command(Deno.execPath(), { args, cwd, env }).spawn().status;
     interruption.throwIfAborted();
     if (!success) failed.push(test);

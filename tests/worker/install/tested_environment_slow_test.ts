@@ -21,6 +21,7 @@ import { OLDEST_MACOS, TESTED_TRAINER } from "../../../lib/worker/install/traine
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { DOWNLOAD_VARIABLES } from "../../support/isolation.ts";
+import { sized } from "../../support/test_size.ts";
 
 /** The oldest systems that the manual names. */
 const PLATFORMS: Readonly<Record<WheelSystem, string>> = {
@@ -73,7 +74,7 @@ function resolve(target: Target): Promise<string[] | string> {
 
 Deno.test("the trainer's packages have wheels", { ignore: lacks("uv") }, async (test) => {
   for (const system of WHEEL_SYSTEMS) {
-    for (const torch of torchesOf(system)) {
+    for (const torch of torchesOf(system).slice(0, sized(1, Infinity))) {
       await test.step(`${system} gets the tested versions beside ${torch}`, async () => {
         const untested = await resolve({ system, torch });
         ok(Array.isArray(untested), String(untested));

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { sampled } from "../../../support/test_size.ts";
 import { PLANTED_IN_CLIENTS } from "../planted/planted_clients.ts";
 import { withPlantedClientJob, withPlantedJobs } from "../planted/planted_fault.ts";
 import { PLANTED_IN_GPUS } from "../planted/planted_gpus.ts";
@@ -34,7 +35,7 @@ const PLANTED = [
   ...PLANTED_IN_BUSY_WORKERS,
   ...PLANTED_IN_GPUS,
 ];
-for (const { name, replacements, report } of PLANTED) {
+for (const { name, replacements, report } of sampled(PLANTED, 6)) {
   Deno.test(`jobs: the race finds this fault: ${name}`, async () => {
     await withPlantedJobs(replacements, (createJobs) => {
       assert.ok(isFound((seed) => race({ seed, createJobs }).violation, report));
@@ -42,7 +43,7 @@ for (const { name, replacements, report } of PLANTED) {
   });
 }
 
-for (const { name, replacements, report } of PLANTED_IN_CLIENTS) {
+for (const { name, replacements, report } of sampled(PLANTED_IN_CLIENTS, 6)) {
   Deno.test(`jobs: the race finds this fault: ${name}`, async () => {
     await withPlantedClientJob(replacements, (createClientJob) => {
       assert.ok(isFound((seed) => race({ seed, createClientJob }).violation, report));

@@ -3,6 +3,7 @@
 import { ok } from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { sampled } from "../../../support/test_size.ts";
 import { withCopy } from "../planted/planted_fault.ts";
 import { PLANTED_IN_SHARING } from "../planted/planted_sharing.ts";
 import { SharedLab } from "./shared_lab.ts";
@@ -10,7 +11,7 @@ import { judgeSharing } from "./sharing_referee.ts";
 
 const MODULES = ["ledger/accounting", "queue/sharing", "queue/slot_hold", "queue/waiting_list"];
 
-for (const [name, file, sound, faulty, violation] of PLANTED_IN_SHARING) {
+for (const [name, file, sound, faulty, violation] of sampled(PLANTED_IN_SHARING, 6)) {
   Deno.test(`planted in sharing: ${name}`, () =>
     withCopy("lib/mesh", [{ file, sound, faulty }], async (folder) => {
       const urls = MODULES.map((module) => pathToFileURL(join(folder, `${module}.ts`)).href);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import pLimit from "p-limit";
 import { needsRoot } from "../../../requirements.ts";
+import { sampled } from "../../../support/test_size.ts";
 import { playDay, verdictLines } from "./days.ts";
 import { PINNED_SEEDS } from "./generator.ts";
 
@@ -12,7 +13,7 @@ const DAYS_AT_ONCE = 3;
 Deno.test(needsRoot("lab day: no job gets stuck, and every result is right", "fuse"), async () => {
   // The last day is the longest.
   const verdicts = await pLimit(DAYS_AT_ONCE).map(
-    PINNED_SEEDS.toReversed(),
+    sampled(PINNED_SEEDS, 3).toReversed(),
     (seed) => playDay(seed),
   );
   const failed = verdicts.filter(({ findings }) => findings.length);

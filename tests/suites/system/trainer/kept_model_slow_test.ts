@@ -14,9 +14,7 @@ const DECLARED = [...ALLOWED_PATHS].flatMap(([name, paths]) =>
 );
 const TESTED = [
   PIPELINES["top-down"],
-  PIPELINES["bottom-up"],
-  PIPELINES["single-instance"],
-  ...sized([], [["multi_class_bottomup"]]),
+  ...sized([], [PIPELINES["bottom-up"], PIPELINES["single-instance"], ["multi_class_bottomup"]]),
 ];
 
 Deno.env.set("OMP_NUM_THREADS", "1");

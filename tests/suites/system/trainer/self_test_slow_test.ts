@@ -11,6 +11,7 @@ import { type TrialResult, tryTrainer } from "../../../../lib/worker/trainer/tra
 import { installedPackage } from "../../../../lib/worker/trainer/trainer_version.ts";
 import { lacks } from "../../../requirements.ts";
 import { withFolder } from "../../../support/condition.ts";
+import { fullSizeTest } from "../../../support/test_size.ts";
 import { layerEnvironment } from "../harness/paced_sleap_nn.ts";
 
 const SLEAP_NN = Deno.env.get("SLEAP_NN") ?? "";
@@ -69,7 +70,10 @@ if "SLEAP_RTC_PYTHON_PACKAGE" in os.environ:
   deepEqual(JSON.parse(result), { state: "works", device: "cpu" });
 });
 
-Deno.test("self-test: a video reader without the patched method is an error", options, async () => {
+fullSizeTest({
+  name: "self-test: a video reader without the patched method is an error",
+  ...options,
+}, async () => {
   const result = await selfTestAfter(`
 from sleap_io.io.video_reading import MediaVideo, VideoBackend
 del MediaVideo._read_frames, VideoBackend._read_frames
@@ -77,9 +81,8 @@ del MediaVideo._read_frames, VideoBackend._read_frames
   match(result, /"lastError":"AttributeError: .*_read_frames.* \(in a prediction\)"/);
 });
 
-Deno.test(
-  "self-test: a writer that bypasses the patched function is noticed",
-  options,
+fullSizeTest(
+  { name: "self-test: a writer that bypasses the patched function is noticed", ...options },
   async () => {
     const result = await selfTestAfter(`
 import types

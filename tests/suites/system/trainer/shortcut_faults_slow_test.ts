@@ -4,6 +4,7 @@ import { deepEqual, match, ok } from "node:assert/strict";
 import { basename, join } from "node:path";
 import type { Shortcut } from "../../../../lib/sleap/runner/shortcut.ts";
 import { lacks } from "../../../requirements.ts";
+import { IS_FULL, sized } from "../../../support/test_size.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
 import { endsWith } from "../harness/stage.ts";
@@ -25,6 +26,13 @@ const PLACES = {
 
 type Fault = readonly [shortcut: keyof typeof PLACES, what: string, code: string, reason: RegExp];
 const ON_REUSE = "for _, network, _ in args[0]._networks.values():";
+/** Each fault needs a self-test of its own, so the short form has only this one. */
+const WRONG_FRAME: Fault = [
+  "fast_feeding",
+  "a neighbouring frame",
+  "args[1].images[-1] = args[1].images[-2]",
+  DIFFERS,
+];
 const FAULTS: readonly Fault[] = [
   ["warm_fork", "wrong arithmetic", "torch.nn.ReLU.forward = lambda _, x: x.abs()", DIFFERS],
   ["warm_fork", "a crash", CRASH, CRASHES],
@@ -35,7 +43,7 @@ const FAULTS: readonly Fault[] = [
     DIFFERS,
   ],
   ["kept_model", "a crash", `${ON_REUSE} ${CRASH}`, CRASHES],
-  ["fast_feeding", "a neighbouring frame", "args[1].images[-1] = args[1].images[-2]", DIFFERS],
+  WRONG_FRAME,
   ["fast_feeding", "a crash", CRASH, CRASHES],
   ["fast_feeding", "a hang", "time.sleep(3600)", HANGS],
   ["streamed_saving", "a moved pose", "for one in args[1]: one[0].points['xy'] += 0.5", DIFFERS],
@@ -81,7 +89,7 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     join(folder, `${basename(video, ".mp4")}.predictions.slp`);
   const read = (folder: string) => room.predictions(...videos.map((one) => resultOf(one, folder)));
   const expected = new Map<boolean, unknown>();
-  for (const isTracked of [false, true]) {
+  for (const isTracked of sized([false], [false, true])) {
     await Promise.all(videos.map((video) =>
       room.direct(
         ...["predict", "--data_path", video, "--model_paths", model, ...trackingIf(isTracked)],
@@ -120,7 +128,7 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     }
   }
 
-  for (const fault of FAULTS) {
+  for (const fault of sized([WRONG_FRAME], [...FAULTS])) {
     const [shortcut, what, , reason] = fault;
     await test.step(`${shortcut}: ${what}`, async () => {
       const reports = await runWith([fault]);
@@ -129,7 +137,9 @@ Deno.test("self-test: a faulty shortcut is turned off, and jobs give sleap-nn's 
     });
   }
   await test.step("the setting turns all off", async () => {
-    const crashes = FAULTS.filter(([, , , reason]) => reason === CRASHES);
+    const crashes = FAULTS.filter(([name, , , reason]) =>
+      reason === CRASHES && (IS_FULL || name !== "parallel_tracking")
+    );
     deepEqual(await runWith(crashes, { SLEAP_RTC_SHORTCUTS: "false" }), []);
   });
 });

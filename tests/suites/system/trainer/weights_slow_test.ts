@@ -6,6 +6,7 @@ import { createServer } from "node:net";
 import { basename, join } from "node:path";
 import { z } from "zod";
 import { lacks } from "../../../requirements.ts";
+import { IS_FULL } from "../../../support/test_size.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
 import { configFor } from "../harness/models.ts";
 import { SleapNnLab } from "../harness/sleap_nn_lab.ts";
@@ -73,6 +74,8 @@ Deno.test("sleap-nn: the error names missing pretrained weights, and a folder th
   const [, name = "", folder = ""] =
     /https:\S+\/(convnext_tiny-\w+\.pth) .* put it in (\S+) on the worker/.exec(lastLine) ?? [];
   equal(folder, lab.path("home", ".cache", "torch", "hub", "checkpoints"), lastLine);
+  // This network has 28 million weights.
+  if (!IS_FULL) return;
 
   // sleap-nn accepts weights for any subset of the layers.
   await Deno.mkdir(folder, { recursive: true });
