@@ -2,12 +2,14 @@
 
 import { inForeground } from "../downloader/launch.ts";
 import type { JobDescription } from "../planning/job_description.ts";
-import { planJob } from "../planning/job_plan.ts";
+import { type PlanContext, planJob } from "../planning/job_plan.ts";
+import type { PathMap } from "../protocol/job/mount.ts";
 import { detachJob } from "./detach/detached_job.ts";
 import { Detachment } from "./job/detachment.ts";
 import { planContext, sendPlanned } from "./job/job_planning.ts";
 import type { SubmissionFlags } from "./job/job_submission.ts";
 import { showJob } from "./job/shown_job.ts";
+import { withAcceptedVideos } from "./job/video_question.ts";
 import type { Io } from "./terminal/io.ts";
 
 /**
@@ -21,7 +23,19 @@ export async function planAndSendJob(
   flags: SubmissionFlags,
   io: Io,
 ): Promise<number> {
-  await using plan = await planJob(description, await planContext(flags, io));
+  const context = await planContext(flags, io);
+  const send = (accepted: readonly PathMap[]) =>
+    sendJob({ ...description, maps: [...description.maps, ...accepted] }, context, flags, io);
+  return await withAcceptedVideos(send, io, !flags.json);
+}
+
+async function sendJob(
+  description: JobDescription,
+  context: PlanContext,
+  flags: SubmissionFlags,
+  io: Io,
+): Promise<number> {
+  await using plan = await planJob(description, context);
   const shown = {
     ...flags,
     verbose: flags.verbose || (!plan.isBatch && plan.job.isOutputShown === true),

@@ -242,6 +242,11 @@ async function planTracking(
       "A batch cannot use both --worker and --failover-after. Remove one of them.",
     );
   }
+  const labels = readsVideos ? files.filter((path) => /\.slp$/i.test(path)) : [];
+  if (labels.length > 0) {
+    const { requireConfirmedBatch } = await import("./tracking_request.ts");
+    await asUsageError(file, () => requireConfirmedBatch(tracking, labels));
+  }
   return {
     isBatch: true,
     description,

@@ -4,14 +4,18 @@
 
 import { basename, dirname, resolve } from "node:path";
 import { shownPath } from "../os/shown_path.ts";
+import { MAPS_MAX, type PathMap } from "../protocol/job/mount.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { type InputBundle, type InputFile, InputRefused } from "../sleap/labels/input_bundle.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
+import { acceptingMaps, isGuessed } from "../sleap/labels/videos/accepting_maps.ts";
 import type { LocalReference, LocalSearch } from "../sleap/labels/videos/local_videos.ts";
-import { describeSubstitution } from "../sleap/labels/videos/resolver.ts";
+import { mapOptions } from "../sleap/labels/videos/map_options.ts";
+import { describeSubstitution, type Resolution } from "../sleap/labels/videos/resolver.ts";
 import { foreignPathOf, mappedPaths, nameOf } from "../sleap/runner/foreign_path.ts";
 import type { EmbeddedFrames } from "./frame_embedding.ts";
 import { combineSelections, type FrameSelection, type Need } from "./frame_selection.ts";
+import { UnconfirmedVideos } from "./unconfirmed_videos.ts";
 
 /** A labels file and one use that the job makes of it. A file may be listed several times. */
 export interface LabelsUse {
@@ -43,48 +47,50 @@ export interface JobVideos {
   readonly videoNotes: readonly string[];
 }
 
+/** A video of a job, and what the search on this computer has found. */
+export type SoughtVideo = Omit<JobVideo, "local"> & Resolution;
+
 /**
  * @throws {InputRefused} If a needed video is ambiguous, has a format that SLEAP cannot read, or is
  *   not where the user moved it.
+ * @throws {UnconfirmedVideos} If only the user can tell whether some files are the missing videos.
  */
 export async function findJobVideos(
   uses: readonly LabelsUse[],
   bundle: InputBundle,
   search: Pick<LocalSearch, "maps" | "moved">,
 ): Promise<JobVideos> {
-  const listed = await listVideos(uses);
-  if (listed.length === 0) return { videos: [], sources: [], videoNotes: [] };
-  const { findLocalVideos } = await import("../sleap/labels/videos/local_videos.ts");
+  const sought = await seekVideos(uses, searchIn(bundle, search));
   const bundled = bundle.others.map(({ local }) => local);
   const videos: JobVideo[] = [];
   const notes = new Set<string>();
-  for (const found of await findLocalVideos(listed, searchIn(bundle, search))) {
-    const { match, rejected, isAmbiguous, ...video } = found;
+  for (const { match, rejected, unconfirmed, ...video } of sought) {
     const isNeeded = video.isNeeded && (video.need !== "optional" || match !== undefined);
     videos.push({ ...video, isNeeded, local: match?.paths });
     if (!isNeeded || video.need === "legacy" && match === undefined) continue;
-    const { files: [first = ""], labels, folder } = video;
+    const { files: [first = ""], labels, labelsPath } = video;
     if (match !== undefined) {
+      const [name = ""] = match.names;
       // A file is uploaded under its name in the labels, by which sleap-nn then chooses a reader.
-      if (video.need === "frames" && ![first, match.name].some(isReadableVideo)) {
+      if (video.need === "frames" && ![first, name].some(isReadableVideo)) {
         throw new InputRefused(
-          `SLEAP cannot read the format of ${match.name}, a video of ${labels.local}. ` +
-            `${videoConversion(match.name)} Then replace the video in SLEAP.`,
+          `SLEAP cannot read the format of ${name}, a video of ${labels.local}. ` +
+            `${videoConversion(name)} Then replace the video in SLEAP.`,
         );
       }
-      if (match.name !== resolve(folder, first)) {
-        notes.add(describeSubstitution(video, { ...match, name: shownPath(match.name) }));
+      if (match.paths[0] !== resolve(dirname(labelsPath), first)) {
+        notes.add(describeSubstitution(video, { ...match, names: [shownPath(name)] }));
       }
       continue;
     }
     const subject = `The video ${first} in ${labels.local}`;
-    if (isAmbiguous) {
+    if (unconfirmed.length > 1) {
+      const names = unconfirmed.flatMap(({ names }) => names.slice(0, 1));
       throw new InputRefused(
-        `${subject} could be any of these different files: ` +
-          `${rejected.map(({ name }) => name).join(", ")}. ` +
-          (foreignPathOf(first).root === "" && rejected.some(({ name }) => name === resolve(first))
+        `${subject} could be any of these different files: ${names.join(", ")}. ` +
+          (foreignPathOf(first).root === "" && names.includes(resolve(first))
             ? "Run the command from a folder that has no such file."
-            : `Choose one with --map "${first}=FILE".`),
+            : `Choose one with ${mapOptions([{ from: first, to: "FILE" }])}.`),
       );
     }
     const [moved] = mappedPaths(first, search.moved ?? []);
@@ -97,14 +103,67 @@ export async function findJobVideos(
         .map((file) => `${file} only has the same name`);
     notes.add([`${subject} was not found on this computer`, ...causes].join("; "));
   }
+  requireConfirmed(sought, bundle.unpacked?.archive);
   const sources = new Set(videos.flatMap(({ isNeeded, local = [] }) => isNeeded ? local : []));
   return { videos, sources: [...sources], videoNotes: [...notes] };
+}
+
+/** Looks for the videos of one job on this computer. */
+export async function seekVideos(
+  uses: readonly LabelsUse[],
+  search: LocalSearch,
+): Promise<SoughtVideo[]> {
+  const listed = await listVideos(uses);
+  if (listed.length === 0) return [];
+  const { findLocalVideos } = await import("../sleap/labels/videos/local_videos.ts");
+  return await findLocalVideos(listed, search);
+}
+
+/**
+ * Checks all videos of a command together, because a map applies to them all.
+ *
+ * @param archive Names the labels, if they came in one.
+ * @throws {UnconfirmedVideos} If a video that a job cannot do without has only a guess.
+ * @throws {InputRefused} If no map can accept that guess.
+ */
+export function requireConfirmed(sought: readonly SoughtVideo[], archive?: string): void {
+  const videos = sought.map((video) => ({
+    ...video,
+    isNeeded: video.need === "frames" || video.need === "opened",
+  }));
+  if (!videos.some(isGuessed)) return;
+  const maps = acceptingMaps(videos);
+  const guesses = videos.filter(isGuessed).map((guessed) => {
+    const [video = ""] = guessed.files;
+    const labels = archive ?? guessed.labels.local;
+    const found = shownPath(guessed.unconfirmed[0]?.names[0] ?? "");
+    const map = maps.get(guessed);
+    if (map !== undefined) return { video, labels, found, map };
+    throw new InputRefused(
+      `The video ${video} in ${labels} is missing, and ${found} may be another recording. ` +
+        "Restore the video, or replace it in SLEAP. No --map can accept this file without " +
+        "changing another.",
+    );
+  });
+  throw new UnconfirmedVideos(guesses);
+}
+
+/** Returns the maps that a job carries. If there are too many, those for local files stay behind. */
+export function sentMaps(
+  maps: readonly PathMap[],
+  videos: readonly JobVideo[],
+): readonly PathMap[] | undefined {
+  const absent = videos.filter(({ local }) => local === undefined).flatMap(({ files }) => files);
+  const sent = maps.length <= MAPS_MAX
+    ? maps
+    : maps.filter((map) => absent.some((file) => mappedPaths(file, [map]).length > 0));
+  return sent.length === 0 ? undefined : sent;
 }
 
 /** Adds the files of an archive to the places where videos are looked for. */
 export function searchIn({ unpacked, others }: InputBundle, search: LocalSearch): LocalSearch {
   const files = others.map(({ local }) => local);
-  return { ...search, archive: unpacked && { folder: unpacked.folder, files } };
+  return { ...search, archive: unpacked && { ...unpacked, files } };
 }
 
 async function listVideos(uses: readonly LabelsUse[]): Promise<Omit<JobVideo, "local">[]> {
@@ -117,8 +176,9 @@ async function listVideos(uses: readonly LabelsUse[]): Promise<Omit<JobVideo, "l
     const { readVideoUsage } = await import("../sleap/labels/training_package/video_usage.ts");
     const videos = await readVideoUsage(labels.local);
     const selection = combineSelections(group.map(({ selection }) => selection), videos);
-    const folder = dirname(resolve(labels.local));
-    const shared = { labels, folder, scope: folders.indexOf(folder), packed: selection.packed };
+    const labelsPath = resolve(labels.local);
+    const scope = folders.indexOf(dirname(labelsPath));
+    const shared = { labels, labelsPath, scope, packed: selection.packed };
     for (const [index, video] of videos.entries()) {
       if (video.files.length === 0) continue;
       const need = selection.need(video, index);

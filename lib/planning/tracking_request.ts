@@ -14,6 +14,7 @@ import type { PathMap } from "../protocol/job/mount.ts";
 import { isReadableVideo, videoConversion } from "../sleap/labels/conversion_advice.ts";
 import { type InputBundle, InputRefused } from "../sleap/labels/input_bundle.ts";
 import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
+import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
 import { indexedFrames } from "../sleap/labels/videos/containers/mp4_boxes.ts";
 import { predictsOnLabels } from "../sleap/runner/accuracy_stage.ts";
@@ -32,7 +33,14 @@ import {
   sourceVideoRestoration,
   withBundle,
 } from "./input_option.ts";
-import { findJobVideos, searchIn } from "./job_videos.ts";
+import {
+  findJobVideos,
+  requireConfirmed,
+  searchIn,
+  seekVideos,
+  sentMaps,
+  type SoughtVideo,
+} from "./job_videos.ts";
 import { namedOptions, type PredictionOptions } from "./option_check.ts";
 import {
   modelFilesOf,
@@ -99,7 +107,6 @@ export async function prepareTracking(
     }
     if (readsVideos) requireReadableInput(bundle, models.paths.length > 0);
     if (flags.runner === demo.name) requireDemoOptions(flags, models.paths.length);
-    const maps = [...flags.maps, ...settings];
     const spec = checkedSpec({
       kind: "track",
       runner: flags.runner,
@@ -107,12 +114,7 @@ export async function prepareTracking(
       package: path,
       run_name: flags.runName ?? runNameOf(flags.file),
       batch_size: flags.batchSize === "auto" ? undefined : flags.batchSize,
-      models: models.paths,
-      maps: maps.length === 0 ? undefined : maps,
-      ...optionFields(flags),
-      export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
-      export_only: isExportOnly,
-      options: setOptions(flags.options),
+      ...predictionFields(flags, models.paths),
     });
     const warnings = readsVideos && flags.frames ? await checkFrames(local, flags.frames) : [];
     if (typeof flags.shards === "number" && flags.shards > 1) {
@@ -133,13 +135,17 @@ export async function prepareTracking(
     const subject = flags.subject ?? labelsName(flags.file, bundle);
     return {
       ...external,
-      spec: { ...spec, ...(restored && { restore_source_videos: restored }) },
+      spec: checkedSpec({
+        ...spec,
+        maps: sentMaps([...flags.maps, ...settings], external.videos),
+        ...(restored && { restore_source_videos: restored }),
+      }),
       packagePath: local,
       others: [...bundle.images, ...models.files],
       modelJob: training?.jobId,
       published: training?.published,
       after: models.after,
-      seenFrames: await seenFramesOf(spec, bundle, models),
+      seenFrames: await seenFramesOf(spec, bundle, models, [...flags.maps, ...settings]),
       notes: [
         isExportOnly
           ? notice(`Exporting the poses and tracks in ${subject}`)
@@ -153,16 +159,55 @@ export async function prepareTracking(
   });
 }
 
+/**
+ * Checks the videos of all labels of a batch before its first job, so that one question covers them.
+ *
+ * @throws {UnconfirmedVideos} If only the user can tell whether some files are the missing videos.
+ * @throws {InputRefused} If no map can accept such a file.
+ */
+export async function requireConfirmedBatch(
+  flags: Omit<TrackingOptions, "file">,
+  labels: readonly string[],
+): Promise<void> {
+  const models = flags.training ? [flags.training.jobId] : flags.models;
+  const selection = predictionSelection({ kind: "track", ...predictionFields(flags, models) });
+  const videos: SoughtVideo[] = [];
+  for (const local of labels) {
+    try {
+      const input = { path: local, local };
+      videos.push(...await seekVideos([{ input, selection }], { maps: flags.maps }));
+    } catch (error) {
+      // The file's own job reports this, and the other jobs still run.
+      if (!(error instanceof LabelsRefused || error instanceof Error && "code" in error)) {
+        throw error;
+      }
+    }
+  }
+  requireConfirmed(videos);
+}
+
+/** The fields of a job that decide which frames it reads. */
+function predictionFields(flags: Omit<TrackingOptions, "file">, models: readonly string[]) {
+  return {
+    models,
+    ...optionFields(flags),
+    export: flags.exports.length === 0 ? undefined : [...new Set(flags.exports)],
+    export_only: flags.isExportOnly,
+    options: setOptions(flags.options),
+  };
+}
+
 async function seenFramesOf(
   job: JobSpec,
   bundle: InputBundle,
   { files, after }: ModelInputs,
+  maps: readonly PathMap[],
 ): Promise<SeenFrames | undefined> {
   const spec = job["frame_filter"] === "user" ? trackingSchema.safeParse(job).data : undefined;
   if (spec === undefined || !predictsOnLabels(spec)) return undefined;
   const { countSeenFrames } = await import("./seen_frames.ts");
   const folders = after === undefined ? files.map(({ local }) => dirname(local)) : undefined;
-  const search = searchIn(bundle, { maps: spec.maps ?? [] });
+  const search = searchIn(bundle, { maps });
   return await countSeenFrames(bundle.labels.local, folders, { spec, search });
 }
 

@@ -21,6 +21,7 @@ import {
   readTrainingInputs,
   type TrainingOptions,
 } from "./training_inputs.ts";
+import { sentMaps } from "./job_videos.ts";
 import { trainingNotes } from "./training_notes.ts";
 import { arrangeLabels, askedPrediction, findVideos, type TrainingPlan } from "./training_plan.ts";
 
@@ -89,7 +90,7 @@ function trainingSpec(flags: CompleteOptions, plan: TrainingPlan): JobSpec {
     restore_source_videos: runnerCalled(flags.runner)?.readsVideos
       ? sourceVideoRestoration(bundle, external.videos)
       : undefined,
-    maps: unlessEmpty(plan.maps),
+    maps: sentMaps(plan.maps, plan.external.videos),
     config_content: first?.text,
     model_types: unlessEmpty(configs.map(({ modelType }) => modelType)),
     next_config_contents: unlessEmpty(next.map(({ text }) => text)),

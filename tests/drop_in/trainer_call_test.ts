@@ -111,7 +111,7 @@ Deno.test("path mappings on the command line locate videos", () =>
         folder,
       ]] as const
     ) {
-      const video = { files: [file], folder: "/nowhere", scope: 0, isNeeded: true };
+      const video = { files: [file], labelsPath: "/nowhere/a.slp", scope: 0, isNeeded: true };
       const [found] = await findLocalVideos([video], { moved: [{ from, to }] });
       deepEqual(found?.match?.paths, [clip]);
     }

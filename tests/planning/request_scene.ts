@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { UsageError } from "../../lib/base/usage_error.ts";
 import { exitCodeOf } from "../../lib/cli/terminal/exit_code.ts";
 import type { PreparedJob } from "../../lib/planning/input_option.ts";
+import type { TrackingOptions } from "../../lib/planning/tracking_request.ts";
 import type { TrainingOptions } from "../../lib/planning/training_inputs.ts";
 import { writeSamplePackage } from "../../lib/sleap/labels/training_package/label_writer.ts";
 
@@ -21,6 +22,23 @@ export const TRAINING: TrainingOptions = {
   valLabels: [],
   resume: undefined,
   predict: false,
+  maps: [],
+};
+
+/** The default options of `track`. */
+export const TRACKING: TrackingOptions = {
+  file: "",
+  runner: "sleap-nn",
+  models: [],
+  batchSize: undefined,
+  peakThreshold: undefined,
+  only: undefined,
+  excludeUserLabeled: false,
+  frames: undefined,
+  videoIndex: undefined,
+  exports: [],
+  options: {},
+  runName: undefined,
   maps: [],
 };
 

@@ -8,23 +8,7 @@ import { trackCommand } from "../../lib/cli/track.ts";
 import { prepareTracking, type TrackingOptions } from "../../lib/planning/tracking_request.ts";
 import { fixture } from "../fixtures/fixture.ts";
 import { withFolder } from "../support/condition.ts";
-import { isUsageError, samplePackage } from "./request_scene.ts";
-
-const TRACKING: TrackingOptions = {
-  file: "",
-  runner: "sleap-nn",
-  models: [],
-  batchSize: undefined,
-  peakThreshold: undefined,
-  only: undefined,
-  excludeUserLabeled: false,
-  frames: undefined,
-  videoIndex: undefined,
-  exports: [],
-  options: {},
-  runName: undefined,
-  maps: [],
-};
+import { isUsageError, samplePackage, TRACKING } from "./request_scene.ts";
 
 Deno.test("a prediction uses all models in a results folder", () =>
   withFolder(async (folder) => {

@@ -191,7 +191,11 @@ Deno.test("a folder supplies every image of a sequence, and a large project all 
       await Deno.mkdir(dirname(join(folder, file)), { recursive: true });
       await Deno.writeTextFile(join(folder, file), "");
     }
-    await using job = await prepareTraining({ ...TRAINING, file: folder });
+    const maps = ["/home/ann/fly", "C:\\lab"].map((from) => ({ from, to: folder }));
+    await rejects(prepareTraining({ ...TRAINING, file: folder }), {
+      maps: [{ from: "/home/ann/fly/frames", to: join(folder, "frames") }, maps[1]],
+    });
+    await using job = await prepareTraining({ ...TRAINING, file: folder, maps });
     const wanted = [...files.slice(0, 3), ...clips.map((_, day) => `day ${day}/clip.mp4`)];
     deepEqual(job.sources, wanted.map((file) => join(folder, file)));
   }));

@@ -24,7 +24,7 @@ export const sharedMountOption = multiple(option("--mount", string({ metavar: "L
 /** `--map FROM=TO`. */
 export const mapOption = multiple(option("--map", string({ metavar: "FROM=TO" }), {
   description:
-    message`Replace the prefix FROM in the labels' video paths with TO (a path on the worker, or LABEL:folder); may be repeated`,
+    message`Replace the prefix FROM in the labels' video paths with TO (a path here or on the worker, or LABEL:folder); may be repeated`,
 }));
 
 /** @throws {UsageError} If a value is not `LABEL=PATH`. */
@@ -35,11 +35,20 @@ export function mountsOf(texts: readonly string[]): { label: string; path: strin
   });
 }
 
-/** @throws {UsageError} If a value is not `FROM=TO`. */
+/**
+ * A path may contain `=` too, as `rat=12/video.mp4` does. Each `=` therefore gives a map, of which
+ * only the intended one has a prefix that the labels use.
+ *
+ * @throws {UsageError} If a value is not `FROM=TO`.
+ */
 export function mapsOf(texts: readonly string[]): PathMap[] {
-  return texts.map((text) => {
+  return texts.flatMap((text) => {
     const [from, to] = splitPair(text, "--map", "FROM=TO");
-    return { from, to };
+    const later = [...to.matchAll(/=(?=.)/g)].map(({ index }) => ({
+      from: `${from}=${to.slice(0, index)}`,
+      to: to.slice(index + 1),
+    }));
+    return [{ from, to }, ...later];
   });
 }
 

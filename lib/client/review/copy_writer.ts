@@ -15,6 +15,7 @@ import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
 import { findMovedVideos } from "./moved_videos.ts";
+import { requestOf } from "./prediction_origin.ts";
 import { copiesListedIn } from "../study/core/copy_links.ts";
 import { describeCopy } from "../study/core/record_upkeep.ts";
 
@@ -85,7 +86,7 @@ export class CopyWriter implements AsyncDisposable {
     if (base === undefined) {
       return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
     }
-    const written = await this.#write(base.path, file, frames);
+    const written = await this.#write({ source: base.path, predictions, file }, frames);
     if (written === undefined) return { type: "kept", file };
     this.#records.set(file, {
       ...await study.decide(describeCopy, video, { folder, base }),
@@ -109,13 +110,16 @@ export class CopyWriter implements AsyncDisposable {
   }
 
   /** Returns `undefined` if the copy has appeared meanwhile. */
-  #write(source: string, file: string, frames: readonly SuggestedSwap[]) {
+  #write(
+    { source, predictions, file }: Record<"source" | "predictions" | "file", string>,
+    frames: readonly SuggestedSwap[],
+  ) {
     const { labels } = this.#reader;
     return withStagingFile(file, async (copy) => {
       // This names the source, and not the copy, if it is unreadable.
       await labels.requireSelfContained([source]);
       await copyContent(source, copy);
-      const moved = await findMovedVideos(source, labels);
+      const moved = await findMovedVideos(source, await requestOf(predictions), labels);
       const videos = await labels.addSuggestions({ copy, source, frames, moved });
       const { sha256 } = await digestFile(copy);
       if (!await moveIfAbsent(copy, file)) return undefined;

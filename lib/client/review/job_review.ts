@@ -13,7 +13,7 @@ import { writeReviewProject } from "../../sleap/labels/review/review_project.ts"
 import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "./review_types.ts";
 import { findMovedVideos } from "./moved_videos.ts";
-import type { SubmittedJobs } from "./prediction_origin.ts";
+import { requestOf, type SubmittedJobs } from "./prediction_origin.ts";
 import {
   newProjectPath,
   reviewExists,
@@ -110,7 +110,7 @@ async function readSources(
         file: current ?? file,
         sections,
         flags: videos.flatMap(flagsOf),
-        moved: await findMovedVideos(current ?? file, labels),
+        moved: await findMovedVideos(current ?? file, await requestOf(file), labels),
       });
       const fault = skeletonFault(source, sources[0]);
       if (fault === undefined) sources.push({ ...source, file, rows: videos });

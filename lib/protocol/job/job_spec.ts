@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { SLOTS_MAX } from "../../base/limits.ts";
 import { relativePathSchema } from "./manifest.ts";
-import { foreignPathSchema, pathMapSchema } from "./mount.ts";
+import { foreignPathSchema, MAPS_MAX, pathMapSchema } from "./mount.ts";
 import { runOrderSchema } from "./run.ts";
 import { videoSourceSchema } from "./video_source.ts";
 
@@ -38,7 +38,7 @@ export const jobFields = {
   /** Replaces `videos`. Older workers refuse it, which keeps them from matching a video by name. */
   video_sources: z.array(videoSourceSchema).max(VIDEOS_MAX).optional(),
   /** Maps prefixes of the video paths to locations on the worker. */
-  maps: z.array(pathMapSchema).max(32).optional(),
+  maps: z.array(pathMapSchema).max(MAPS_MAX).optional(),
   /** Identifies this run, if the job can move to another worker. */
   run: runOrderSchema.optional(),
 };

@@ -5,6 +5,9 @@ import { z } from "zod";
 /** Maximum length of a path from another machine. */
 export const FOREIGN_PATH_LENGTH_MAX = 4_096;
 
+/** Maximum path maps of a job. */
+export const MAPS_MAX = 32;
+
 /**
  * Names a folder that a worker lets jobs read. At least two characters, so that it cannot be
  * mistaken for a drive letter.
@@ -28,5 +31,7 @@ export type PathMap = z.infer<typeof pathMapSchema>;
 export const missingFileSchema = z.object({
   path: z.string().max(FOREIGN_PATH_LENGTH_MAX),
   candidates: z.array(z.string().max(FOREIGN_PATH_LENGTH_MAX)).max(5),
+  /** Accepts the first candidate, which fits the labels but may be another recording. */
+  map: pathMapSchema.exactOptional(),
 });
 export type MissingFile = z.infer<typeof missingFileSchema>;

@@ -1,8 +1,18 @@
-/** Reads the provenance that sleap-nn writes into a pose file. */
+/** Reads the provenance that SLEAP writes into a labels file. */
 
 import { Dataset, type File, Group } from "h5wasm/node";
+import { z } from "zod";
+import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { jsonMembers } from "./tables/core/python_text.ts";
 import { stringAttribute, textsIn } from "./training_package/label_texts.ts";
+import { withLabelsFile } from "./training_package/labels_file.ts";
+
+/** Returns the path from which SLEAP had opened the labels at `path` when it last saved them. */
+export async function formerPath(path: string): Promise<string | undefined> {
+  const provenance = await withLabelsFile(path, "r", storedProvenance);
+  const decoded = decodeJson(provenance.get("filename") ?? "", z.string());
+  return decoded.ok ? decoded.value : undefined;
+}
 
 /** Returns each entry as JSON. Newer files keep them apart from the rest of their metadata. */
 export function storedProvenance(file: File): Map<string, string> {

@@ -105,6 +105,24 @@ export function relocatedPaths(files: readonly string[], place: string): string[
   );
 }
 
+/**
+ * Returns the way from `folder` to `path`, or `undefined` if they have different roots.
+ *
+ * @example
+ * ```ts
+ * import { equal } from "node:assert/strict";
+ * equal(relativePath("D:/fly/labels", "d:\\fly\\raw\\clip.mp4"), "../raw/clip.mp4");
+ * ```
+ */
+export function relativePath(folder: string, path: string): string | undefined {
+  const from = foreignPathOf(folder);
+  const to = foreignPathOf(path);
+  if (from.root !== to.root) return undefined;
+  let shared = from.parts.length;
+  while (shared > 0 && !beginsWith(to, { ...from, parts: from.parts.slice(0, shared) })) shared--;
+  return [...from.parts.slice(shared).map(() => ".."), ...to.parts.slice(shared)].join("/");
+}
+
 /** Counts the trailing parts that two paths share, ignoring case. */
 export function sharedTail(one: readonly string[], other: readonly string[]): number {
   let shared = 0;

@@ -10,9 +10,10 @@ import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { ListedVideo } from "../../sleap/labels/training_package/video_list.ts";
 import { uploadName } from "../../sleap/labels/transfer_name.ts";
+import { acceptingMaps } from "../../sleap/labels/videos/accepting_maps.ts";
+import { mapOptions } from "../../sleap/labels/videos/map_options.ts";
 import {
   mapRoutes,
-  packedRoutes,
   type Reference,
   type Resolution,
   resolveVideos,
@@ -27,6 +28,8 @@ import {
 } from "../../sleap/runner/foreign_path.ts";
 import type { Refused } from "../core/slot/refusal.ts";
 
+/** Maximum length of a refusal's reason. */
+export const REASON_LENGTH_MAX = 1_000;
 /** Candidates listed for each missing video. */
 const CANDIDATES_MAX = 5;
 /** Files whose fingerprint or shape is remembered. A job's videos are looked up several times. */
@@ -64,8 +67,7 @@ export class WorkerVideos {
     search: WorkerSearch,
   ): Promise<(Video & Resolution)[]> {
     const { uploads: { folder, paths }, reader } = search;
-    const uploads = new Map(paths.map((name) => [join(folder, name), name]));
-    const uploadPaths = [...uploads.keys()];
+    const uploads = new Set(paths.map((name) => join(folder, name)));
     const references = videos.map((video) => {
       const { files, source } = video;
       const names = files.map((file) => join(folder, uploadName(file, source?.folder)));
@@ -87,58 +89,61 @@ export class WorkerVideos {
       routes: (video) => {
         // Videos with the same name are looked up even if not needed, so that their files are not
         // mistaken for this one's.
-        if (!sought.has(baseName(video))) return [];
-        // Older clients upload the videos of a project folder under their paths in that folder.
-        const packed = video.source === undefined ? packedRoutes(video, uploadPaths) : [];
-        const kind = video.uploaded === undefined ? "guess" : "own";
-        return [packed.map((route) => ({ ...route, kind })), ...this.#mountRoutes(video, search)];
+        return sought.has(baseName(video)) ? this.#mountRoutes(video, search) : [];
       },
       find: async (path) => {
-        const name = uploads.get(join(path));
-        if (name !== undefined) return { path: join(path), name };
         const found = await this.#mounts.find(path);
         return found !== undefined && (await Deno.stat(found.path)).isFile ? found : undefined;
       },
-      fingerprint: async (path) =>
-        uploads.get(path) ?? await cached(this.#fingerprints, [path], fingerprintFile),
+      fingerprint: (path) => cached(this.#fingerprints, [path], fingerprintFile),
       shapes: (path, dataset) =>
         cached(this.#shapes, [path, dataset], () => reader.readShapes(path, dataset)),
-      allowsUnknownShape: (path) => uploads.has(path),
     });
     return resolved.map((video) => {
       const { isNeeded, uploaded: paths } = video;
       if (isNeeded) return video;
-      const upload = { name: "your upload", kind: "own", verified: "content", rank: 0 } as const;
-      return { ...video, match: paths && { ...upload, paths }, isAmbiguous: false, rejected: [] };
+      const upload = { kind: "own", verified: "content", rank: 0 } as const;
+      const match = paths && { ...upload, paths, names: paths };
+      return { ...video, match, unconfirmed: [], rejected: [] };
     });
   }
 
   /** The refusal that lists the unresolved videos and their candidates, if there are any. */
   async refusal(videos: readonly (WorkerVideo & Resolution)[]): Promise<Refused | undefined> {
-    const lost = videos.filter(({ match, source }) => !match && source?.from !== "nowhere");
+    const all = videos.map((video) => ({ ...video, isNeeded: video.source?.from !== "nowhere" }));
+    const lost = all.filter(({ match, isNeeded }) => isNeeded && match === undefined);
     const [first] = lost;
     if (first === undefined) return undefined;
     const listed = lost.slice(0, MISSING_MAX);
     // A client that has the video uploads it next, and needs no suggestions.
-    const unknown = listed.filter(({ source, rejected }) => !source?.content && !rejected.length);
+    const unknown = listed.filter((video) =>
+      !video.source?.content && faultsOf(video).length === 0
+    );
     const similar = unknown.length === 0
       ? []
       : await this.#mounts.search((name) =>
         unknown.some(({ files: [path = ""] }) => isPossibleMatch(path, name))
       );
-    const missing = listed.map(({ files: [path = ""], rejected }) => {
+    const maps = acceptingMaps(all);
+    const missing = listed.map((video) => {
+      const [path = ""] = video.files;
       const near = similar.filter((file) => isPossibleMatch(path, nameOf(file.replace(":", "/"))));
-      const names = rejected.map(({ name }) => name).slice(0, CANDIDATES_MAX);
-      return { path, candidates: names.length > 0 ? names : nearest(path, near, CANDIDATES_MAX) };
+      const names = faultsOf(video).map(({ name }) => name).slice(0, CANDIDATES_MAX);
+      const candidates = names.length > 0 ? names : nearest(path, near, CANDIDATES_MAX);
+      const map = maps.get(video);
+      return { path, candidates, ...(map && { map }) };
     });
     const { labels } = this.#mounts;
     const more = lost.length === 1 ? "" : ` and ${lost.length - 1} more`;
-    const cause = first.rejected.map(({ name, reason }) => `${name} ${reason}`).join("; ") ||
+    const cause = faultsOf(first).map(({ name, reason }) => `${name} ${reason}`).join("; ") ||
       (labels.length === 0 ? "it has no mounts" : `it searched the mounts ${labels.join(", ")}`);
-    const reason = `The worker cannot find the video "${first.files[0]?.slice(0, 300)}"${more}: ` +
-      `${
-        cause.slice(0, 500)
-      }. Give its location with --map FROM=TO, or export a package (.pkg.slp).`;
+    const problem = `The worker cannot find the video "${first.files[0]?.slice(0, 300)}"${more}: ` +
+      `${cause.slice(0, 500)}.`;
+    const map = maps.get(first);
+    const offer = map && `${problem} If it is the same recording, add: ${mapOptions([map])}`;
+    const reason = offer && offer.length <= REASON_LENGTH_MAX
+      ? offer
+      : `${problem} Give its location with --map FROM=TO, or export a package (.pkg.slp).`;
     return { code: "unsuitable", reason, missing };
   }
 
@@ -156,6 +161,15 @@ export class WorkerVideos {
       ],
     ];
   }
+}
+
+/** Returns the files that were considered for a video without a match, and why none was taken. */
+function faultsOf({ unconfirmed, rejected }: Resolution): Resolution["rejected"] {
+  if (unconfirmed.length === 0) return rejected;
+  const reason = unconfirmed.length === 1
+    ? "may be another recording"
+    : "is one of several different candidates";
+  return unconfirmed.map(({ names: [name = ""] }) => ({ name, reason }));
 }
 
 /** Reads a fact about a file, unless it is known and the file has not changed since. */

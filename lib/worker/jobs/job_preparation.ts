@@ -36,7 +36,12 @@ import type { Executables } from "../../sleap/runner/runner_command.ts";
 import { predictionProgramOf } from "../../sleap/runner/sleap_nn_version.ts";
 import { boundVersion, withTrainer } from "../../sleap/runner/trainer_choice.ts";
 import type { Refused } from "../core/slot/refusal.ts";
-import { type WorkerSearch, type WorkerVideo, WorkerVideos } from "../inputs/worker_videos.ts";
+import {
+  REASON_LENGTH_MAX,
+  type WorkerSearch,
+  type WorkerVideo,
+  WorkerVideos,
+} from "../inputs/worker_videos.ts";
 import { RenderCheck } from "../trainer/render_check.ts";
 
 /** Timeout for the checks at reservation. It is shorter than the time that clients wait. */
@@ -47,7 +52,6 @@ const IS_HDF5_VIDEO = videoPattern("hdf5", "labels");
 const PREPARE_MS = 5 * 60 * SECOND_MS;
 
 const TIMEOUT_MESSAGE = "The worker's disks did not respond in time. Check its mounts.";
-const REASON_LENGTH_MAX = 1_000;
 /** Maximum length of a note about a video, which must fit into one line of a job's log. */
 const NOTE_LENGTH_MAX = 4_000;
 
@@ -335,7 +339,9 @@ async function requireSameSize({ source, match }: WorkerVideo & Resolution): Pro
   if (source?.from !== "mount" || source.content === undefined || match === undefined) return;
   if (await totalBytes(match.paths) === source.content.bytes) return;
   throw new Error(
-    `Some images next to ${match.name} differ from your copies. Update the mount, or upload yours ` +
+    `Some images next to ${
+      match.names[0]
+    } differ from your copies. Update the mount, or upload yours ` +
       "with --no-cache.",
   );
 }

@@ -7,11 +7,12 @@ import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts
 import { reviewSwaps } from "../../../lib/client/review/swap_review.ts";
 import { readVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
 import type { PossibleSwap, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
+import { provenancePathOf } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
-import { edit, posesIn, savePoses, write } from "../study/study_scene.ts";
+import { edit, Laptop, posesIn, savePoses, write } from "../study/study_scene.ts";
 
 function row(predictions: string, possibleSwaps?: PossibleSwap[]): VideoQuality {
   const rest = { figures: undefined, unmeasured: undefined, severity: 0, flags: [], videoIndex: 0 };
@@ -72,19 +73,25 @@ Deno.test("a review of swaps refuses what it cannot do, and names what it leaves
     match(warnings.join(), /Left out .*damaged\.slp: .*damaged\.slp is damaged/);
   }));
 
-Deno.test("a copy refers to the video of a project that has moved", () =>
+Deno.test("a copy follows a moved video, but not to another recording with its name", () =>
   withFolder(async (folder) => {
-    const video = write(join(folder, "new/day1/a.mp4"), "video");
-    const predictions = savePoses(join(folder, "new/tracked/a.predictions.slp"), {
-      video: "a",
-      edits: [],
-      path: join(folder, "old/day1/a.mp4"),
-    });
-    const { copies = [], warnings } = await review(
-      join(folder, "new/proofread"),
-      row(predictions, []),
-    );
-    deepEqual([warnings, (await readVideos(copies[0]?.file ?? ""))[0]?.files], [[], [video]]);
+    const at = (path: string) => join(folder, path);
+    const videoPath = at("old/day1/a.mp4");
+    const predictions = await new Laptop(at("home")).track(at("new/tracked/a"), "a", { videoPath });
+    await Deno.remove(at("old"), { recursive: true });
+    const linked = async (output: string) => {
+      const { copies = [], warnings } = await review(at(output), row(predictions, []));
+      const [video] = await readVideos(copies[0]?.file ?? "");
+      return [video?.files, /SLEAP will ask/.test(warnings.join())];
+    };
+    write(at("new/day1/a.mp4"), "b");
+    deepEqual(await linked("other"), [[videoPath], true]);
+    await Deno.remove(at("other"), { recursive: true });
+    const video = write(at("new/day1/a.mp4"), "a");
+    deepEqual(await linked("same"), [[video], false]);
+    await Deno.remove(at("same"), { recursive: true });
+    await Deno.remove(provenancePathOf(predictions));
+    deepEqual(await linked("unknown"), [[videoPath], true]);
   }));
 
 /** Writes the layouts of today's sleap-io, of older ones with and without suggestions, and of HDF5 2. */

@@ -13,6 +13,7 @@ import { RefusedByWorkers } from "../../../lib/remote/run/refusal.ts";
 import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { temporaryIdentity } from "../../../lib/settings/credentials.ts";
+import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -93,7 +94,8 @@ test("videos are found under the worker's mount, and the training labels point t
   await writeOutsideLabels(packagePath, videos);
   const events: SubmissionEvent[] = [];
   const watch = (event: SubmissionEvent) => events.push(event);
-  await submit(signaling, { folder, packagePath, watch, spec: { ...SPEC, videos } });
+  const maps = ["C:\\Users\\ann", "/home/ann"].map((from) => ({ from, to: "lab:" }));
+  await submit(signaling, { folder, packagePath, watch, spec: { ...SPEC, videos, maps } });
   const calls = await Deno.readTextFile(join(folder, "results", "calls.0"));
   match(calls, /^\+\+data_config\.train_labels_path=\[.*\/resolved\/0\/labels\.slp\]$/m);
   const links = await Deno.readTextFile(join(folder, "results", "resolved.txt"));
@@ -112,7 +114,8 @@ test("on a shared mount, videos are linked, labels are copied, and only missing 
   await writeOutsideLabels(packagePath, ["/home/ann/videos/clip.mp4"]);
   const mounts = await MountTable.open([{ label: "lab", path: ours }]);
   // This path does not exist under the mount, so the video can only be found among the inputs.
-  const others = [{ path: "videos/clip.mp4", local: video }];
+  const path = uploadName("/home/ann/videos/clip.mp4");
+  const others = [{ path, local: video }];
   await Deno.mkdir(join(mount, "day1"));
   await Deno.copyFile(packagePath, join(mount, "day1", "labels.slp"));
   // Same name, different content: the worker must verify a shared file before using it.
@@ -125,8 +128,8 @@ test("on a shared mount, videos are linked, labels are copied, and only missing 
   const [job = ""] = await namesIn(join(worker.folder, "jobs"));
   const inputs = join(worker.folder, "jobs", job, "seen");
   equal((await Deno.lstat(join(inputs, "labels.slp"))).isFile, true);
-  equal((await Deno.lstat(join(inputs, "videos", "clip.mp4"))).isFile, true);
-  equal(await Deno.readTextFile(join(inputs, "videos", "clip.mp4")), "frames");
+  equal((await Deno.lstat(join(inputs, path))).isFile, true);
+  equal(await Deno.readTextFile(join(inputs, path)), "frames");
 
   // Once both sides have the same video, the input is a symlink instead of a copy.
   await Deno.copyFile(video, join(mount, "day1", "clip.mp4"));
@@ -134,13 +137,13 @@ test("on a shared mount, videos are linked, labels are copied, and only missing 
   await submit(signaling, { folder, packagePath, others, mounts, spec: SPEC });
   const jobs = await namesIn(join(worker.folder, "jobs"));
   const next = join(worker.folder, "jobs", jobs.find((name) => name !== job) ?? "", "seen");
-  equal(await Deno.readLink(join(next, "videos", "clip.mp4")), join(mount, "day1", "clip.mp4"));
+  equal(await Deno.readLink(join(next, path)), join(mount, "day1", "clip.mp4"));
 
   // `isFresh` uploads the files anyway.
   await Deno.remove(join(folder, "results"), { recursive: true });
   await submit(signaling, { folder, packagePath, others, mounts, spec: SPEC, isFresh: true });
   const last = (await namesIn(join(worker.folder, "jobs"))).find((name) => !jobs.includes(name));
-  const fresh = join(worker.folder, "jobs", last ?? "", "seen", "videos", "clip.mp4");
+  const fresh = join(worker.folder, "jobs", last ?? "", "seen", path);
   equal((await Deno.lstat(fresh)).isSymlink, false);
 });
 
@@ -166,12 +169,8 @@ test("a missing video is refused before the upload, with the closest matches", a
   );
   ok(!events.some(({ type }) => type === "uploaded" || type === "leased"));
   deepEqual(worker.statuses, []);
-  // A path mapping fixes it, and the worker remembers the mapping for the next job.
-  const identity = temporaryIdentity();
   const maps = [{ from: "/home/ann/fly", to: "lab:mouse" }];
-  await submit(signaling, { folder, packagePath, identity, spec: { ...spec, maps } });
-  await Deno.remove(join(folder, "results"), { recursive: true });
-  await submit(signaling, { folder, packagePath, identity, spec });
+  await submit(signaling, { folder, packagePath, spec: { ...spec, maps } });
 });
 
 test("the worker checks the labels for videos that the client did not declare", async (scene) => {
@@ -191,10 +190,10 @@ test("a video that is sent along is used", async (scene) => {
   const packagePath = join(folder, "labels.slp");
   await writeOutsideLabels(packagePath, videos);
   await write(join(folder, "sent", "clip.mp4"));
-  const others = [{ path: "videos/clip.mp4", local: join(folder, "sent", "clip.mp4") }];
+  const others = [{ path: uploadName(videos[0] ?? ""), local: join(folder, "sent", "clip.mp4") }];
   await submit(signaling, { folder, packagePath, others, spec: { ...SPEC, videos } });
   const links = await Deno.readTextFile(join(folder, "results", "resolved.txt"));
-  match(links, /\/inputs\/videos\/clip\.mp4/);
+  match(links, /\/inputs\/videos\/\w+\/clip\.mp4/);
 });
 
 test("several models are trained one after the other, and then predict", async (scene) => {

@@ -27,6 +27,7 @@ const SPEC: JobSpec = {
   package: "labels.slp",
   run_name: "fly",
   config_content: SAMPLE_CONFIG,
+  maps: [{ from: "/home/ann", to: "lab:" }],
 };
 
 interface Scene {

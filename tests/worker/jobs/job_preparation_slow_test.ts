@@ -11,6 +11,8 @@ import { MountTable } from "../../../lib/files/mounts/mount_table.ts";
 import { sha256Of } from "../../../lib/files/transfer/file_digest.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
 import { JobPreparation, type PreparedFolder } from "../../../lib/worker/jobs/job_preparation.ts";
+import { fingerprintFile } from "../../../lib/sleap/labels/fingerprint.ts";
+import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
 import { labelsLeadingOut } from "../../sleap/labels/leading_out.ts";
 import { withFolder } from "../../support/condition.ts";
@@ -33,6 +35,7 @@ const SPEC: JobSpec = {
   config_content: SAMPLE_CONFIG,
   package: "labels.slp",
   run_name: "x",
+  maps: [{ from: "/home/ann", to: "lab:" }],
 };
 
 /** The maximum number of disk operations in one turn of the event loop. */
@@ -185,15 +188,21 @@ test("path mappings learned from one key do not apply to another key's jobs", as
   await Deno.mkdir(join(mount, "moved"));
   await Deno.writeTextFile(join(mount, "moved", "clip.mp4"), "");
   await new MapMemory(folder).learn(ANN, [{ from: "/home/ann/fly", to: "lab:moved" }]);
-  const spec: JobSpec = { ...SPEC, videos: ["/home/ann/fly/clip.mp4"] };
+  const content = {
+    fingerprints: [await fingerprintFile(join(mount, "moved/clip.mp4"))],
+    bytes: 0,
+  };
+  const files = ["/home/ann/fly/clip.mp4"];
+  const source = { labels: "labels.slp", index: 0, scope: 0, from: "mount", files } as const;
+  const spec: JobSpec = { ...SPEC, video_sources: [{ ...source, content }] };
   const inputs = { files: [] };
   equal(await preparation.checkVideos(ANN, spec, inputs), undefined);
   equal(await preparation.checkVideos(ANN_AGAIN, spec, inputs), undefined);
   const refusal = await preparation.checkVideos(BOB, spec, inputs);
-  deepEqual(refusal?.missing, [{
-    path: "/home/ann/fly/clip.mp4",
-    candidates: ["lab:moved/clip.mp4"],
-  }]);
+  deepEqual(refusal?.missing, [{ path: files[0], candidates: [] }]);
+  // Without a copy to compare, a learnt mapping is only a suggestion.
+  const unsure = await preparation.checkVideos(ANN, { ...SPEC, video_sources: [source] }, inputs);
+  deepEqual(unsure?.missing?.map(({ map }) => map), [{ from: files[0], to: "lab:moved/clip.mp4" }]);
 });
 
 test("a newer mapping replaces an older one, and a corrupt file is reported", async ({ folder }) => {
@@ -259,7 +268,6 @@ test("the videos of validation labels are resolved too", async ({ mount, job, pr
     runner: "sleap-nn",
     config_content: SAMPLE_CONFIG,
     val_packages: ["validation/labels.slp"],
-    maps: [{ from: "/home/ann", to: "lab:" }],
   };
   const { copies } = await preparation.prepareLabels(ANN, spec, job, NEVER);
   deepEqual([...copies], [
@@ -270,12 +278,18 @@ test("the videos of validation labels are resolved too", async ({ mount, job, pr
   deepEqual(seen.flat(2), [join(mount, "one.mp4"), join(mount, "two.mp4")]);
 });
 
-for (const [where, place] of [["sent along", "job/inputs"], ["under a mount", "mount"]] as const) {
+const HDF5_VIDEO = "/home/ann/day1/frames.h5";
+for (
+  const [where, place] of [
+    ["sent along", `job/inputs/${uploadName(HDF5_VIDEO)}`],
+    ["under a mount", "mount/day1/frames.h5"],
+  ] as const
+) {
   test(`a video that references other files is refused too: ${where}`, async (worker) => {
     const { folder, job, preparation } = worker;
-    await writeOutsideLabels(join(job.inputs, "labels.slp"), ["/home/ann/day1/frames.h5"]);
-    const video = join(folder, place, "day1", "frames.h5");
-    await Deno.mkdir(join(video, ".."));
+    await writeOutsideLabels(join(job.inputs, "labels.slp"), [HDF5_VIDEO]);
+    const video = join(folder, place);
+    await Deno.mkdir(dirname(video), { recursive: true });
     await Deno.writeFile(video, labelsLeadingOut("a virtual dataset"));
     await rejects(
       preparation.prepareLabels(ANN, SPEC, job, NEVER),

@@ -51,7 +51,7 @@ export async function withPictures<Frame extends FramePlace>(
       chain.map((listed, depth): Link => ({
         ...listed,
         listed,
-        folder,
+        labelsPath: resolve(path),
         scope: folders.indexOf(folder),
         isNeeded: used.has(index),
         isSource: depth > 0,

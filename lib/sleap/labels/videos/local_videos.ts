@@ -1,16 +1,17 @@
 /** Looks for the videos of labels on the user's own computer. */
 
 import { readdir, realpath, stat } from "node:fs/promises";
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { videoPattern } from "../../../base/video_type.ts";
 import { isWithin } from "../../../os/platform/paths.ts";
 import { startFolder } from "../../../os/start_folder.ts";
 import type { PathMap } from "../../../protocol/job/mount.ts";
-import { foreignPathOf } from "../../runner/foreign_path.ts";
+import { foreignPathOf, nameOf, parentOf, relativePath } from "../../runner/foreign_path.ts";
 import { fingerprintFile } from "../fingerprint.ts";
 import { ForeignLabels } from "../foreign_labels.ts";
+import type { UnpackedArchive } from "../input_bundle.ts";
+import { formerPath } from "../stored_provenance.ts";
 import {
-  type FoundFile,
   mapRoutes,
   packedRoutes,
   type Reference,
@@ -25,9 +26,9 @@ const IS_VIDEO = videoPattern("movie", "image", "tiff", "hdf5", "labels");
 /** Folders above the labels that may hold the project. Higher: more disk lookups per video. */
 const ANCESTORS_MAX = 4;
 
-/** A video, with the absolute path of the folder that its labels are in. */
+/** A video, with the absolute path of its labels. */
 export interface LocalReference extends Reference {
-  readonly folder: string;
+  readonly labelsPath: string;
 }
 
 /** The user's hints about where videos are. */
@@ -36,8 +37,8 @@ export interface LocalSearch {
   readonly moved?: readonly PathMap[] | undefined;
   /** Replacements for paths that do not exist here. They may point to a worker's mount. */
   readonly maps?: readonly PathMap[] | undefined;
-  /** The folder that an archive was unpacked into, and the files in it. */
-  readonly archive?: { readonly folder: string; readonly files: readonly string[] } | undefined;
+  /** The archive that the labels came in, and the unpacked files. */
+  readonly archive?: UnpackedArchive & { readonly files: readonly string[] } | undefined;
 }
 
 /**
@@ -53,22 +54,40 @@ export async function findLocalVideos<Video extends LocalReference>(
   await using own = new ForeignLabels();
   const reader = shared ?? own;
   const finder = new FileFinder();
+  const formerPaths = new Map<string, Promise<string | undefined>>();
+  const formerPathOf = (labels: string) => {
+    const path = formerPaths.get(labels) ?? formerPath(labels);
+    formerPaths.set(labels, path);
+    return path;
+  };
+  // A map cannot name a temporary folder, so an unpacked file is known as `project.zip/videos/a.mp4`.
+  const { archive = "", folder = "" } = search.archive ?? {};
   return await resolveVideos(videos, {
-    routes: (video) => localRoutes(video, search),
-    find: (path) => finder.find(path),
+    routes: (video) => localRoutes(video, search, formerPathOf),
+    find: async (wanted) => {
+      const path = await finder.find(rebased(wanted, archive, folder));
+      return path === undefined ? undefined : { path, name: rebased(path, folder, archive) };
+    },
     fingerprint: fingerprintFile,
     shapes: (path, dataset) => reader.readShapes(path, dataset),
-    allowsUnknownShape: () => true,
   });
 }
 
-function localRoutes(
+function rebased(path: string, from: string, to: string): string {
+  return from !== "" && isWithin(resolve(from), resolve(path))
+    ? resolve(to, relative(from, path))
+    : path;
+}
+
+async function* localRoutes(
   video: LocalReference,
   { moved = [], maps = [], archive }: LocalSearch,
-): VideoRoute[][] {
+  formerPathOf: (labels: string) => Promise<string | undefined>,
+): AsyncGenerator<VideoRoute[]> {
   const [replaced] = mapRoutes(video, moved, "own");
-  if (replaced !== undefined) return [[replaced]];
-  const { folder, files: [first = ""] } = video;
+  if (replaced !== undefined) return yield [replaced];
+  const { labelsPath, files: [first = ""] } = video;
+  const folder = dirname(labelsPath);
   const isUnpacked = archive !== undefined && isWithin(archive.folder, folder);
   // sleap-nn starts relative paths in the current folder, but they were often saved from the labels'.
   const exact = (isUnpacked ? [folder] : [folder, startFolder()]).map((base): VideoRoute => ({
@@ -80,17 +99,49 @@ function localRoutes(
   }));
   const mapped = mapRoutes(video, maps, "own").map((route) => [route]);
   // A map settles which of the two a relative path means.
-  if (mapped.length > 0) return isAbsolute(first) ? [exact, ...mapped] : [...mapped, exact];
-  if (isUnpacked) return [exact, packedRoutes(video, archive.files)];
+  if (mapped.length > 0) return yield* isAbsolute(first) ? [exact, ...mapped] : [...mapped, exact];
+  yield exact;
+  const near = nearRoutes(video, await formerPathOf(labelsPath));
+  yield [...near, ...isUnpacked ? packedRoutes(video, archive.files) : guessRoutes(video)];
+}
+
+/**
+ * Leads to the places that need no confirmation. An absolute path has kept its place relative to the
+ * labels only if their former folder is known: they record it, or the path has their folder's name.
+ * Otherwise `/rig/session2/cam1/video.mp4` would fit the `cam1` folder of every session.
+ */
+function nearRoutes({ files, labelsPath }: LocalReference, former = ""): VideoRoute[] {
+  const folder = dirname(labelsPath);
+  const { root, parts } = foreignPathOf(files[0] ?? "");
+  const namesakes = parts.slice(0, -1).flatMap((part, at) =>
+    part.normalize() === basename(folder).normalize() ? root + parts.slice(0, at + 1).join("/") : []
+  );
+  const formerFolders = foreignPathOf(former).root === ""
+    ? namesakes
+    : [parentOf(former), ...namesakes];
+  const kept = formerFolders.map((from): VideoRoute => ({
+    kind: "near",
+    relocate: (file) => {
+      const path = relativePath(from, file);
+      return path && `${folder}/${path}`;
+    },
+  }));
+  // sleap-io and SLEAP look for a missing file next to the labels, but not for a sequence of images.
+  if (files.length > 1) return kept;
+  return [...kept, { kind: "near", relocate: (file) => `${folder}/${nameOf(file)}` }];
+}
+
+function guessRoutes(video: LocalReference): VideoRoute[] {
+  const folder = dirname(video.labelsPath);
   const ancestors = new Set(
     Array.from({ length: ANCESTORS_MAX }, (_, up) => resolve(folder, "../".repeat(up + 1))),
   );
-  return [exact, [
+  return [
     ...tailRoutes(video, `${folder}/`, 1),
     ...tailRoutes(video, `${folder}/videos/`, 1),
     // A bare name is not enough further up: many folders have a video.mp4.
     ...[...ancestors].flatMap((ancestor) => tailRoutes(video, join(ancestor, "/"), 2)),
-  ]];
+  ];
 }
 
 /** Finds files whose paths may use Windows separators or the other Unicode normalization. */
@@ -98,13 +149,11 @@ class FileFinder {
   readonly #listings = new Map<string, Promise<ReadonlyMap<string, string>>>();
   readonly #missingFolders = new Map<string, Promise<boolean>>();
 
-  async find(wanted: string): Promise<FoundFile | undefined> {
+  async find(wanted: string): Promise<string | undefined> {
     if (!IS_VIDEO.test(wanted)) return undefined;
     for (const spelling of new Set([wanted, wanted.replaceAll("\\", "/")])) {
       const path = await this.#existing(spelling);
-      if (path !== undefined && (await ifPresent(stat(path)))?.isFile()) {
-        return { path, name: path };
-      }
+      if (path !== undefined && (await ifPresent(stat(path)))?.isFile()) return path;
     }
     return undefined;
   }

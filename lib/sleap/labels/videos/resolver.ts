@@ -4,8 +4,9 @@
  *
  * 1. If the content is known, only files with that content match.
  * 2. Otherwise a substitute must have the shape that the labels record.
- * 3. A guess never takes a file that fits another reference at least as well.
+ * 3. A search never takes a file that fits another reference at least as well.
  * 4. If candidates with different content remain, none is chosen.
+ * 5. Only its content confirms a guess. All trials of one rig have the same name, size and length.
  */
 
 import {
@@ -41,9 +42,10 @@ export interface Reference extends ListedVideo {
 export interface VideoRoute {
   /**
    * `own`: the user's own file, which needs no check. `stated`: a substitute at the path that the
-   * labels or a map state. `guess`: only the end of the path agrees.
+   * labels or a map state. `near`: SLEAP looks there, or the file has moved with the labels. `guess`:
+   * only the end of the path agrees.
    */
-  readonly kind: "own" | "stated" | "guess";
+  readonly kind: "own" | "stated" | "near" | "guess";
   readonly relocate: (file: string) => string | undefined;
 }
 
@@ -57,29 +59,28 @@ export interface FoundFile {
 /** The files of one machine. */
 export interface Storage<Video extends Reference> {
   /** Groups of routes. A later group is tried only if the earlier ones give no match. */
-  routes(video: Video): readonly (readonly VideoRoute[])[];
+  routes(video: Video): Iterable<readonly VideoRoute[]> | AsyncIterable<readonly VideoRoute[]>;
   find(path: string): Promise<FoundFile | undefined>;
   fingerprint(path: string): Promise<string>;
   shapes(path: string, dataset: string | undefined): Promise<readonly VideoShape[]>;
-  /** Whether a guess is acceptable if the file's format does not reveal its shape. */
-  allowsUnknownShape(path: string): boolean;
 }
 
 /** Files that a reference may mean. */
 export interface Match {
   readonly paths: readonly string[];
-  /** The first file, for messages. */
-  readonly name: string;
+  /** How messages and maps refer to them. */
+  readonly names: readonly string[];
   readonly kind: VideoRoute["kind"];
   readonly verified: "content" | "shape" | "nothing";
   /** How well it fits; higher is better. */
   readonly rank: number;
 }
 
-/** The decision for one reference. Without a match, `rejected` lists each candidate and its fault. */
+/** The decision for one reference. `rejected` lists the files that cannot be it, with their faults. */
 export interface Resolution {
   readonly match: Match | undefined;
-  readonly isAmbiguous: boolean;
+  /** Without a match, the candidates that only the user can accept: a guess, or several that differ. */
+  readonly unconfirmed: readonly Match[];
   readonly rejected: readonly { readonly name: string; readonly reason: string }[];
 }
 
@@ -117,19 +118,17 @@ export async function resolveVideos<Video extends Reference>(
   for (const { video, matches, rejected } of searches) {
     const remaining: Match[] = [];
     for (const match of matches) {
-      const rival = match.kind === "guess" ? rivalOf(video, match) : undefined;
+      const rival = isSearched(match) ? rivalOf(video, match) : undefined;
+      const [name = ""] = match.names;
       if (rival === undefined) remaining.push(match);
-      else rejected.push({ name: match.name, reason: `also fits another video, ${rival.file}` });
+      else rejected.push({ name, reason: `also fits another video, ${rival.file}` });
     }
     const isAmbiguous = remaining.length > 1 && await differ(remaining, storage);
-    resolved.push({
-      ...video,
-      match: isAmbiguous ? undefined : remaining[0],
-      isAmbiguous,
-      rejected: isAmbiguous
-        ? remaining.map(({ name }) => ({ name, reason: "is one of several different candidates" }))
-        : rejected,
-    });
+    const match = isAmbiguous
+      ? undefined
+      : remaining.find(({ kind, verified }) => kind !== "guess" || verified === "content");
+    const unconfirmed = isAmbiguous ? remaining : remaining.slice(0, match ? 0 : 1);
+    resolved.push({ ...video, match, unconfirmed, rejected });
   }
   return resolved;
 }
@@ -140,7 +139,7 @@ async function search<Video extends Reference>(
 ): Promise<Search<Video>> {
   const { matches, rejected }: Omit<Search<Video>, "video"> = { matches: [], rejected: [] };
   const seen = new Set<string>();
-  for (const routes of storage.routes(video)) {
+  for await (const routes of storage.routes(video)) {
     let isStated = false;
     for (const { kind, relocate } of routes) {
       const found: FoundFile[] = [];
@@ -153,7 +152,7 @@ async function search<Video extends Reference>(
       const [first] = found;
       if (first === undefined || seen.has(`${found.length} ${first.path}`)) continue;
       seen.add(`${found.length} ${first.path}`);
-      isStated ||= kind !== "guess" && found.length === video.files.length;
+      isStated ||= !isSearched({ kind }) && found.length === video.files.length;
       const paths = found.map(({ path }) => path);
       const verdict = await verify(video, { paths, kind }, storage);
       if (typeof verdict !== "string") {
@@ -161,8 +160,9 @@ async function search<Video extends Reference>(
         continue;
       }
       const tail = sharedTail(partsOf(video.files[0] ?? ""), partsOf(first.path));
-      const rank = kind !== "guess" ? Infinity : tail + (verdict === "content" ? CONTENT_RANK : 0);
-      matches.push({ paths, name: first.name, kind, verified: verdict, rank });
+      const fit = tail + (verdict === "content" ? CONTENT_RANK : 0);
+      const rank = isSearched({ kind }) ? fit : Infinity;
+      matches.push({ paths, names: found.map(({ name }) => name), kind, verified: verdict, rank });
     }
     // A wrong file at the stated path is a problem to report, not a reason to start guessing.
     if (matches.length > 0 || isStated && video.fingerprints === undefined) break;
@@ -177,7 +177,7 @@ async function verify<Video extends Reference>(
 ): Promise<Match["verified"] | { reason: string }> {
   if (paths.length < files.length) return { reason: `is there, but ${files[paths.length]} is not` };
   if (kind === "own") return "nothing";
-  if (kind === "guess" && new Set(paths).size < new Set(files).size) {
+  if (isSearched({ kind }) && new Set(paths).size < new Set(files).size) {
     return { reason: "would stand for images from several folders" };
   }
   if (fingerprints !== undefined) {
@@ -191,14 +191,16 @@ async function verify<Video extends Reference>(
   if (shape === undefined || !isNeeded) return "nothing";
   const [first = ""] = paths;
   const shapes = await storage.shapes(first, dataset);
-  if (shapes[0] === undefined) {
-    if (kind === "stated" || storage.allowsUnknownShape(first)) return "nothing";
-    return { reason: "has a format whose size cannot be compared with the labels" };
-  }
+  if (shapes[0] === undefined) return "nothing";
   const agrees = ({ frames = shape.frames, height, width }: VideoShape) =>
     frames === shape.frames && height === shape.height && width === shape.width;
   if (shapes.some(agrees)) return "shape";
   return { reason: `has ${formatShape(shapes[0])}, but the labels record ${formatShape(shape)}` };
+}
+
+/** Whether the path comes from a search, and not from the labels or the user. */
+function isSearched({ kind }: Pick<VideoRoute, "kind">): boolean {
+  return kind === "near" || kind === "guess";
 }
 
 /** For each file of a match: which file it takes, and on behalf of which original. */
@@ -279,7 +281,7 @@ export function describeSubstitution({ files, shape }: ListedVideo, match: Match
     : match.verified === "shape" && shape !== undefined
     ? `${formatShape(shape)}, as the labels record`
     : "matched by path only";
-  return `Using ${match.name} for ${files[0]} (${check})`;
+  return `Using ${match.names[0]} for ${files[0]} (${check})`;
 }
 
 function formatShape({ frames, height, width }: VideoShape): string {

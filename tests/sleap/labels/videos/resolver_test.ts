@@ -3,6 +3,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { dirname, join, relative } from "node:path";
 import { encode } from "fast-png";
+import { File, ready } from "h5wasm/node";
 import { MountTable } from "../../../../lib/files/mounts/mount_table.ts";
 import type { PathMap } from "../../../../lib/protocol/job/mount.ts";
 import type { VideoSource } from "../../../../lib/protocol/job/video_source.ts";
@@ -28,50 +29,77 @@ async function layOut(folder: string, files: readonly string[]): Promise<void> {
   }
 }
 
-function outcome(folder: string, { match, isAmbiguous }: Resolution): string {
-  const paths = match?.paths.map((path) => relative(folder, path).replaceAll("\\", "/"));
-  return paths?.join() ?? (isAmbiguous ? "ambiguous" : "missing");
+async function writeProvenance(path: string, provenance: object): Promise<void> {
+  await ready;
+  const file = new File(path, "w");
+  file.create_group("metadata").create_attribute("json", JSON.stringify({ provenance }));
+  file.close();
+}
+
+/** A guess has a question mark. */
+function outcome(folder: string, { match, unconfirmed }: Resolution): string {
+  if (unconfirmed.length > 1) return "ambiguous";
+  const { paths } = match ?? unconfirmed[0] ?? {};
+  const found = paths?.map((path) => relative(folder, path).replaceAll("\\", "/")).join();
+  return found === undefined ? "missing" : `${found}${match ? "" : "?"}`;
 }
 
 /** The files on disk, and the outcome for each reference in labels that are in the folder `p`. */
-const local: [what: string, files: string[], wanted: Record<string, string>, maps?: PathMap[]][] = [
+const local: [
+  what: string,
+  files: string[],
+  wanted: Record<string, string>,
+  given?: { maps?: PathMap[]; openedFrom?: string },
+][] = [
   ["the stated path wins", ["far/v.mp4", "p/v.mp4"], { "HERE/far/v.mp4": "far/v.mp4" }],
-  ["a Windows path", ["p/v.mp4"], { "C:\\ann\\v.mp4": "p/v.mp4" }],
+  ["next to the labels, where SLEAP looks", ["p/v.mp4"], { "C:\\ann\\v.mp4": "p/v.mp4" }],
   ["a relative Windows path", ["p/x", "raw/v.mp4"], { "..\\raw\\v.mp4": "raw/v.mp4" }],
-  ["a moved project", ["raw/d1/v.mp4"], { "/old/raw/d1/v.mp4": "raw/d1/v.mp4" }],
+  ["another trial in videos/", ["p/videos/v.mp4"], { "s2/cam/v.mp4": "p/videos/v.mp4?" }],
+  ["another session's camera", ["p/cam/v.mp4"], { "/rig/s2/cam/v.mp4": "p/cam/v.mp4?" }],
+  ["an archived subfolder", ["p/cam/v.mp4"], { "HERE/p/s2/cam/v.mp4": "p/cam/v.mp4?" }],
+  ["a folder further up", ["raw/d1/v.mp4"], { "/old/raw/d1/v.mp4": "raw/d1/v.mp4?" }],
+  ["a moved project", ["p/raw/v.mp4"], { "D:/old/p/raw/v.mp4": "p/raw/v.mp4" }],
+  ["a renamed project that knows its former place", ["raw/v.mp4", "p/cam/w.mp4", "p/cam/x.mp4"], {
+    "D:/old/raw/v.mp4": "raw/v.mp4",
+    "D:/old/q/cam/w.mp4": "p/cam/w.mp4",
+    "D:/old/s2/cam/x.mp4": "p/cam/x.mp4?",
+  }, { openedFrom: "D:\\old\\q\\labels.slp" }],
   ["namesakes in a moved project", ["p/a/v.mp4", "p/b/v.mp4", "p/v.mp4"], {
-    "/old/a/v.mp4": "p/a/v.mp4",
-    "/old/b/v.mp4": "p/b/v.mp4",
-    "/old/v.mp4": "p/v.mp4",
+    "/old/p/a/v.mp4": "p/a/v.mp4",
+    "/old/p/b/v.mp4": "p/b/v.mp4",
+    "/old/p/v.mp4": "p/v.mp4",
   }],
   ["a missing namesake", ["p/v.mp4"], { "v.mp4": "p/v.mp4", "/gone/v.mp4": "missing" }],
   ["one file for two videos", ["p/v.mp4"], { "/a/v.mp4": "missing", "/b/v.mp4": "missing" }],
   ["two different candidates", ["p/a/v.mp4", "p/v.mp4"], { "/old/a/v.mp4": "ambiguous" }],
-  ["two identical candidates", ["p/a/v.mp4=x", "p/v.mp4=x"], { "/old/a/v.mp4": "p/a/v.mp4" }],
-  ["a map settles it", ["p/a/v.mp4", "p/v.mp4"], { "/old/a/v.mp4": "p/v.mp4" }, [{
-    from: "/old/a/v.mp4",
-    to: "HERE/p/v.mp4",
-  }]],
-  ["a map to a worker stops guesses", ["p/v.mp4"], { "/old/v.mp4": "missing" }, [{
-    from: "/old",
-    to: "lab:",
-  }]],
+  ["two identical candidates", ["p/a/v.mp4=x", "p/v.mp4=x"], { "/old/a/v.mp4": "p/v.mp4" }],
+  ["a map settles it", ["p/a/v.mp4", "p/v.mp4"], { "/old/a/v.mp4": "p/v.mp4" }, {
+    maps: [{ from: "/old/a/v.mp4", to: "HERE/p/v.mp4" }],
+  }],
+  ["a map to a worker stops guesses", ["p/v.mp4"], { "/old/v.mp4": "missing" }, {
+    maps: [{ from: "/old", to: "lab:" }],
+  }],
   ["images in two folders", ["p/a/1.png", "p/b/1.png", "p/1.png"], {
-    "/old/a/1.png,/old/b/1.png": "p/a/1.png,p/b/1.png",
+    "/old/p/a/1.png,/old/p/b/1.png": "p/a/1.png,p/b/1.png",
+  }],
+  ["images next to the labels, where SLEAP does not look", ["p/1.png", "p/2.png"], {
+    "/old/a/1.png,/old/a/2.png": "p/1.png,p/2.png?",
   }],
   ["an incomplete sequence", ["p/a/1.png"], { "/old/a/1.png,/old/a/2.png": "missing" }],
   ["decomposed accents", ["p/e\u0301/e\u0302.mp4"], { "\u00e9/\u00ea.mp4": "p/\u00e9/\u00ea.mp4" }],
   ["a bare name further up", ["v.mp4"], { "v.mp4": "missing" }],
   ["a file that is not a video", ["p/id_rsa"], { "HERE/p/id_rsa": "missing" }],
 ];
-for (const [what, files, wanted, maps = []] of local) {
+for (const [what, files, wanted, { maps = [], openedFrom } = {}] of local) {
   Deno.test(`local videos: ${what}`, () =>
     withFolder(async (given) => {
       const folder = await Deno.realPath(given);
-      await layOut(folder, files);
+      await layOut(folder, [...files, "p/.keep"]);
+      const labelsPath = join(folder, "p", "labels.slp");
+      await writeProvenance(labelsPath, { filename: openedFrom });
       const videos = Object.keys(wanted).map((paths) => ({
         files: paths.replace("HERE", folder).split(","),
-        folder: join(folder, "p"),
+        labelsPath,
         scope: 0,
         isNeeded: true,
       }));
@@ -104,13 +132,19 @@ const onWorker: Record<string, WorkerCase> = {
   },
   "only the recorded shape": {
     files: ["lab/a/v.png=5", "data/a/v.png=4", "lab/a/w.png=5", "lab/a/x.seq"],
-    videos: [["/a/v.png", "data/a/v.png", { shape }], ["/a/w.png", "missing", { shape }], [
-      "/a/x.seq",
-      "missing",
-      { shape },
-    ]],
+    videos: [
+      ["/a/w.png", "missing", { shape }],
+      ["/a/v.png", "data/a/v.png?", { shape }],
+      ["/a/x.seq", "lab/a/x.seq?", { shape }],
+    ],
     refusal: /lab:a\/w\.png has frames of 5x1, but the labels record 1 frames of 4x1/,
   },
+  "the end of the path, without a copy to compare": {
+    files: ["lab/cam 1/v.png=4"],
+    videos: [["D:\\s2\\cam 1\\v.png", "lab/cam 1/v.png?", { shape }]],
+    refusal: /may be another recording\. .* --map ['"]D:\\s2\\cam 1\\v\.png=lab:cam 1\/v\.png['"]$/,
+  },
+  "the stated path": { files: ["lab/v.mp4"], videos: [["HERE/lab/v.mp4", "lab/v.mp4", {}]] },
   "two different candidates": {
     files: ["lab/cam/v.mp4", "data/s2/cam/v.mp4"],
     videos: [["/s2/cam/v.mp4", "ambiguous", {}]],
@@ -141,16 +175,17 @@ const onWorker: Record<string, WorkerCase> = {
     ]],
     refusal: /and 2 more: it searched the mounts lab, data/,
   },
-  "an older client's project folder": {
-    files: ["lab/fly/v.mp4"],
+  "an upload with the same name": {
+    files: [],
     uploads: ["videos/v.mp4"],
-    videos: [["/ann/fly/v.mp4", "inputs/videos/v.mp4"]],
+    videos: [["/ann/fly/v.mp4", "missing"]],
+    refusal: /it searched the mounts/,
   },
   "an older client's upload is not its namesake": {
     files: [],
     uploads: [uploadName("/a/v.mp4")],
     videos: [["/a/v.mp4", "inputs/videos/6a50dc8584134c7d/v.mp4"], ["/b/v.mp4", "missing"]],
-    refusal: /also fits another video/,
+    refusal: /"\/b\/v\.mp4": it searched the mounts/,
   },
 };
 for (

@@ -13,12 +13,20 @@ const RECORDED = z.record(z.string(), z.tuple([z.int(), z.int(), z.int()]))
 
 Deno.test("a moved video fits its labels, but not those of a longer recording", () =>
   withFolder(async (folder) => {
+    const labelsPath = join(folder, "labels.slp");
+    await Deno.copyFile(fixture("predictions.slp"), labelsPath);
     const videos = [];
     for (const [name, [frames, height, width]] of Object.entries(RECORDED)) {
       for (const more of [0, 1]) {
         await Deno.copyFile(fixture(`videos/${name}`), join(folder, `${more}${name}`));
         const shape = { frames: frames + more, height, width };
-        videos.push({ files: [`D:/rig/${more}${name}`], folder, scope: 0, isNeeded: true, shape });
+        videos.push({
+          files: [`D:/rig/${more}${name}`],
+          labelsPath,
+          scope: 0,
+          isNeeded: true,
+          shape,
+        });
       }
     }
     deepEqual(
