@@ -69,7 +69,7 @@ export async function predictionCall(
     ...analysis.possible,
   ];
   return {
-    prepare: (maps) => prepareChecked(flags, maps, spelling),
+    prepare: (maps, settings = []) => prepareChecked({ ...flags, maps }, settings, spelling),
     place: (job) => {
       const videos = (job.videos ?? []).flatMap(({ local = [] }) => local);
       const inputs = new FileSet([flags.file, ...Object.values(localFiles(job)).flat(), ...videos]);
@@ -92,7 +92,7 @@ export async function predictionCall(
 /** @throws {UsageError} If an input cannot be used, or sleap-nn would fail when it starts to track. */
 async function prepareChecked(
   flags: TrackingOptions,
-  maps: readonly PathMap[],
+  settings: readonly PathMap[],
   spelling: FlagSpelling,
 ): Promise<PreparedJob> {
   const { file, runner } = flags;
@@ -102,7 +102,7 @@ async function prepareChecked(
     const checked = await checkOptions(flags, inputs, spelling);
     return { ...checked, warnings: [...checked.warnings, ...await mispackedModelWarnings(models)] };
   });
-  const job = await prepareTracking({ ...flags, options }, maps);
+  const job = await prepareTracking({ ...flags, options }, settings);
   return { ...job, notes: [...job.notes, ...warnings.map(notice)] };
 }
 

@@ -117,12 +117,11 @@ export function trainingCall(
     runName: runNameOf(trainer.run_name ?? inputs.file),
     resume: trainer.resume_ckpt_path,
     predict: false,
-    maps: [],
   };
   const hasPreviews = trainer.visualize_preds_during_training === true &&
     Boolean(trainer.zmq?.publish_port);
   return {
-    prepare: (maps) => prepareTraining(flags, maps),
+    prepare: (maps, settings) => prepareTraining({ ...flags, maps }, settings),
     place: (job) =>
       modelPlace(
         resolve(trainer.ckpt_dir ?? ".", trainer.run_name ?? defaultName(job)),

@@ -9,8 +9,13 @@ import type { ViewerPorts } from "./loss_viewer.ts";
 
 /** One invocation of sleap-nn. */
 export interface TrainerCall extends UsualNames {
-  /** Inspects the inputs. `maps` rewrite path prefixes for workers. */
-  prepare(maps: readonly PathMap[]): Promise<PreparedJob>;
+  /**
+   * Inspects the inputs.
+   *
+   * @param maps The user's replacements for the paths of videos, here or on workers.
+   * @param settings Path maps from the settings, which only workers apply.
+   */
+  prepare(maps: readonly PathMap[], settings?: readonly PathMap[]): Promise<PreparedJob>;
   /** @throws {UsageError} If a result would replace an input. */
   place(job: PreparedJob): ResultPlace;
   /** What Ctrl-C does to the job. */

@@ -18,6 +18,7 @@ import { trackingSchema } from "../../lib/sleap/runner/sleap_nn_job.ts";
 import { findProgram } from "../../lib/worker/trainer/trainer_search.ts";
 import { fakeIo } from "../cli/fake_io.ts";
 import { configOf, samplePackage } from "../planning/request_scene.ts";
+import { writeOutsideLabels } from "../support/outside_labels.ts";
 
 async function inFolder(body: (folder: string) => Promise<void>) {
   const folder = await Deno.makeTempDir();
@@ -85,6 +86,20 @@ Deno.test("predictions get the caller's options, and the trainer's file names", 
       equal(join(outputFolder, placeOfResult("predictions.slp", layout)), expected);
       ok(!call.overwrites("clip.mp4"));
     }
+  }));
+
+Deno.test("a call's own maps accept a video on this computer, and those of the settings do not", () =>
+  inFolder(async (folder) => {
+    const labels = join(folder, "labels.slp");
+    await writeOutsideLabels(labels, ["/rig/a.mp4"]);
+    const to = join(folder, "videos", "a.mp4");
+    await Deno.mkdir(join(folder, "videos"));
+    await Deno.writeTextFile(to, "frames");
+    const call = await predictCall("predict", ["-i", labels, "-m", folder]);
+    const maps = [{ from: "/rig/a.mp4", to }];
+    await rejects(call.prepare([], maps), { maps });
+    await using job = await call.prepare(maps);
+    deepEqual(job.sources, [to]);
   }));
 
 Deno.test("a prediction is refused or warned about in sleap-nn's spelling", () =>

@@ -19,11 +19,14 @@ import type { TrainerCall } from "../../drop_in/trainer_call.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import { parseJobOptions } from "../../planning/job_description.ts";
 import { planSingle } from "../../planning/job_plan.ts";
+import { UnconfirmedVideos } from "../../planning/unconfirmed_videos.ts";
+import type { PathMap } from "../../protocol/job/mount.ts";
 import { shellWords } from "../../sleap/runner/exported_prediction.ts";
 import { failureReportOf } from "../command/failure_report.ts";
 import { UNATTENDED_REATTACH } from "../job/job_option.ts";
 import { planContext, sendPlanned } from "../job/job_planning.ts";
 import { requireOneWait, submissionOptions } from "../job/job_submission.ts";
+import { withAcceptedVideos } from "../job/video_question.ts";
 import { logOptions } from "../option/log_option.ts";
 import { mapsOf } from "../option/mount_option.ts";
 import { roomOptions } from "../option/room_option.ts";
@@ -78,14 +81,19 @@ export async function runInRoom(line: CalledLine, io: Io): Promise<number> {
     requireOneWait(flags);
     // The drop-in prints the trainer's whole output, so it is never quiet.
     const context = await planContext(flags, trainer.io, true);
-    const maps = mapsOf(flags.maps);
-    await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
-      prepare: () => call.prepare([...maps, ...context.maps]),
-      place: call.place,
-    });
-    const submit = (prepared: PreparedPlan, room: Room) =>
-      trainer.run(call, prepared, plan.place, room);
-    exitCode = await sendPlanned(plan, flags, trainer.io, submit);
+    const send = async (accepted: readonly PathMap[]) => {
+      const maps = [...mapsOf(flags.maps), ...accepted];
+      await using plan = await planSingle(parseJobOptions({ ...flags, maps }), context, {
+        prepare: () => call.prepare(maps, context.maps),
+        place: call.place,
+      });
+      const submit = (prepared: PreparedPlan, room: Room) =>
+        trainer.run(call, prepared, plan.place, room);
+      return await sendPlanned(plan, flags, trainer.io, submit);
+    };
+    // SLEAP's window passes on the terminal that it was started from, where nobody looks.
+    const mayAsk = gui === undefined && !line.args.includes("--gui");
+    exitCode = await withAcceptedVideos(send, trainer.io, mayAsk);
   } catch (error) {
     if (error instanceof Deno.errors.BrokenPipe) throw error;
     if (trainer.io.interruption().aborted) {
@@ -127,7 +135,11 @@ async function report(
   trainer: RemoteTrainer,
 ): Promise<number> {
   const { io, gui, advice, isSubmitted, isCancelled } = trainer;
-  const { kind, message, exitCode } = await failureReportOf(error);
+  const { kind, message, exitCode } = await failureReportOf(
+    error instanceof UnconfirmedVideos
+      ? new UnconfirmedVideos(error.guesses, `add to ${OPTIONS_VARIABLE}`)
+      : error,
+  );
   io.err(`Error: ${message}`);
   if (!isCancelled) gui?.fail([message, ...advice].join("\n\n"), { canRunLocally: !isSubmitted });
   // Exit codes wrap at 256, so a worker's code must not turn a failure into 0.
