@@ -6,7 +6,6 @@ import type { SubmittedTask } from "../client/view/submission_record.ts";
 import type { FileGroup } from "../remote/run/provenance.ts";
 import { infoIfPresent, pathKind } from "../os/folder_content.ts";
 import { fingerprintFile } from "../sleap/labels/fingerprint.ts";
-import { nameOf } from "../sleap/runner/foreign_path.ts";
 
 const PLAYABLE = videoPattern("playable");
 const LABELS = /\.slp$/i;
@@ -15,7 +14,7 @@ const LABELS = /\.slp$/i;
 export interface SubmittedFiles extends Pick<SubmittedTask, "package"> {
   readonly request_facts?: Pick<
     NonNullable<SubmittedTask["request_facts"]>,
-    "inputs" | "videos" | "worker_videos"
+    "inputs" | "videos"
   >;
 }
 
@@ -55,19 +54,13 @@ export async function playedVideo(
     : unplayable(video.path);
 }
 
-/** A file name identifies a video only if no other video of the job has it. */
+/** A file name is not enough: the recording of another trial may have it too. */
 function videoOfLabels(
   { package: labels, request_facts: request }: SubmittedFiles,
   named: string,
 ): FileGroup["files"][number] | undefined {
-  if (request === undefined) return undefined;
-  const { videos: { files, more }, worker_videos: absent } = request;
-  const stated = files.find(({ path }) => resolve(path) === resolve(dirname(labels), named));
-  if (stated !== undefined) return stated;
-  const isNamesake = (path: string) => nameOf(path).normalize() === nameOf(named).normalize();
-  const namesakes = files.filter(({ path }) => isNamesake(path));
-  const isUnique = namesakes.length === 1 && more === undefined && !absent.some(isNamesake);
-  return isUnique ? namesakes[0] : undefined;
+  const wanted = resolve(dirname(labels), named).normalize();
+  return request?.videos.files.find(({ path }) => resolve(path).normalize() === wanted);
 }
 
 async function ifUnchanged(path: string, fingerprint: string | undefined): Promise<PlayedVideo> {

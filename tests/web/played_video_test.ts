@@ -18,10 +18,10 @@ async function recorded(...paths: string[]) {
   return { files };
 }
 
-async function submit(input: string, videos: string[] = [], absent: string[] = []) {
+async function submit(input: string, videos: string[] = []) {
   const inputs = await recorded(input);
   const found = await recorded(...videos);
-  return { package: input, request_facts: { inputs, videos: found, worker_videos: absent } };
+  return { package: input, request_facts: { inputs, videos: found } };
 }
 
 async function problem(task: SubmittedFiles | undefined, named?: string): Promise<string> {
@@ -37,19 +37,18 @@ Deno.test("labels play the submitted video that their predictions name", () =>
     const table = [
       ["cage.mp4", "cage.mp4"],
       [at("day2/cage.mp4"), "day2/cage.mp4"],
-      ["D:\\recordings\\pair.mp4", "moved/pair.mp4"],
     ] as const;
     for (const [named, path] of table) {
       deepEqual(await playedVideo(task, named), { path: at(path) });
     }
-    match(await problem(task, "/elsewhere/cage.mp4"), /not found on this computer/);
+    match(await problem(task, "/archived/pair.mp4"), /not found on this computer/);
   }));
 
 Deno.test("predictions cannot make the dashboard serve a file that was not submitted", () =>
   withFolder(async (folder) => {
     const at = (path: string) => join(folder, path);
     await recorded(at("private.mp4"));
-    const labels = await submit(at("project.slp"), [at("day1/cage.mp4")], ["/mount/cage.mp4"]);
+    const labels = await submit(at("project.slp"), [at("day1/cage.mp4")]);
     for (const named of ["private.mp4", at("private.mp4"), "/mount/cage.mp4"]) {
       match(await problem(labels, named), /not found on this computer/);
     }
