@@ -7,6 +7,7 @@ import { count } from "../text/amount.ts";
 import { cleanText } from "../text/terminal_text.ts";
 import { readModelQuality } from "../planning/model_quality.ts";
 import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
+import { cropBox } from "../sleap/labels/core/video_crop.ts";
 import type { ForeignLabels } from "../sleap/labels/foreign_labels.ts";
 import type { ResultFiles } from "../sleap/labels/result_text.ts";
 import type { PredictionPreview } from "../sleap/labels/preview_schema.ts";
@@ -146,6 +147,7 @@ function pagePredictionsOf(
     videoIndex: video,
     width,
     height,
+    crop: preview.crop ? cropBox(preview.crop) : null,
     frames: Math.max(shape?.frames ?? 0, last + 1),
     first,
     windowFrames,

@@ -10,7 +10,11 @@ import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { isPictureFault, type VideoQuality } from "../../sleap/quality/video_quality.ts";
 import { chooseFrames, countDistinctDoubts } from "../../sleap/labels/review/core/frame_choice.ts";
 import { writeReviewProject } from "../../sleap/labels/review/review_project.ts";
-import type { FlaggedFrames, ReviewSource } from "../../sleap/labels/review/review_source.ts";
+import {
+  type FlaggedFrames,
+  type ReviewSource,
+  videoKey,
+} from "../../sleap/labels/review/review_source.ts";
 import type { Review, ReviewOptions } from "./review_types.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf, type SubmittedJobs } from "./prediction_origin.ts";
@@ -46,7 +50,7 @@ export async function reviewJob(
   const warnings: string[] = [];
   const sources = await readSources(await quality(), frames, warnings, signal);
   const candidates = await reviewableFrames(sources, history, warnings);
-  const chosen = chooseFrames(candidates, frames, ({ entry }) => entry);
+  const chosen = chooseFrames(candidates, frames, videoKey);
   const [{ metadata } = { metadata: undefined }] = sources;
   if (metadata === undefined || chosen.length === 0) {
     const why = warnings.length > 0 ? warnings : ["All its frames are labelled, blank or frozen."];
@@ -62,7 +66,7 @@ export async function reviewJob(
   } catch (cause) {
     throw reviewWriteError(output, cause);
   }
-  const useful = countDistinctDoubts(chosen, ({ entry }) => entry);
+  const useful = countDistinctDoubts(chosen, videoKey);
   if (useful < chosen.length / 2) warnings.push(surplusWarning(useful, chosen.length));
   warnings.push(...unavailableVideoWarnings(chosen.map(({ path }) => path), dirname(file)));
   return {

@@ -9,6 +9,7 @@ import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused } from "./training_package/refusal.ts";
 import { isLabels } from "./training_package/signature.ts";
 import { skeletonEdges, trackNames } from "./training_package/skeleton_list.ts";
+import { videoCrops } from "./training_package/video_crops.ts";
 import { videosIn } from "./training_package/video_list.ts";
 
 /** The tracks that are described. Higher: a larger answer for a badly fragmented video. */
@@ -77,6 +78,7 @@ export async function previewPredictions(path: string): Promise<PredictionPrevie
       videos: videos.length,
       videoPath: videos[video]?.files[0],
       shape,
+      crop: videoCrops(file, path).get(video),
       size: shape ?? extentOf(file),
       first,
       last,

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { videoShapeSchema } from "../../protocol/job/video_source.ts";
+import { videoCropSchema } from "./core/video_crop.ts";
 
 const pair = z.tuple([z.number(), z.number()]);
 
@@ -26,7 +27,9 @@ export const predictionPreviewSchema = z.object({
   videos: z.int(),
   /** The path that the file gives for that video. Absent if its frames are embedded. */
   videoPath: z.string().optional(),
+  /** That of the whole recording, also if the video is a crop of it. */
   shape: videoShapeSchema.optional(),
+  crop: videoCropSchema.optional(),
   /** That of the video, or else the extent of the points. */
   size: z.object({ width: z.number(), height: z.number() }),
   /** The first and last frame that was saved. */

@@ -1,5 +1,6 @@
 /** Defines the data of a job's page, shared by `top --web` and the browser. */
 
+import type { CropBox } from "../../sleap/labels/core/video_crop.ts";
 import type { Proofreading } from "../../sleap/quality/core/proofreading.ts";
 import type { PossibleSwap } from "../../sleap/quality/video_quality.ts";
 import type { PageJob, PagePoint } from "./model.ts";
@@ -122,8 +123,11 @@ export interface PagePredictions {
   /** Sentences about the videos and tracks that are left out. */
   readonly notes: readonly string[];
   readonly videoIndex: number;
+  /** The size of the whole recording. */
   readonly width: number;
   readonly height: number;
+  /** The part of it that was predicted on, if not all. Poses count from its corner. */
+  readonly crop: CropBox | null;
   readonly frames: number;
   /** The first frame that was predicted on. */
   readonly first: number;

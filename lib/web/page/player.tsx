@@ -41,7 +41,9 @@ interface PlayerProps {
 export function PlayerPanel(
   { id, job, isDownloadChanged, predictions, next, quality = UNMEASURED }: PlayerProps,
 ): VNode {
-  const { width, height, frames, tracks, windowFrames } = predictions;
+  const { frames, tracks, windowFrames } = predictions;
+  const shown = predictions.crop ?? { ...predictions, left: 0, top: 0 };
+  const { width, height } = shown;
   const [start] = useState(() => readBookmark(location.href, predictions));
   const [speed, setSpeed] = useState(1);
   const [look, setLook] = useState<Look>({ hasSkeletons: true, hasNames: true, brightness: 1 });
@@ -68,7 +70,14 @@ export function PlayerPanel(
     () => typicalBuild(poses?.frames.flatMap((one) => one.animals) ?? [], width),
     [poses],
   );
-  const scene = { width, height, aspect: picture?.aspect ?? width / height, animals, build };
+  const pixelAspect = picture ? picture.aspect * predictions.height / predictions.width : 1;
+  const scene = { width, height, aspect: pixelAspect * width / height, animals, build };
+  const recording = {
+    left: -shown.left,
+    top: -shown.top,
+    width: predictions.width,
+    height: predictions.height,
+  };
   const camera = useCamera(scene);
   const player = useRef<HTMLDivElement>(null);
   const [isFull, setFull] = useFullScreen(player);
@@ -149,7 +158,7 @@ export function PlayerPanel(
       <div ref={player} class={isFull ? "player full" : "player"} {...{ onKeyDown, onClick }}>
         <div ref={deck} class="deck">
           <PlayerStage
-            {...{ scene, trackNames, concerned, trails, look, camera, playback }}
+            {...{ scene, recording, trackNames, concerned, trails, look, camera, playback }}
             edges={poses?.edges ?? []}
             label={`Frame ${frame}, ${found}`}
           >

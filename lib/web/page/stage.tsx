@@ -1,6 +1,7 @@
 /** Draws the part of a frame that the camera shows, with its skeletons and the names of their tracks. */
 
 import type { ComponentChildren, VNode } from "preact";
+import type { CropBox } from "../../sleap/labels/core/video_crop.ts";
 import type { PoseWindow } from "../../sleap/labels/preview_schema.ts";
 import { type Animal, dotSize, isBelowNeighbour, trackColour } from "./animals.ts";
 import type { Camera, Scene } from "./camera.ts";
@@ -22,6 +23,8 @@ export interface Look {
 
 interface StageProps {
   readonly scene: Scene;
+  /** Where the whole recording lies, in the scene's pixels. It extends beyond a cropped scene. */
+  readonly recording: CropBox;
   readonly edges: PoseWindow["edges"];
   readonly trackNames: ReadonlyMap<number | null, string>;
   /** The tracks of the open place. If there are any, the other animals are dimmed and not named. */
@@ -38,8 +41,19 @@ interface StageProps {
 
 /** A click on an animal follows it. Any other click plays or pauses. */
 export function PlayerStage(
-  { scene, edges, trackNames, concerned, trails, label, look, camera, playback, children }:
-    StageProps,
+  {
+    scene,
+    recording,
+    edges,
+    trackNames,
+    concerned,
+    trails,
+    label,
+    look,
+    camera,
+    playback,
+    children,
+  }: StageProps,
 ): VNode {
   const { width, height, aspect, animals, build } = scene;
   const { box, followed } = camera;
@@ -57,7 +71,7 @@ export function PlayerStage(
   const isDimmed = (animal: Animal) =>
     concerned.size > 0 && !concerned.has(animal.track) && animal !== followed;
   const prominent = animals.filter((animal) => !isDimmed(animal));
-  const scale = Math.min(1, CANVAS_SIDE_MAX / Math.max(width, height));
+  const scale = Math.min(1, CANVAS_SIDE_MAX / Math.max(recording.width, recording.height));
   // Without any tracks, colours only tell the animals of one frame apart.
   const colourOf = ({ track }: Animal, index: number) =>
     trackColour(track ?? (trackNames.size === 0 ? index : null));
@@ -82,13 +96,24 @@ export function PlayerStage(
           "--dot": `${dotSize(build, box.width / width)}px`,
         }}
       >
-        <video ref={playback.video} muted playsInline preload="metadata" aria-hidden="true" />
-        <canvas
-          ref={playback.canvas}
-          width={Math.ceil(scale * width)}
-          height={Math.ceil(scale * height)}
-          style={{ filter: look.brightness === 1 ? "" : `brightness(${look.brightness})` }}
-        />
+        <div class="recording">
+          <div
+            style={{
+              left: `${100 * recording.left / width}%`,
+              top: `${100 * recording.top / height}%`,
+              width: `${100 * recording.width / width}%`,
+              height: `${100 * recording.height / height}%`,
+            }}
+          >
+            <video ref={playback.video} muted playsInline preload="metadata" aria-hidden="true" />
+            <canvas
+              ref={playback.canvas}
+              width={Math.ceil(scale * recording.width)}
+              height={Math.ceil(scale * recording.height)}
+              style={{ filter: look.brightness === 1 ? "" : `brightness(${look.brightness})` }}
+            />
+          </div>
+        </div>
         <svg
           viewBox={`-0.5 -0.5 ${width} ${height}`}
           preserveAspectRatio="none"

@@ -10,6 +10,8 @@ import type { RequestInfo } from "../../../lib/remote/run/provenance.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { reviewWarnings } from "../../../lib/planning/further_labels.ts";
 import { countPredictions } from "../../../lib/sleap/labels/prediction_count.ts";
+import { previewPredictions } from "../../../lib/sleap/labels/prediction_preview.ts";
+import { addSuggestions } from "../../../lib/sleap/labels/review/swap_suggestions.ts";
 import { inspectPackage } from "../../../lib/sleap/labels/training_package.ts";
 import type { QualityFlag, VideoQuality } from "../../../lib/sleap/quality/video_quality.ts";
 import { fixture } from "../../fixtures/fixture.ts";
@@ -228,6 +230,50 @@ Deno.test({
       deepEqual(await reviewWith("foreign.slp", { model_job: id }), [80, 0, 1]);
       await storeOf(even).addPublication(id, [dirname(path)]);
       deepEqual(await reviewWith("published.slp", { model_job: id }), [60, 20, 0]);
+    }),
+});
+
+/** Writes predictions on both halves of a picture. Each pose lies on its half's only bright pixel. */
+const WRITE_WELLS = `
+import os, sys, imageio.v3 as iio, numpy as np, sleap_io as sio
+os.chdir(sys.argv[1])
+plate = np.zeros((16, 32), "uint8")
+plate[3, 4] = plate[9, 16 + 7] = 255
+iio.imwrite("plate.png", plate)
+whole = sio.load_video(os.path.abspath("plate.png"))
+skeleton = sio.Skeleton(["head"])
+wells = [(whole.crop((0, 0, 16, 16)), [4, 3]), (whole.crop((16, -2, 34, 16), fill=9), [7, 11])]
+frames = [
+    sio.LabeledFrame(video, 0, [sio.PredictedInstance.from_numpy(np.array([at], float), skeleton, np.ones(1), 0.5)])
+    for video, at in [*wells, (whole, [23, 9])]
+]
+sio.Labels(frames).save("wells.slp")
+`;
+/** Prints the picture's size and first pixel, and the pixel under the pose, for each frame. */
+const UNDER_POSES = `
+import json, sys, sleap_io as sio
+def seen(frame):
+    x, y = frame[0].numpy()[0].astype(int)
+    return [*frame.image.shape[:2], int(frame.image[0, 0, 0]), int(frame.image[y, x, 0])]
+print(json.dumps([sorted(seen(frame) for frame in sio.load_slp(path)) for path in sys.argv[1:]]))
+`;
+
+Deno.test({
+  name: "both kinds of review and the player keep the crops of one recording",
+  ignore: lacks("sleap-io"),
+  fn: () =>
+    withFolder(async (folder) => {
+      await sleapPython(WRITE_WELLS, folder);
+      const source = join(folder, "wells.slp");
+      const { file } = await review(join(folder, "r.slp"), 3, row(source));
+      const copy = join(folder, "copy.slp");
+      await Deno.copyFile(source, copy);
+      const moved = new Map([0, 1].map((video) => [video, [join(folder, "plate.png")]]));
+      await addSuggestions({ copy, source, moved, frames: [{ video: 1, frame: 0 }] });
+      const seen = [[16, 16, 0, 255], [16, 32, 0, 255], [18, 18, 9, 255]];
+      deepEqual(JSON.parse(await sleapPython(UNDER_POSES, file, copy)), [seen, seen]);
+      const { crop, shape } = await previewPredictions(source) ?? {};
+      deepEqual([crop?.crop, shape?.width], [[0, 0, 16, 16], 32]);
     }),
 });
 

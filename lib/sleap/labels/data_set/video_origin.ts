@@ -5,6 +5,7 @@ import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
+import { videoCrops } from "../training_package/video_crops.ts";
 import { type ListedVideo, listedVideo, videoEntries } from "../training_package/video_list.ts";
 
 /** Packages of packages that are followed. */
@@ -17,7 +18,6 @@ const backendSchema = z.object({
   }),
 });
 const sourceSchema = z.object({ source_video: z.looseObject({}) });
-const cropsSchema = z.array(z.object({ video: z.int(), crop: z.array(z.number()) }));
 
 /** A package has a group for each video, so the top of each open file is listed only once. */
 const topNames = new WeakMap<File, ReadonlySet<string>>();
@@ -32,7 +32,7 @@ export interface VideoOrigin {
 
 /** @throws {LabelsRefused} If the list of videos is missing or invalid. */
 export function videoOrigins(file: File, path: string): VideoOrigin[] {
-  const crops = decodeJson(textAt(file, "video_crops") ?? "[]", cropsSchema);
+  const crops = videoCrops(file, path);
   return videoEntries(file, path).map((entry, index) => {
     const video = listedVideo(entry) ?? { files: [] };
     const chain = [video];
@@ -41,10 +41,7 @@ export function videoOrigins(file: File, path: string): VideoOrigin[] {
       chain.push(...[listedVideo(source) ?? []].flat());
       source = sourceSchema.safeParse(source).data?.source_video;
     }
-    return {
-      chain,
-      crop: crops.ok ? crops.value.find((one) => one.video === index)?.crop.join() : undefined,
-    };
+    return { chain, crop: crops.get(index)?.crop.join() };
   });
 }
 

@@ -5,8 +5,9 @@
 
 import { File, ready } from "h5wasm/node";
 import { asciiJson } from "../core/ascii_json.ts";
+import { CROPS_NAME } from "../training_package/video_crops.ts";
 import type { ReviewCandidate } from "./core/frame_choice.ts";
-import { REVIEW_MARK, type ReviewSource } from "./review_source.ts";
+import { type PortableVideo, REVIEW_MARK, type ReviewSource, videoKey } from "./review_source.ts";
 
 /** The version of the `.slp` format that has these tables. */
 const FORMAT_ID = 1.4;
@@ -40,10 +41,9 @@ const TABLES = {
 } satisfies Record<string, Columns>;
 
 /** A frame to suggest. */
-export interface SuggestedFrame extends Pick<ReviewCandidate, "frame" | "animals"> {
-  /** Its video's entry in the list of videos, as JSON. */
-  readonly entry: string;
-}
+export type SuggestedFrame =
+  & Pick<ReviewCandidate, "frame" | "animals">
+  & Omit<PortableVideo, "path">;
 
 /** Writes the project, replacing any file at `path`. */
 export async function writeReviewProject(
@@ -51,7 +51,10 @@ export async function writeReviewProject(
   suggested: readonly SuggestedFrame[],
   { metadata, jobId }: Pick<ReviewSource, "metadata"> & { readonly jobId: string },
 ): Promise<void> {
-  const videos = [...new Set(suggested.map(({ entry }) => entry))];
+  const videos = new Map(suggested.map((one) => [videoKey(one), one]));
+  const keys = [...videos.keys()];
+  const positionOf = (one: SuggestedFrame) => keys.indexOf(videoKey(one));
+  const crops = [...videos.values()].flatMap(({ crop }, video) => crop ? { video, ...crop } : []);
   const tracks = [
     ...new Set(suggested.flatMap(({ animals }) => animals.flatMap(({ track }) => track ?? []))),
   ];
@@ -60,9 +63,10 @@ export async function writeReviewProject(
   const points: number[][] = [];
   // Frames without animals get a row too. sleap-io takes the numbers of videos for positions in the
   // list only if every video has one.
-  for (const [id, { entry, frame, animals }] of suggested.entries()) {
+  for (const [id, one] of suggested.entries()) {
+    const { frame, animals } = one;
     const first = instances.length;
-    frames.push([id, videos.indexOf(entry), frame, first, first + animals.length]);
+    frames.push([id, positionOf(one), frame, first, first + animals.length]);
     for (const { skeleton, track, score, points: found } of animals) {
       const trackId = track === undefined ? -1 : tracks.indexOf(track);
       const range = [points.length, points.length + found.length];
@@ -91,8 +95,8 @@ export async function writeReviewProject(
     negative_anchors: {},
     provenance: { made_by: REVIEW_MARK, job_id: jobId },
   });
-  const suggestions = suggested.map(({ entry, frame }) =>
-    asciiJson({ video: String(videos.indexOf(entry)), frame_idx: frame, group: 0 })
+  const suggestions = suggested.map((one) =>
+    asciiJson({ video: String(positionOf(one)), frame_idx: one.frame, group: 0 })
   );
   await ready;
   const file = new File(path, "w");
@@ -100,7 +104,12 @@ export async function writeReviewProject(
     const group = file.create_group("metadata");
     group.create_attribute("format_id", FORMAT_ID);
     group.create_attribute("json", json, null, `S${json.length}`);
-    writeTexts(file, "videos_json", videos);
+    writeTexts(file, "videos_json", [...videos.values()].map(({ entry }) => entry));
+    if (crops.length > 0) {
+      // sleap-io reads it only as a text of fixed length.
+      const data = JSON.stringify(crops);
+      file.create_dataset({ name: CROPS_NAME, data, dtype: `S${data.length}` });
+    }
     writeTexts(file, "tracks_json", tracks.map((name) => asciiJson([0, name])));
     writeTexts(file, "suggestions_json", suggestions);
     writeTable(file, "frames", frames);

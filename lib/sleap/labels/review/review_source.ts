@@ -1,6 +1,7 @@
 /** Defines what a review reads from a predictions file, and how its project is marked. */
 
 import { z } from "zod";
+import { videoCropSchema } from "../core/video_crop.ts";
 import { reviewCandidateSchema } from "./core/frame_choice.ts";
 
 /** In the provenance of a review, which SLEAP keeps when it saves. */
@@ -33,6 +34,21 @@ export interface ReviewQuery {
   readonly moved?: MovedVideos;
 }
 
+const portableVideoSchema = z.object({
+  /** Its first file. */
+  path: z.string(),
+  /** Its entry in the list of videos, as JSON. */
+  entry: z.string(),
+  crop: videoCropSchema.optional(),
+});
+/** All that a project needs to show a video of other labels. */
+export type PortableVideo = z.infer<typeof portableVideoSchema>;
+
+/** Equal for videos that show the same pictures. The crops of one recording have the same entry. */
+export function videoKey({ entry, crop }: Omit<PortableVideo, "path">): string {
+  return crop === undefined ? entry : `${JSON.stringify(crop)} ${entry}`;
+}
+
 /** The candidates of a predictions file, and all that is needed to write them to a project. */
 export const reviewSourceSchema = z.object({
   candidates: z.array(reviewCandidateSchema),
@@ -40,8 +56,7 @@ export const reviewSourceSchema = z.object({
   metadata: z.object({ skeletons: z.array(z.unknown()), nodes: z.array(z.unknown()) }),
   /** The body parts of each skeleton. */
   parts: z.array(z.array(z.string())),
-  /** The first file of each video, and its entry in the list as JSON. */
-  videos: z.array(z.object({ path: z.string(), entry: z.string() })),
+  videos: z.array(portableVideoSchema),
 });
 
 export type ReviewSource = z.infer<typeof reviewSourceSchema>;

@@ -2,9 +2,11 @@
 
 import type { File } from "h5wasm/node";
 import type { AnimalSize } from "../../config/receptive_field.ts";
+import { cropBox } from "../core/video_crop.ts";
 import { videoIndexMapper } from "./label_count.ts";
 import { LabelTable, rowsOf } from "./label_table.ts";
 import { type UserPose, userPoseReader } from "./user_poses.ts";
+import { videoCrops } from "./video_crops.ts";
 import { videosIn } from "./video_list.ts";
 
 /**
@@ -16,12 +18,14 @@ export function animalSizes(file: File, path: string): AnimalSize[] {
   const frames = LabelTable.open(file, "frames");
   if (!frames?.rows) return [];
   const videos = videosIn(file, path);
+  const crops = videoCrops(file, path);
   const videoAt = videoIndexMapper(frames, videos.map(({ dataset }) => dataset));
   const posesAt = userPoseReader(file);
   const sizes: AnimalSize[] = [];
   const columns = ["video", "instance_id_start", "instance_id_end"];
   for (const [video = 0, start = 0, end = 0] of rowsOf(frames, columns)) {
-    const { shape } = videos[videoAt(video)] ?? {};
+    const crop = crops.get(videoAt(video));
+    const shape = crop ? cropBox(crop) : videos[videoAt(video)]?.shape;
     for (const pose of posesAt(start, end)) {
       const lengthPx = lengthOf(pose);
       if (lengthPx > 0) sizes.push({ lengthPx, frame: shape });

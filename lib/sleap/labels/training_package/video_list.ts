@@ -4,9 +4,11 @@ import { Dataset, File } from "h5wasm/node";
 import { z } from "zod";
 import { videoPattern } from "../../../base/video_type.ts";
 import { asciiJson } from "../core/ascii_json.ts";
+import type { VideoCrop } from "../core/video_crop.ts";
 import { TEXTS_MAX, textsIn } from "./label_texts.ts";
 import { withLabelsFile } from "./labels_file.ts";
 import { LabelsRefused } from "./refusal.ts";
+import { videoCrops } from "./video_crops.ts";
 import { type VideoShape, videoShapeSchema } from "../../../protocol/job/video_source.ts";
 
 /** Maximum images in one image-sequence video. */
@@ -83,14 +85,15 @@ function describeVideo(video: Listed): ListedVideo {
 }
 
 /**
- * Returns the first file of each video, and its entry as JSON for the list of another labels file.
+ * Returns the first file of each video, and its entry as JSON and its crop for another labels file.
  * Embedded videos refer to `path`.
  */
 export function portableVideos(
   file: File,
   path: string,
   moved?: ReadonlyMap<number, readonly string[]>,
-): { path: string; entry: string }[] {
+): { path: string; entry: string; crop: VideoCrop | undefined }[] {
+  const crops = videoCrops(file, path);
   return videoTexts(file, path).map((text, index) => {
     const video = decodeVideo(text, index, path);
     const [stored] = filesOf(video);
@@ -98,6 +101,7 @@ export function portableVideos(
     return {
       path: files?.[0] ?? stored ?? path,
       entry: asciiJson(files ? renamed(video, files) : video),
+      crop: crops.get(index),
     };
   });
 }
