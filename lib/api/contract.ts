@@ -590,7 +590,13 @@ export interface PublicModelMetrics {
   readonly allSets:
     | Pick<
       PublicModelMetrics,
-      "validationFrames" | "errorMedianPx" | "errorP95Px" | "map" | "precision" | "recall"
+      | "validationFrames"
+      | "errorMedianPx"
+      | "errorP95Px"
+      | "map"
+      | "precision"
+      | "recall"
+      | "identityAccuracy"
     >
     | null;
   /** The model's figures on the test labels of its configuration, if it has any. */
@@ -605,6 +611,8 @@ export interface PublicModelMetrics {
   readonly precision: number | null;
   /** The share of labels that were found. */
   readonly recall: number | null;
+  /** Only for an identity model: the share of the matched animals that have the right name. */
+  readonly identityAccuracy?: number;
   /** What precision and recall count. */
   readonly counted: "animals" | "body_parts" | null;
   /** The body parts with the highest median error, worst first. */
@@ -622,6 +630,7 @@ export interface PublicAccuracy extends
     | "map"
     | "precision"
     | "recall"
+    | "identityAccuracy"
     | "counted"
     | "weakestParts"
     | "unmatchedParts"

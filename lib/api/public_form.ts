@@ -233,6 +233,7 @@ function publicMetrics(metrics: ModelMetrics): PublicModelMetrics {
       map: total.map,
       precision: total.precision,
       recall: total.recall,
+      ...publicIdentityAccuracy(total),
     },
     ...publicFigures(metrics),
     ...test && { test: publicAccuracy(test) },
@@ -253,11 +254,18 @@ function publicFigures(
     map,
     precision,
     recall,
+    ...publicIdentityAccuracy(figures),
     counted,
     weakestParts: figures.weakest_parts
       .map(({ name, error_median_px }) => ({ name, errorMedianPx: error_median_px })),
     unmatchedParts: figures.unmatched_parts,
   };
+}
+
+function publicIdentityAccuracy(
+  { identity_accuracy: identityAccuracy }: Pick<ModelFigures, "identity_accuracy">,
+): Pick<PublicAccuracy, "identityAccuracy"> {
+  return identityAccuracy === undefined ? {} : { identityAccuracy };
 }
 
 function progressOf(event: SubmissionEvent, input: string | undefined): PublicJobEvent[] {

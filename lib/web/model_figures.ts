@@ -64,12 +64,14 @@ function shown(
 
 function otherFigures(metrics: ModelFigures): PageMetrics["figures"] {
   const counted = metrics.counted === "animals" ? "animals" : "body parts";
+  const named = metrics.identity_accuracy;
   const weakest = metrics.weakest_parts
     .map((part) => `${part.name} ${formatPixels(part.error_median_px)}`);
   return [
     ["mAP", formatRate(metrics.map)],
     [`Precision (${counted})`, formatRate(metrics.precision)],
     [`Recall (${counted})`, formatRate(metrics.recall)],
+    ["Animals with the right name", named === undefined ? "" : formatRate(named)],
     ["Weakest body parts", weakest.join(", ")],
     ["Never found, or not labelled", metrics.unmatched_parts.join(", ")],
   ];

@@ -89,13 +89,14 @@ function foundLines(what: string, precision: number | null, recall: number | nul
 }
 
 function figureLines(metrics: ModelFigures, animalLines: readonly string[] = []): string[] {
-  const { map, precision, recall, counted } = metrics;
+  const { map, precision, recall, counted, identity_accuracy: named } = metrics;
   const weakest = metrics.weakest_parts
     .map(({ name, error_median_px }) => `${name} (${formatPixels(error_median_px)})`);
   return [
     errorLine(metrics),
     ...map === null ? [] : [`mAP: ${formatRate(map)} (${MAP_HINT})`],
     ...animalLines,
+    ...named === undefined ? [] : [`Animals with the right name: ${formatRate(named)}`],
     ...foundLines(counted === "animals" ? "Animals" : "Body parts", precision, recall),
     ...weakest.length === 0 ? [] : [`Weakest body parts: ${weakest.join(", ")}`],
     ...metrics.unmatched_parts.length === 0

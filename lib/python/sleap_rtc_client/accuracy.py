@@ -45,6 +45,7 @@ class Accuracy:
     matched_animals: int | None = None
     animal_precision: float | None = None
     animal_recall: float | None = None
+    identity_accuracy: float | None = None
 
 
 def accuracy_of(row: dict[str, Any] | None) -> Accuracy | None:

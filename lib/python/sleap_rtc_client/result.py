@@ -36,6 +36,8 @@ class Metrics:
         all_sets: If the model has several sets, their joint ``validation_frames``,
             ``error_median_px``, ``error_p95_px``, ``map``, ``precision`` and ``recall``.
         test: Its figures on the test labels of its configuration.
+        identity_accuracy: For an identity model, the share of the matched animals that have the
+            right name.
     """
 
     model: Path
@@ -54,6 +56,7 @@ class Metrics:
     validation_overlap: str | None = None
     all_sets: dict[str, float | None] | None = None
     test: Accuracy | None = None
+    identity_accuracy: float | None = None
 
 
 def metrics_of(row: dict[str, Any], folder: Path) -> Metrics:

@@ -44,6 +44,10 @@ const SCORES = {
 
 const FIGURES = {
   ...SCORES,
+  identity_accuracy: [
+    "optional number",
+    "For an identity model, the share of the matched animals that have the right name",
+  ],
   counted: ["text or null", "The unit of precision and recall: `animals` or `body_parts`"],
   weakest_parts: ["list", "The worst body parts first, each with `name` and `error_median_px`"],
   unmatched_parts: ["list", "The body parts that were never both labelled and predicted"],
@@ -90,7 +94,7 @@ export const RESULTS = {
       ...FIGURES,
       all_sets: [
         "optional object",
-        "With several sets, their combined `validation_frames`, errors, `map`, `precision` and `recall`",
+        "With several sets, their combined `validation_frames`, errors, `map`, `precision`, `recall` and `identity_accuracy`",
       ],
       test: ["optional object", "The [figures on its test labels](#test-figures)"],
       missing_reason: ["optional text", "Why it has no metrics: `not_evaluated` or `old_sleap_nn`"],

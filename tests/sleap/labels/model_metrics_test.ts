@@ -226,6 +226,24 @@ for (const [settings, record, overlap, warning] of overlaps) {
   });
 }
 
+Deno.test("model metrics: an identity model shows the share of right names, also in the total", async () => {
+  const named = (right: number, compared: number) =>
+    JSON.stringify({
+      ...JSON.parse(saved("close-metrics.json")),
+      identity_metrics: { right, compared },
+    });
+  const { rows, lines } = await read({
+    ...MODEL,
+    "m/metrics.val.0.json": named(15, 90),
+    "m/metrics.val.1.json": named(10, 10),
+  });
+  deepEqual(
+    lines.flatMap((line) => /right name: (.*)/.exec(line)?.[1] ?? []),
+    ["0.167", "1.000", "0.250"],
+  );
+  equal(new Map(pageMetricsOf(rows)[0]?.figures).get("Animals with the right name"), "0.250");
+});
+
 Deno.test("model metrics: a pickle is not read, and a damaged file is named", async () => {
   for (const [name, problems] of [["npz", 0], ["json", 1]] as const) {
     const { rows, lines, unread } = await read({ ...MODEL, [`m/metrics.val.0.${name}`]: "{" });

@@ -61,11 +61,13 @@ export function distinctSets<Row extends Pick<ModelMetrics, "model" | "validatio
 export function overallFigures(rows: readonly ModelMetrics[]): OverallFigures | undefined {
   const [first] = rows;
   if (first === undefined) return undefined;
-  const { validation_frames, error_median_px, error_p95_px, map, precision, recall } =
-    first.all_sets ?? first;
+  const total = first.all_sets ?? first;
+  const { validation_frames, error_median_px, error_p95_px, map, precision, recall } = total;
+  const { identity_accuracy } = total;
   const validation_files = measuredSets(rows).flatMap((row) => row.validation_file ?? []);
   const error = { validation_frames, error_median_px, error_p95_px };
-  return { ...error, map, precision, recall, validation_files };
+  const names = identity_accuracy === undefined ? {} : { identity_accuracy };
+  return { ...error, map, precision, recall, ...names, validation_files };
 }
 
 /** Returns the total of `rows` in the form that views take. Body parts are listed only for each set. */

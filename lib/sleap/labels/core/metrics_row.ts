@@ -13,6 +13,8 @@ export interface ModelFigures {
   readonly map: number | null;
   readonly precision: number | null;
   readonly recall: number | null;
+  /** Only for an identity model: the share of the matched animals that have the name of their label. */
+  readonly identity_accuracy?: number;
   /** What precision and recall count: detected animals, or the visible parts of matched animals. */
   readonly counted: "animals" | "body_parts" | null;
   /** The body parts with the highest median error, worst first. */

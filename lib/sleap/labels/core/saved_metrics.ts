@@ -41,6 +41,8 @@ export const metricsSchema = z.object({
     fp: figure,
     fn: figure,
   }).optional(),
+  /** Added by our worker for an identity model: the matched animals whose label has a track. */
+  identity_metrics: z.object({ compared: z.int().min(0), right: z.int().min(0) }).optional(),
 });
 /** The metrics of one labels file. */
 export type SavedMetrics = z.infer<typeof metricsSchema>;
@@ -91,6 +93,7 @@ export function figuresOf(saved: SavedMetrics, names: readonly string[]): ModelF
     map: saved.voc_metrics?.["oks_voc.mAP"] ?? null,
     precision: rates?.precision ?? null,
     recall: rates?.recall ?? null,
+    ...identityFigure([saved]),
     counted: animals ? "animals" : rates ? "body_parts" : null,
     weakest_parts: parts
       .flatMap(({ name, error }) => error === null ? [] : { name, error_median_px: error })
@@ -131,7 +134,15 @@ export function pooledFigures(
     frames: sum(measured.map(measuredFrames)),
     map: pooledMap(sets),
     ...pooledRates(sets),
+    ...identityFigure(sets.map(({ saved }) => saved)),
   };
+}
+
+function identityFigure(sets: readonly SavedMetrics[]): Pick<ModelFigures, "identity_accuracy"> {
+  const counts = sets.flatMap(({ identity_metrics }) => identity_metrics ?? []);
+  const right = sum(counts.map(({ right }) => right));
+  const share = ratio(right, sum(counts.map(({ compared }) => compared)));
+  return share === null ? {} : { identity_accuracy: share };
 }
 
 /** The metrics lack the scores by which the poses of all files would be ordered, so this is a mean. */
