@@ -16,6 +16,7 @@ import {
 import { defaultsFor } from "./config_option.ts";
 import { additionalLabels, labelsInfo } from "./further_labels.ts";
 import { asUsageError } from "./input_option.ts";
+import { requireLearnable } from "./label_requirements.ts";
 import type { TrainingOptions } from "./training_inputs.ts";
 
 /** The options of a training that affect its default configurations, or rule them out. */
@@ -45,7 +46,10 @@ export async function writeDefaultConfigs(
     const first = await inspectPackage(bundle.labels.local, { frames: "anywhere" });
     const more = await additionalLabels(options.moreFiles ?? [], "more", first);
     const validation = await additionalLabels(options.valLabels ?? [], "validation", first);
-    return await defaultsFor(labelsInfo(first, more, validation), type);
+    const labels = labelsInfo(first, more, validation);
+    const defaults = await defaultsFor(labels, type);
+    await requireLearnable(defaults.map(({ modelType }) => modelType), labels);
+    return defaults;
   });
   const edits = configOverrides(trainingFieldsOf(options))
     .map(([key, yaml]) => ({ path: key.split("."), yaml }));

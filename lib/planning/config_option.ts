@@ -2,13 +2,14 @@
  * Selects and validates a training's configurations: named ones, bundled ones, or SLEAP's defaults.
  */
 
-import { basename, dirname } from "node:path";
-import type { File as LabelsFile } from "h5wasm/node";
+import { basename, dirname, resolve } from "node:path";
 import { badInput, UsageError } from "../base/usage_error.ts";
+import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText, TextFileError } from "../os/disk/text_file.ts";
 import { trainedColour, withConversion } from "../sleap/config/colour_config.ts";
 import { SENT_KEYS, type UploadedKey } from "../sleap/config/config_files.ts";
 import { type DefaultConfig, defaultConfigs } from "../sleap/config/default_config.ts";
+import { settingsIn } from "../sleap/config/legacy_config.ts";
 import type { PipelineType } from "../sleap/config/model_pipeline.ts";
 import { withoutHeldOutFiles } from "../sleap/config/saved_training.ts";
 import { compareModels, readTrainingConfig } from "../sleap/config/training_config.ts";
@@ -17,9 +18,8 @@ import { editYaml, readYaml, valueAt } from "../sleap/config/yaml_text.ts";
 import { videoColours } from "../sleap/labels/data_set/video_origin.ts";
 import type { InputBundle, InputFile } from "../sleap/labels/input_bundle.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
-import { findCrowdedFrame } from "../sleap/labels/training_package/crowded_frame.ts";
+import { LabelTable } from "../sleap/labels/training_package/label_table.ts";
 import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
-import { hasTracks, skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
 import { CONFIG_BYTES_MAX, MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 import {
   type ConfiguredFile,
@@ -28,12 +28,15 @@ import {
   type NamedFile,
 } from "./config_paths.ts";
 import type { LabelsInfo } from "./further_labels.ts";
+import { findCrowd } from "./label_requirements.ts";
 
 /** The weights that sleap-nn, its exports and SLEAP 1.4 leave in a model's folder. */
 const WEIGHTS =
   /\.ckpt$|^model\.(onnx|trt)$|^((best|final|initial|latest)_model|model\.epoch\d+)\.h5$/i;
 /** The configurations that a trainer saves in a model's folder. */
 const SAVED_CONFIG = /^(training|initial)_config\./;
+/** The name of a model on Hugging Face, with or without its owner. */
+const HUB_NAME = /^(\w[\w.-]*\/)?\w[\w.-]*$/;
 
 /** A model whose training is resumed. */
 export interface ResumedModel {
@@ -138,56 +141,34 @@ async function chosenConfigs(
   return await defaultSources(labels, undefined);
 }
 
-/**
- * Returns SLEAP's default configurations for a pipeline, or for the one that suits the labels.
- *
- * @throws {UsageError} If the labels lack something that the pipeline learns from.
- */
+/** Returns SLEAP's default configurations for a pipeline, or for the one that suits the labels. */
 export async function defaultsFor(
   labels: LabelsInfo,
   type: PipelineType | undefined,
 ): Promise<readonly DefaultConfig[]> {
   const { training, training: [first], validation } = labels;
-  const all = [...training, ...validation];
-  const mayBeCrowded = (type ?? "single") === "single";
-  const crowded = mayBeCrowded ? await findIn(all, findCrowdedFrame) : undefined;
-  const refuse = (lacking: string) => {
-    throw badInput(`--type ${type} needs ${lacking}.`);
-  };
-  if (type === "single" && crowded !== undefined) {
-    const { path, found: { frame, animals } } = crowded;
-    const place = all.length > 1 ? ` of ${path}` : "";
-    refuse(
-      `one animal per frame, but frame index ${frame}${place} has ${animals}. Use --type topdown`,
-    );
-  }
-  if (type === "bottomup" && !await findIn([first], (file) => skeletonEdges(file)[0]?.length)) {
-    refuse("a skeleton with edges. Add them in SLEAP, or use --type topdown");
-  }
-  if (type?.endsWith("-id") && !await findIn(training, hasTracks)) {
-    refuse(`animals with tracks. Assign them in SLEAP, or use --type ${type.replace("-id", "")}`);
-  }
+  const posed = [...training, ...validation].filter(({ instances }) => instances > 0);
   const animals = Math.max(
-    crowded?.found.animals ?? 0,
-    ...all.map(({ instances, labelledFrames }) => Math.ceil(instances / labelledFrames)),
+    type === undefined ? (await findCrowd(labels))?.animals ?? 0 : 0,
+    ...posed.map(({ instances, labelledFrames }) => Math.ceil(instances / labelledFrames)),
   );
+  if (type === undefined && posed.length === 0) await requireCentroids(first.path);
+  const hasNegativeFrames = training.some(({ negativeFrames }) => negativeFrames > 0);
+  const configs = defaultConfigs({ animals, nodes: first.nodes.length, hasNegativeFrames }, type);
   const isMixed = (await coloursOf(labels)).size > 1;
-  return defaultConfigs({ animals, nodes: first.nodes.length }, type).map((config) => ({
+  return configs.map((config) => ({
     ...config,
     text: isMixed && withConversion(config.text, "colour") || config.text,
   }));
 }
 
-/** Returns the first file in which `look` finds something. */
-async function findIn<T>(
-  files: readonly PackageDetails[],
-  look: (file: LabelsFile) => T,
-): Promise<{ path: string; found: NonNullable<T> } | undefined> {
-  for (const { path } of files) {
-    const found = await withLabelsFile(path, "r", look);
-    if (found) return { path, found };
-  }
-  return undefined;
+/** @throws {UsageError} If the labels have only boxes, masks or regions, for which there is no default. */
+async function requireCentroids(path: string): Promise<void> {
+  if (await withLabelsFile(path, "r", (file) => LabelTable.open(file, "centroids")?.rows)) return;
+  throw badInput(
+    `${path} has no poses or centroids, so no default model suits it. ` +
+      "Add --config with a model for its boxes or masks.",
+  );
 }
 
 /** Returns the kinds of video that have labelled frames. */
@@ -285,11 +266,28 @@ function checkedConfig(
   if (hasValidation) replaced.push("data_config.val_labels_path");
   if (resumed.length > 0) replaced.push("trainer_config.resume_ckpt_path");
   const config = readTrainingConfig(text, { nodes, replaced });
+  requireHubBackbone(text, { file, folder: dirname(local) });
   if (!("message" in config)) {
     const { modelType, maxEpochs: epochsMax } = config;
     return { file, text, modelType, epochsMax, files, listedLabels };
   }
   throw badInput(`${file}, line ${config.line}: ${config.message}`);
+}
+
+/** @throws {UsageError} If a pretrained backbone is in a folder, which the job does not upload. */
+function requireHubBackbone(
+  text: string,
+  { file, folder }: { readonly file: string; readonly folder: string },
+): void {
+  const key = "model_config.backbone_config.pretrained.model_name";
+  const name = valueAt(settingsIn(text), key.split("."));
+  if (typeof name !== "string") return;
+  const isHere = [resolve(name), resolve(folder, name)].some(isVisibleSync);
+  if (HUB_NAME.test(name) && !isHere) return;
+  throw badInput(
+    `${file}: ${key} is the folder ${name}, which workers cannot read. ` +
+      "Give the model's name on Hugging Face, such as microsoft/resnet-50.",
+  );
 }
 
 /**

@@ -84,12 +84,14 @@ async function divideLabels(
   const { kept, replaced, doubtful } = chooseLabels(frames.slice(0, used.length).flat());
   const isTraining = ({ file }: DataFrame) => file < given.training.length;
   const nameOf = ({ file }: DataFrame) => files[file]?.local ?? "";
+  const tested = testedFrames(frames.slice(used.length).flat(), kept);
   const notes = [
     ...byFiles(replaced).map((repeats) => repeatNote(repeats, nameOf, isTraining)),
     ...byFiles(doubtful).map((repeats) => doubtNote(repeats, nameOf)),
-    ...testWarnings(frames.slice(used.length), kept, nameOf),
+    ...byFiles(tested).map((repeats) => testNote(repeats, nameOf, isTraining)),
   ];
-  const chosen = new Set(kept);
+  const testOnly = new Set(tested.map(({ earlier }) => earlier).filter(isTraining));
+  const chosen = new Set(kept).difference(testOnly);
   const usedFrames = frames.flat().filter((frame) => chosen.has(frame));
   const choice = chooseValidation(
     {
@@ -118,6 +120,16 @@ async function divideLabels(
   const validation = split.type === "same"
     ? given.validation
     : inputsOf(parts.slice(given.training.length));
+  const hasAnimals = usedFrames.some((frame) => isTraining(frame) && isLabelled(frame));
+  if (!hasAnimals && testOnly.size > 0) {
+    throw badInput(
+      `Every labelled frame of ${localsOf(given.training)} is also in the test or validation ` +
+        `labels (${
+          localsOf([...given.test, ...given.validation])
+        }). Test on other frames, or set ` +
+        "data_config.test_file_path to null.",
+    );
+  }
   if (main === undefined) {
     throw badInput(
       `Every labelled frame of ${localsOf(given.training)} is also in the validation labels ` +
@@ -217,21 +229,27 @@ function doubtNote(repeats: Repeats, nameOf: (frame: DataFrame) => string): stri
     "Both labels are used. If it is one video, give its path with --map, or merge the labels in SLEAP.";
 }
 
-function testWarnings(
-  tests: readonly (readonly Frame[])[],
-  kept: readonly DataFrame[],
-  nameOf: (frame: DataFrame) => string,
-): string[] {
-  const index = new PictureIndex(tests.length === 0 ? [] : kept);
-  return tests.flatMap((frames) => {
-    const seen = frames.filter(({ picture }) =>
-      index.matches(picture).some((one) => one.isCertain)
-    );
-    return seen.slice(0, 1).map((first) =>
-      `Warning: the model is trained or validated on ${count(seen.length, "frame")} of the test ` +
-      `labels ${nameOf(first)}, so its test figures will be too good.`
-    );
+/** Pairs each kept frame that the test labels have too with its frame there. */
+function testedFrames(tests: readonly Frame[], kept: readonly DataFrame[]): Repeat[] {
+  const index = new PictureIndex(tests);
+  return (tests.length === 0 ? [] : kept).flatMap((earlier) => {
+    const match = index.matches(earlier.picture).find(({ isCertain }) => isCertain);
+    return match === undefined ? [] : { earlier, later: match.entry };
   });
+}
+
+/** The user's validation labels are never changed. */
+function testNote(
+  repeats: Repeats,
+  nameOf: (frame: DataFrame) => string,
+  isTraining: (frame: DataFrame) => boolean,
+): string {
+  const [{ earlier, later }] = repeats;
+  const frames = `${count(repeats.length, "frame")} of ${nameOf(earlier)}`;
+  return isTraining(earlier)
+    ? `Using ${frames} only for testing, because of the test labels ${nameOf(later)}`
+    : `Warning: the best epoch is chosen on ${frames} that the test labels ${nameOf(later)} have ` +
+      "too, so the test figures will be slightly too good.";
 }
 
 function localsOf(inputs: readonly InputFile[]): string {

@@ -37,9 +37,10 @@ export async function additionalLabels(
   first: PackageDetails,
 ): Promise<readonly AdditionalLabels[]> {
   const labels: AdditionalLabels[] = [];
+  const isAdditional = folder === "more";
   for (const [index, local] of files.entries()) {
-    const details = await inspectPackage(local, { frames: "anywhere" });
-    await requireSameSkeleton(first, details, folder === "more" ? ["edges", "symmetries"] : []);
+    const details = await inspectPackage(local, { frames: "anywhere", isAdditional });
+    await requireSameSkeleton(first, details, isAdditional ? ["edges", "symmetries"] : []);
     labels.push({
       input: { path: `${folder}/${index + 1}/${transferName(basename(local))}`, local },
       details,
@@ -66,7 +67,7 @@ export function labelsInfo(
  *
  * @throws {UsageError} If they differ.
  */
-export async function requireSameSkeleton(
+async function requireSameSkeleton(
   first: PackageDetails,
   other: PackageDetails,
   links: readonly ("edges" | "symmetries")[],
@@ -80,6 +81,12 @@ export async function requireSameSkeleton(
         `Use labels with the same skeleton${kind === "keypoints" ? ", in the same order" : ""}.`,
     );
   }
+}
+
+/** Returns the edges of the skeleton that is trained, in their order, as pairs of names. */
+export async function edgeNames({ path, nodes }: PackageDetails): Promise<string[][]> {
+  const [edges = []] = await withLabelsFile(path, "r", skeletonEdges);
+  return edges.map((edge) => edge.map((node) => nodes[node] ?? ""));
 }
 
 async function listOf(

@@ -1,13 +1,11 @@
 /** Splits a training into one task for each model, and for each value of a sweep. */
 
-import { z } from "zod";
 import { errorMessage } from "../base/error_message.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { type JobSpec, runNameSchema } from "../protocol/job/job_spec.ts";
 import { overrideOf } from "../sleap/config/hydra_override.ts";
-import { readSettings, settingsIn } from "../sleap/config/legacy_config.ts";
+import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { isSecondStep, modelTypeIn } from "../sleap/config/model_pipeline.ts";
-import { DEFAULT_SEED } from "../sleap/config/saved_training.ts";
 import { readTrainingConfig } from "../sleap/config/training_config.ts";
 import { editYaml, valueAt } from "../sleap/config/yaml_text.ts";
 import { modelsOf } from "../sleap/runner/sleap_nn_models.ts";
@@ -27,7 +25,6 @@ const CHOSEN_SECTION = /^model_config\.(head_configs|backbone_config)\.\w+(?=\.)
 const CROP_KEY = /^data_config\.preprocessing\.(min_)?crop_(size|padding)$/;
 /** The setting of a model that no swept key applies to. */
 const UNCHANGED = "as configured";
-const seededSchema = z.object({ trainer_config: z.object({ seed: z.int() }) });
 
 /** One value of one swept key. */
 interface Setting {
@@ -67,7 +64,7 @@ export function sweepParts(spec: JobSpec, sweeps: readonly string[]): JobPart[] 
   const training = trainingSchema.safeParse(spec).data;
   const models = training === undefined
     ? [spec]
-    : singleModels(training).map((one) => checkedSpec({ ...seeded(one), run_name: spec.run_name }));
+    : singleModels(training).map((one) => checkedSpec({ ...one, run_name: spec.run_name }));
   // Options come first, so that a configuration key that they override is noticed.
   const isOption = ([first]: readonly Setting[]) => Number(SWEPT_OPTIONS.has(first?.key ?? ""));
   const axes = sweeps.map(parseSweep).toSorted((one, other) => isOption(other) - isOption(one));
@@ -145,15 +142,6 @@ function singleModels(training: Training): Training[] {
       ]),
     }),
   }));
-}
-
-/** Without a seed, each run of a sweep would be validated on different frames. */
-function seeded(training: Training): Training {
-  const yaml = readSettings(training.config_content);
-  if ("reason" in yaml || yaml.isLegacy) return training;
-  if (seededSchema.safeParse(yaml.value).success) return training;
-  const edit = { path: ["trainer_config", "seed"], yaml: String(DEFAULT_SEED) };
-  return { ...training, config_content: editYaml(training.config_content, [edit]) };
 }
 
 function predictionPart(training: Training, models: readonly Training[]): JobPart {

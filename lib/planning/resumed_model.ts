@@ -1,4 +1,4 @@
-/** Finds the models that a training resumes, with their configurations and finished epochs. */
+/** Finds the models that a training continues, with their configurations and finished epochs. */
 
 import { dirname, join, resolve } from "node:path";
 import { isVisibleSync } from "../os/disk/existence.ts";
@@ -7,10 +7,21 @@ import { badInput } from "../base/usage_error.ts";
 import { areSameStage, modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { findCheckpoints } from "../sleap/labels/model_folder.ts";
 import { readLastEpoch } from "../sleap/labels/model_log.ts";
-import { readConfig, type ResumedModel } from "./config_option.ts";
+import { type ConfigSource, readConfig, type ResumedModel } from "./config_option.ts";
 
 /** The configurations that sleap-nn saves next to a checkpoint, the effective one first. */
 const SAVED_CONFIGS = ["training_config.yaml", "initial_config.yaml"];
+/** SLEAP 1.4 saved this next to its weights, which can be pretrained ones but cannot be resumed. */
+const LEGACY_CONFIG = "training_config.json";
+
+/** A model whose output layers a training continues. */
+export interface EarlierModel {
+  readonly weights: string;
+  /** The text of the configuration next to the weights, if there is one. */
+  readonly config: string | undefined;
+  /** Otherwise a new training starts from its weights. */
+  readonly isResumed: boolean;
+}
 
 /**
  * Resolves the values of `--resume` to models. A folder may hold one model or a pair.
@@ -20,7 +31,9 @@ const SAVED_CONFIGS = ["training_config.yaml", "initial_config.yaml"];
 export async function resumedModels(paths: readonly string[]): Promise<ResumedModel[]> {
   const unique = new Map<string, ResumedModel>();
   for (const path of paths) {
-    const models = await Promise.all((await findCheckpoints(path)).map(withSavedConfig));
+    const models = await Promise.all(
+      (await findCheckpoints(path)).map((file) => withSavedConfig(file, SAVED_CONFIGS)),
+    );
     const isPipeline = models.every(({ modelType }, at) =>
       modelType !== undefined &&
       !models.slice(at + 1).some((other) => areSameStage(modelType, other.modelType))
@@ -36,8 +49,23 @@ export async function resumedModels(paths: readonly string[]): Promise<ResumedMo
   return [...unique.values()];
 }
 
-async function withSavedConfig(checkpoint: string): Promise<ResumedModel> {
-  const file = SAVED_CONFIGS.map((name) => join(dirname(checkpoint), name)).find(isVisibleSync);
+/** Returns the model that `config` continues. sleap-nn ignores the head weights of another type. */
+export async function earlierModelOf(
+  { checkpoint, files, modelType }: ConfigSource,
+): Promise<EarlierModel | undefined> {
+  const pretrained = files.find(({ key }) => key === "model_config.pretrained_head_weights");
+  const weights = checkpoint ?? pretrained?.input.local;
+  if (weights === undefined) return undefined;
+  const saved = await withSavedConfig(weights, [...SAVED_CONFIGS, LEGACY_CONFIG]);
+  if ((saved.modelType ?? modelType) !== modelType) return undefined;
+  return { weights, config: saved.config?.text, isResumed: checkpoint !== undefined };
+}
+
+async function withSavedConfig(
+  checkpoint: string,
+  names: readonly string[],
+): Promise<ResumedModel> {
+  const file = names.map((name) => join(dirname(checkpoint), name)).find(isVisibleSync);
   if (file === undefined) return { checkpoint };
   const text = await readConfig(file);
   return { checkpoint, config: { file, text }, modelType: modelTypeIn(text) };

@@ -1,11 +1,9 @@
 /** Builds the job for `track` from its arguments, and validates its inputs and models. */
 
-import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { frameRanges } from "../base/frames.ts";
 import { detail, notice } from "../base/note.ts";
 import { count } from "../text/amount.ts";
-import { badInput, UsageError } from "../base/usage_error.ts";
+import { UsageError } from "../base/usage_error.ts";
 import type { SeenFrames } from "../remote/run/provenance.ts";
 import { shownPath } from "../os/shown_path.ts";
 import { runNameOf } from "../protocol/given_name.ts";
@@ -16,7 +14,6 @@ import { type InputBundle, InputRefused } from "../sleap/labels/input_bundle.ts"
 import { modelInputs, selectModels } from "../sleap/labels/model_folder.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import { isLabels } from "../sleap/labels/training_package/signature.ts";
-import { indexedFrames } from "../sleap/labels/videos/containers/mp4_boxes.ts";
 import { predictsOnLabels } from "../sleap/runner/accuracy_stage.ts";
 import { demo } from "../sleap/runner/demo.ts";
 import { givenAmong, trackFlag } from "../sleap/runner/option_group.ts";
@@ -25,6 +22,7 @@ import { runnerCalled } from "../sleap/runner/registry.ts";
 import type { ModelFiles } from "../sleap/runner/runner.ts";
 import { trackingSchema } from "../sleap/runner/sleap_nn_job.ts";
 import { OPTION_KINDS, optionFields } from "../sleap/runner/tracking_option.ts";
+import { checkVideoFrames, requireListedFrames } from "./frame_check.ts";
 import { predictionSelection } from "./frame_selection.ts";
 import {
   checkedSpec,
@@ -116,7 +114,11 @@ export async function prepareTracking(
       batch_size: flags.batchSize === "auto" ? undefined : flags.batchSize,
       ...predictionFields(flags, models.paths),
     });
-    const warnings = readsVideos && flags.frames ? await checkFrames(local, flags.frames) : [];
+    const warnings = readsVideos && flags.frames ? await checkVideoFrames(local, flags.frames) : [];
+    const isUnselected = flags.only === undefined && flags.videoIndex === undefined;
+    if (readsVideos && hasModels && flags.frames && isUnselected && /\.slp$/i.test(local)) {
+      await requireListedFrames(local, flags.frames);
+    }
     if (typeof flags.shards === "number" && flags.shards > 1) {
       const { requireShardable } = await import("./video_shards.ts");
       await requireShardable({
@@ -240,24 +242,6 @@ function requireDemoOptions(flags: TrackingOptions, modelCount: number): void {
     );
   }
   if (modelCount > 1) throw new UsageError("The demo runner takes one model. Give one --model.");
-}
-
-/**
- * Returns a warning if the frames start after the length in a video's header, which may be too short.
- *
- * @throws {UsageError} If they start after the frames in its index, which is exact.
- */
-async function checkFrames(video: string, frames: string): Promise<string[]> {
-  const [{ from = 0 } = {}] = frameRanges(frames);
-  if (from === 0 || !(await Deno.stat(video)).isFile) return [];
-  const { readShapes } = await import("../sleap/labels/videos/video_shape.ts");
-  const lengths = (await readShapes(video, undefined)).map(({ frames = 0 }) => frames);
-  const [length] = lengths;
-  if (!length || from < Math.max(...lengths)) return [];
-  const problem = `--frames starts at ${from}, but the last frame of ${video} is ${length - 1}`;
-  await using file = await open(video);
-  if (!await indexedFrames(file)) return [`Warning: ${problem}, if its header is right.`];
-  throw badInput(`${problem}. Choose earlier frames.`);
 }
 
 /** Returns the options that are set, or `undefined` if there are none. */

@@ -1,15 +1,12 @@
 /** Refuses labels whose skeleton does not fit the output layers that a training starts from. */
 
-import { dirname, join } from "node:path";
 import { badInput } from "../base/usage_error.ts";
-import { mayExistSync } from "../os/disk/existence.ts";
-import { modelTypeIn } from "../sleap/config/model_pipeline.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
-import { TRAINING_CONFIG } from "../sleap/labels/model_metrics.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
 import { withLabelsFile } from "../sleap/labels/training_package/labels_file.ts";
 import { skeletonEdges } from "../sleap/labels/training_package/skeleton_list.ts";
-import { type ConfigSource, readConfig, type ResumedModel } from "./config_option.ts";
+import type { ConfigSource, ResumedModel } from "./config_option.ts";
+import { earlierModelOf } from "./resumed_model.ts";
 
 /**
  * Checks the models of `--resume`. A centroid model has no body parts, and fits any skeleton.
@@ -33,7 +30,7 @@ export async function requireResumedSkeleton(
 }
 
 /**
- * Checks each configuration's `pretrained_head_weights`. sleap-nn ignores those of another model type.
+ * Checks each configuration's `pretrained_head_weights`.
  *
  * @throws {UsageError} If they were trained on another skeleton.
  */
@@ -41,16 +38,15 @@ export async function requirePretrainedSkeleton(
   configs: readonly ConfigSource[],
   labels: PackageDetails,
 ): Promise<void> {
-  for (const { file, files, modelType } of configs) {
-    const weights = files.find(({ key }) => key === "model_config.pretrained_head_weights");
-    if (weights === undefined) continue;
-    const saved = join(dirname(weights.input.local), TRAINING_CONFIG);
-    const text = mayExistSync(saved) ? await readConfig(saved) : "";
-    const change = modelTypeIn(text) === modelType && await skeletonChange(text, labels, true);
-    if (!change) continue;
+  for (const config of configs) {
+    const earlier = await earlierModelOf(config);
+    if (earlier?.config === undefined || earlier.isResumed) continue;
+    const change = await skeletonChange(earlier.config, labels, true);
+    if (change === undefined) continue;
     throw badInput(
-      `Cannot start from ${weights.input.local}, because the skeleton of ${labels.path} ` +
-        `${change}. Set ${weights.key} to null in ${file}. The backbone's weights can stay.`,
+      `Cannot start from ${earlier.weights}, because the skeleton of ${labels.path} ${change}. ` +
+        `Set model_config.pretrained_head_weights to null in ${config.file}. ` +
+        "The backbone's weights can stay.",
     );
   }
 }
@@ -72,7 +68,10 @@ async function skeletonChange(
   if (edges === undefined) return undefined;
   const [links = []] = await withLabelsFile(path, "r", skeletonEdges);
   const current = links.map((link) => link.map((node) => parts[node]).join("-"));
-  return differences(current, edges.map((edge) => edge.join("-")), "the edge ") || undefined;
+  const learnt = edges.map((edge) => edge.join("-"));
+  if (JSON.stringify(current) === JSON.stringify(learnt)) return undefined;
+  return differences(current, learnt, "the edge ") ||
+    `has its edges in another order than the model (${learnt.join(", ")})`;
 }
 
 function differences(now: readonly string[], earlier: readonly string[], kind: string): string {

@@ -13,10 +13,12 @@ import type { GivenLabels } from "./data_set.ts";
 import {
   type AdditionalLabels,
   additionalLabels,
+  type LabelsInfo,
   labelsInfo,
-  requireSameSkeleton,
 } from "./further_labels.ts";
+import { requireLearnable } from "./label_requirements.ts";
 import { requireEpochsLeft, resumedModels } from "./resumed_model.ts";
+import { settleConfigs } from "./settled_config.ts";
 import { requirePretrainedSkeleton, requireResumedSkeleton } from "./trained_skeleton.ts";
 
 /** The options of a training. Plain JSON. */
@@ -89,11 +91,11 @@ export async function readTrainingInputs(
     hasValidation: valLabels.length > 0,
     resumed,
   };
-  const described = hasConfigurations
-    ? await configsOf(source, bundle, labelsInfo(info, more, validation))
-    : [];
-  const configs = flags.onlyModels?.map((index) => configAt(described, index)) ?? described;
-  await requireTrainable(configs, { info, validation }, flags.epochs);
+  const summaries = labelsInfo(info, more, validation);
+  const described = hasConfigurations ? await configsOf(source, bundle, summaries) : [];
+  const chosen = flags.onlyModels?.map((index) => configAt(described, index)) ?? described;
+  await requireTrainable(chosen, summaries, flags.epochs);
+  const configs = await settleConfigs(chosen, summaries);
   const named = configs.flatMap(({ files }, model) => files.map((file) => ({ ...file, model })));
   const labels = {
     training: [bundle.labels, ...more.map(({ input }) => input)],
@@ -126,13 +128,11 @@ function configAt(configs: readonly ModelConfig[], index: number): ModelConfig {
 
 async function requireTrainable(
   configs: readonly ModelConfig[],
-  { info, validation }: Pick<TrainingInputs, "info" | "validation">,
+  labels: LabelsInfo,
   epochs: number | undefined,
 ): Promise<void> {
-  await requirePretrainedSkeleton(configs, info);
-  if (configs.some(({ modelType }) => modelType === "bottomup")) {
-    for (const each of validation) await requireSameSkeleton(info, each.details, ["edges"]);
-  }
+  await requirePretrainedSkeleton(configs, labels.training[0]);
+  await requireLearnable(configs.map(({ modelType }) => modelType), labels);
   for (const { checkpoint, epochsMax } of configs) {
     if (checkpoint !== undefined) await requireEpochsLeft(checkpoint, epochs ?? epochsMax);
   }

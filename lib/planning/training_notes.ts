@@ -2,7 +2,10 @@
 
 import { detail, notice, type UserNote } from "../base/note.ts";
 import { shownPath } from "../os/shown_path.ts";
+import { takesNegativeFrames } from "../sleap/config/default_config.ts";
+import { settingsIn } from "../sleap/config/legacy_config.ts";
 import { isReported } from "../sleap/config/wandb.ts";
+import { valueAt } from "../sleap/config/yaml_text.ts";
 import type { PackageDetails } from "../sleap/labels/training_package.ts";
 import { count, formatBytes } from "../text/amount.ts";
 import { omittedLabelsNotes } from "./config_paths.ts";
@@ -32,6 +35,7 @@ export async function trainingNotes(
     ...omittedLabelsNotes(configs, allLabels).map(notice),
     ...[...data.set?.notes ?? [], ...data.warnings].map(notice),
     ...configs.map(configNote),
+    ...negativeFrameNotes(configs, [info, ...more.map(({ details }) => details)]),
     ...(await networkWarnings(configs, localPathsOf(labels.training), sweep)).map(notice),
     ...named.map(({ key, input }) => notice(`Including ${shownPath(input.local)} (${key})`)),
     ...prediction.notes.map(notice),
@@ -45,6 +49,24 @@ export async function trainingNotes(
 function configNote({ file, modelType, conversion }: ModelConfig): UserNote {
   const text = `Configuration ${file}: ${modelType}`;
   return conversion ? notice(`${text}, with all frames converted to ${conversion}`) : detail(text);
+}
+
+/** A configuration that sets the key has made its own choice. */
+function negativeFrameNotes(
+  configs: readonly ModelConfig[],
+  labels: readonly PackageDetails[],
+): UserNote[] {
+  const frames = labels.reduce((sum, { negativeFrames }) => sum + negativeFrames, 0);
+  const key = "data_config.use_negative_frames";
+  return configs
+    .filter(({ modelType }) => frames > 0 && takesNegativeFrames(modelType))
+    .filter(({ text }) => valueAt(settingsIn(text), key.split(".")) === undefined)
+    .map(({ file }) =>
+      notice(
+        `${file} leaves out ${count(frames, "frame")} marked as empty. ` +
+          `To learn from such frames, set ${key} to true.`,
+      )
+    );
 }
 
 function labelsNote(

@@ -10,6 +10,7 @@ import { reviewWarnings } from "./further_labels.ts";
 import { findJobVideos, type JobVideos, searchIn } from "./job_videos.ts";
 import { modelStarts } from "./model_start.ts";
 import { type PackagePrediction, packagePrediction } from "./package_prediction.ts";
+import { requireLabelledFrames } from "./shortened_videos.ts";
 import { type CompleteOptions, localPathsOf, type TrainingInputs } from "./training_inputs.ts";
 
 /** The predictions that follow a training. */
@@ -86,7 +87,7 @@ export async function arrangeLabels(
 }
 
 /** Finds the videos of the frames that are trained, tested or predicted on. */
-export function findVideos(
+export async function findVideos(
   { runner, maps, movedVideos: moved }: CompleteOptions,
   { bundle, labels, configs }: TrainingInputs,
   { data, prediction }: Pick<TrainingPlan, "data" | "prediction">,
@@ -101,5 +102,7 @@ export function findVideos(
   const predicted = (prediction.predicts ? [first, ...next] : [])
     .map((options) => ({ input: main, selection: predictionSelection(options) }));
   const uses = runnerCalled(runner)?.readsVideos ? [...trained, ...tested, ...predicted] : [];
-  return findJobVideos(uses, bundle, { maps, moved });
+  const found = await findJobVideos(uses, bundle, { maps, moved });
+  await requireLabelledFrames(found.videos);
+  return found;
 }

@@ -58,7 +58,7 @@ export function chooseValidation(
     };
   }
   const { held, reason } = isDrawn
-    ? heldFrames(training, split.fraction, frame_order, context)
+    ? heldFrames(frames.training, split.fraction, frame_order, context)
     : { held: [], reason: "" };
   const validation = [held, given].find(({ length }) => length > 0);
   const overlapOf = ({ history, repeatsSplit }: ModelStart): Overlap =>
@@ -87,11 +87,13 @@ export function chooseValidation(
  * each model of a pair. The last one decides, because its error is the pair's.
  */
 function heldFrames(
-  frames: readonly Frame[],
+  all: readonly Frame[],
   fraction: number,
   order: string,
   { configs, starts, predicts }: ValidatedModels,
 ): { held: Frame[]; reason: string } {
+  const frames = all.filter(isLabelled);
+  const fileCount = new Set(all.map(({ file }) => file)).size;
   const last = starts.toSorted((one, other) => compareModels(one.modelType, other.modelType)).at(
     -1,
   );
@@ -101,7 +103,10 @@ function heldFrames(
   const unlearnt = isKept ? [] : unlearntValidation(frames, last.history, fraction);
   return unlearnt.length > 0
     ? { held: unlearnt, reason: `which the ${last?.modelType} checkpoint was not trained on` }
-    : { held: holdOut(frames, fraction), reason: "because another file has only one" };
+    : {
+      held: holdOut(frames, { fraction, fileCount }),
+      reason: "because another file cannot be split",
+    };
 }
 
 function overlapNotes(type: string, overlap: Overlap): string[] {

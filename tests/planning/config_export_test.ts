@@ -55,7 +55,7 @@ Deno.test("saved defaults include the options that were given", () =>
   }));
 
 Deno.test("a type that the labels do not suit is refused", async () => {
-  await rejects(specOf({ type: "topdown-id" }), /needs animals with tracks/);
+  await rejects(specOf({ type: "topdown-id" }), /no labelled animal in .* has a track/);
   await rejects(
     specOf({ type: "single", file: fixture("one_frame.pkg.slp") }),
     /needs one animal per frame/,

@@ -93,7 +93,7 @@ Deno.test("same-named files in a configuration stay distinct, as do several file
     for (const name of ["a", "b"]) {
       await Deno.mkdir(join(folder, name));
       await Deno.writeTextFile(join(folder, name, "best.ckpt"), name);
-      await samplePackage(join(folder, name));
+      await samplePackage(join(folder, name), 2);
     }
     const config = join(folder, "resume.yaml");
     const text = SAMPLE_CONFIG

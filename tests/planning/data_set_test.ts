@@ -71,8 +71,25 @@ test("validation frames are not trained on", async (scene) => {
   await rejects(scene.train([a], { valLabels: [a] }), isUsageError(3, /use_same_data_for_val/));
   const same = { valLabels: [a], ...await config("use_same_data_for_val: true") };
   deepEqual((await scene.train([a], same)).sent["a.slp"], [0, 1, 2, 3]);
-  const { told } = await scene.train([a], await config("test_file_path: val.slp"));
-  match(told, /Warning: .* 1 frame of the test labels val\.slp/);
+});
+
+test("test frames are not trained on", async (scene) => {
+  const a = await scene.labels("a.slp");
+  const valLabels = [await scene.labels("val.slp", { frames: [4, 5] })];
+  await scene.labels("test.slp", { frames: [3, 4] });
+  const testingOn = async (file: string) => {
+    const text = configOf("centroid").replace("{}", `{ test_file_path: ${file} }`);
+    return [await scene.write("config.yaml", text)];
+  };
+  const { sent, told } = await scene.train([a], {
+    configs: await testingOn("test.slp"),
+    valLabels,
+  });
+  deepEqual(Object.values(sent), [[0, 1, 2], [4, 5], [3, 4]]);
+  match(told, /Using 1 frame of a\.slp only for testing/);
+  match(told, /best epoch is chosen on 1 frame of val\.slp/);
+  const configs = await testingOn("a.slp");
+  await rejects(scene.train([a], { configs }), isUsageError(3, /test_file_path to null/));
 });
 
 test("a file's only frame is trained on, and another file provides the validation", async (scene) => {

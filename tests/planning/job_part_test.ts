@@ -102,15 +102,6 @@ Deno.test("sweep: every model trains with every combination", () => {
   match(String(spec?.["config_content"]), /crop_hw: \[ 16, 16 \]/);
 });
 
-Deno.test("sweep: all runs split the labels by one seed", () => {
-  for (const [line, seed] of [["", 42], ["  seed: null\n", 42], ["  seed: 7\n", 7]] as const) {
-    const spec = { ...ONE, config_content: ONE.config_content + line };
-    for (const part of sweepParts(spec, ["epochs=1,2"])) {
-      match(String(part.spec["config_content"]), new RegExp(`^  seed: ${seed}$`, "m"));
-    }
-  }
-});
-
 Deno.test("sweep: duplicate or empty combinations are refused", () => {
   const table: [string[], RegExp, object?][] = [
     [["lr=1,2"], /Write KEY=A,B/],

@@ -6,6 +6,7 @@ import {
   LabeledFrame,
   Labels,
   loadSlp,
+  PredictedInstance,
   saveSlp,
   Skeleton,
   Track,
@@ -28,6 +29,12 @@ export interface Contents {
   readonly animals?: number;
   readonly channels?: number;
   readonly track?: string;
+  /** The track of each animal of a frame, in place of `track` and `animals`. */
+  readonly tracks?: readonly string[];
+  /** Tracks that only predictions have. They come first in the file's list. */
+  readonly predictedTracks?: readonly string[];
+  /** Further frames, which are marked as empty. */
+  readonly negative?: readonly number[];
   readonly nodes?: string[];
   readonly edges?: [string, string][];
   readonly symmetries?: [string, string][];
@@ -45,23 +52,32 @@ export class Scene {
   }
 
   async labels(name: string, contents: Contents = {}): Promise<string> {
-    const { video: filename = "cage.mp4", frames = [0, 1, 2, 3], x = 0, animals = 1 } = contents;
+    const { video: filename = "cage.mp4", frames = [0, 1, 2, 3], x = 0 } = contents;
+    const { animals = contents.tracks?.length ?? 1, negative = [] } = contents;
     const { nodes = ["head", "left", "right"], edges = [], symmetries = [] } = contents;
     const skeleton = new Skeleton({ nodes, edges, symmetries });
     const backendMetadata = { filename, shape: [20, 48, 48, contents.channels ?? 1] };
     const video = new Video({ filename, backendMetadata, openBackend: false });
-    const tracks = contents.track === undefined ? [] : [new Track(contents.track)];
+    const named = (contents.tracks ?? [contents.track ?? []].flat()).map((one) => new Track(one));
+    const predicted = (contents.predictedTracks ?? []).map((one) => new Track(one));
+    const tracks = [...predicted, ...named];
     const labeledFrames = frames.map((frameIdx) => {
       const instances = Array.from({ length: animals }, (_, y) => {
         const instance = Instance.fromArray(
           nodes.map((_, at) => [x + at * (contents.step ?? 1), y + frameIdx]),
           skeleton,
         );
-        instance.track = tracks[0] ?? null;
+        instance.track = named[y] ?? named[0] ?? null;
         return instance;
       });
-      return new LabeledFrame({ video, frameIdx, instances });
+      const predictions = predicted.map((track) =>
+        Object.assign(PredictedInstance.fromArray(nodes.map(() => [5, 5]), skeleton, 1), { track })
+      );
+      return new LabeledFrame({ video, frameIdx, instances: [...instances, ...predictions] });
     });
+    for (const frameIdx of negative) {
+      labeledFrames.push(new LabeledFrame({ video, frameIdx, instances: [], isNegative: true }));
+    }
     const path = join(this.folder, name);
     await saveSlp(
       new Labels({ labeledFrames, videos: [video], skeletons: [skeleton], tracks }),

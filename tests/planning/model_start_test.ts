@@ -222,11 +222,15 @@ test("a changed skeleton is refused", async (lab) => {
   }
 });
 
-test("a bottom-up model needs its edges", async (lab) => {
-  const head = { pafs: { edges: [["head", "left"]] } };
-  const resume = await lab.model("first", { type: "bottomup", head });
-  const same = await lab.labels("a.slp", { edges: [["head", "left"]] });
-  match((await lab.train([same], { resume })).told, /Resuming from/);
-  const more = await lab.labels("b.slp", { edges: [["head", "left"], ["head", "right"]] });
-  await rejects(lab.train([more], { resume }), isUsageError(3, /has gained the edge head-right/));
+test("a bottom-up model needs its edges, in their order", async (lab) => {
+  const edges: [string, string][] = [["head", "left"], ["head", "right"]];
+  const resume = await lab.model("first", { type: "bottomup", head: { pafs: { edges } } });
+  const train = async (edges: [string, string][]) =>
+    await lab.train([await lab.labels("a.slp", { edges })], { resume });
+  match((await train(edges)).told, /Resuming from/);
+  await rejects(
+    train([["head", "left"], ["left", "right"]]),
+    isUsageError(3, /has gained the edge left-right and has lost the edge head-right/),
+  );
+  await rejects(train(edges.toReversed()), isUsageError(3, /its edges in another order/));
 });

@@ -8,6 +8,7 @@ import { trackCommand } from "../../lib/cli/track.ts";
 import { prepareTracking, type TrackingOptions } from "../../lib/planning/tracking_request.ts";
 import { fixture } from "../fixtures/fixture.ts";
 import { withFolder } from "../support/condition.ts";
+import { Scene } from "./labels_scene.ts";
 import { isUsageError, samplePackage, TRACKING } from "./request_scene.ts";
 
 Deno.test("a prediction uses all models in a results folder", () =>
@@ -162,3 +163,21 @@ Deno.test("several videos and the multi-animal options fit in one command", () =
     options: { tracking: true, max_tracks: 2, max_instances: 2 },
   });
 });
+
+Deno.test("frames that a project does not list need the index of their video", () =>
+  withFolder(async (folder) => {
+    const scene = new Scene(folder);
+    await scene.write("cage.mp4", "cage");
+    await scene.write("model/best.ckpt", "weights");
+    await scene.write("model/training_config.yaml", "{}");
+    const file = await scene.labels("a.slp", { frames: [2, 3, 19] });
+    const flags = { ...TRACKING, file, models: [join(folder, "model")], frames: "0-39" };
+    await rejects(
+      prepareTracking(flags),
+      isUsageError(3, /lists only 3 of the 20 frames of cage\.mp4 .* add --video-index 0\./),
+    );
+    for (const given of [{ videoIndex: 0 }, { only: "user" }, { frames: "2-3,19-99" }] as const) {
+      await using job = await prepareTracking({ ...flags, ...given });
+      deepEqual(job.spec.package, "a.slp");
+    }
+  }));

@@ -23,7 +23,7 @@ import {
   findPrograms,
   originalLauncher,
 } from "../../worker/trainer/trainer_search.ts";
-import { installedPackage } from "../../worker/trainer/trainer_version.ts";
+import { installedPackage, installedPackages } from "../../worker/trainer/trainer_version.ts";
 
 /** The runners of a worker, and the programs that they need. */
 export interface RunnerSetup {
@@ -101,9 +101,13 @@ async function describeProgram(path: string, program: RunnerProgram): Promise<In
   const { version, isFromSource } = await installedPackage(path, program.name) ?? {};
   const io = await installedPackage(path, "sleap-io");
   const python = await pythonOf(path);
+  // A wrapper script may run an environment that is elsewhere.
+  const lacksTransformers = io !== undefined && python !== undefined &&
+    (await installedPackages(path, "transformers")).length === 0;
   return {
     path,
     ...(io && { ioVersion: io.version }),
+    ...(lacksTransformers && { lacksTransformers }),
     ...(version === undefined ? {} : { version }),
     ...(isFromSource === true && { isFromSource }),
     ...(python === undefined ? {} : { python }),

@@ -55,27 +55,51 @@ const MODELS: Readonly<Record<DefaultType, Model>> = {
   },
 };
 
-/**
- * Returns the configurations for labels with up to `animals` per frame and `nodes` keypoints. Without a `type`, one
- * animal gets a single-instance model. Several get a top-down pair, or only its centroid model if
- * there is one keypoint.
- */
-export function defaultConfigs(
-  { animals, nodes }: { readonly animals: number; readonly nodes: number },
-  type?: PipelineType,
-): readonly DefaultConfig[] {
-  if (type !== undefined) return PIPELINE_MODELS[type].map(configOf);
-  if (animals <= 1) return [configOf("single_instance")];
-  return nodes === 1
-    ? [configOf("centroid")]
-    : [configOf("centroid"), configOf("centered_instance")];
+/** The models that see whole frames. The others see only crops around animals. */
+const WHOLE_FRAME_MODELS: readonly string[] = [
+  "single_instance",
+  "centroid",
+  "bottomup",
+  "multi_class_bottomup",
+];
+
+/** What a training's labels contain. */
+export interface LabelFacts {
+  /** The most poses in one frame. It is 0 if the labels have only centroids. */
+  readonly animals: number;
+  readonly nodes: number;
+  /** Whether any frame is marked as showing no animal. */
+  readonly hasNegativeFrames: boolean;
 }
 
-function configOf(modelType: DefaultType): DefaultConfig {
+/** Returns whether a model of this type can learn from frames that are marked as empty. */
+export function takesNegativeFrames(modelType: string): boolean {
+  return WHOLE_FRAME_MODELS.includes(modelType);
+}
+
+/**
+ * Returns the configurations for such labels. Without a `type`, one animal gets a single-instance
+ * model. Several get a top-down pair, or only its centroid model if there is one keypoint or none.
+ */
+export function defaultConfigs(labels: LabelFacts, type?: PipelineType): readonly DefaultConfig[] {
+  const types = type === undefined ? suitableModels(labels) : PIPELINE_MODELS[type];
+  return types.map((modelType) => configOf(modelType, labels));
+}
+
+function suitableModels({ animals, nodes }: LabelFacts): readonly DefaultType[] {
+  if (animals === 1) return PIPELINE_MODELS.single;
+  return animals === 0 || nodes === 1 ? ["centroid"] : PIPELINE_MODELS.topdown;
+}
+
+function configOf(modelType: DefaultType, { hasNegativeFrames }: LabelFacts): DefaultConfig {
+  // sleap-nn before 0.1.3 refuses the key, so only labels that need it get it.
+  const negative = hasNegativeFrames && takesNegativeFrames(modelType)
+    ? "\n  use_negative_frames: true"
+    : "";
   const { scale, filters, filtersRate, strideMax, stride, sigma, head } = MODELS[modelType];
   const heads = [`confmaps: { sigma: ${sigma}, output_stride: ${stride} }`, head ?? []].flat();
   const text = `data_config:
-  validation_fraction: 0.1
+  validation_fraction: 0.1${negative}
   preprocessing: { ensure_rgb: false, ensure_grayscale: false, scale: ${scale} }
   use_augmentations_train: true
   augmentation_config:

@@ -1,7 +1,7 @@
 /** Inspects a labels file before training, without opening its videos. */
 
 import { deepLabCutConversion, isDeepLabCutTable } from "./conversion_advice.ts";
-import { countLabels } from "./training_package/label_count.ts";
+import { countLabels, type LabelCount } from "./training_package/label_count.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { LabelsRefused, PackageRefused } from "./training_package/refusal.ts";
 import {
@@ -25,6 +25,8 @@ export interface PackageDetails {
   readonly bytes: number;
   /** Frames with user labels: poses, masks, boxes, centroids or regions. */
   readonly labelledFrames: number;
+  /** Frames that a person has marked as showing no animal. */
+  readonly negativeFrames: number;
   /** User-labelled poses. */
   readonly instances: number;
   /** The keypoints of the first skeleton, which is the one that is trained. */
@@ -39,19 +41,25 @@ const LISTED_MAX = 5;
  * Inspects the package at `path`. It opens no video or other file that the package names.
  *
  * @param options.frames Whether labelled frames must be embedded, or may be in external videos.
+ * @param options.isAdditional Whether other files have the animals, so that negative frames suffice.
  * @throws {PackageRefused} If a worker could not train on it.
  */
 export async function inspectPackage(
   path: string,
-  { frames }: { readonly frames: "inside" | "anywhere" } = { frames: "inside" },
+  { frames = "inside", isAdditional = false }: {
+    readonly frames?: "inside" | "anywhere";
+    readonly isAdditional?: boolean;
+  } = {},
 ): Promise<PackageDetails> {
   const bytes = await checkContent(path);
   const info = await readInfo(path);
-  const { labelledFrames, instances, nodes, videos } = info;
-  if (labelledFrames === 0) throw withoutLabels(path, info.frames);
+  const { labelledFrames, negativeFrames, instances, nodes, videos } = info;
+  if (labelledFrames === 0 && !(isAdditional && negativeFrames > 0)) {
+    throw withoutLabels(path, info);
+  }
   const elsewhere = videos.filter((video) => video.files.length > 0 && video.labelledFrames > 0);
   if (frames === "inside" && elsewhere.length > 0) throw externalFramesError(path, elsewhere);
-  return { path, bytes, labelledFrames, instances, nodes, videos };
+  return { path, bytes, labelledFrames, negativeFrames, instances, nodes, videos };
 }
 
 async function readInfo(path: string) {
@@ -129,7 +137,13 @@ async function readHead(path: string): Promise<{ head: Uint8Array; bytes: number
   }
 }
 
-function withoutLabels(path: string, frames: number): PackageRefused {
+function withoutLabels(path: string, { frames, negativeFrames }: LabelCount): PackageRefused {
+  if (negativeFrames > 0) {
+    return new PackageRefused("no_labels", path, {
+      got: "it has frames that are marked as empty, but none with a labelled animal",
+      advice: "Train on it as a second file, after labels with animals",
+    });
+  }
   const got = frames === 0
     ? "it has no labelled frames"
     : `it has ${frames} predicted frames but no labelled frames`;

@@ -14,14 +14,19 @@ import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
 import KEPT_LABELS from "./sleap_rtc_worker/fixes/kept_labels.py" with { type: "text" };
 import LOST_COLOUR from "./sleap_rtc_worker/fixes/lost_colour.py" with { type: "text" };
+import NEGATIVE_CENTROIDS from "./sleap_rtc_worker/fixes/negative_centroids.py" with {
+  type: "text",
+};
 import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { type: "text" };
 import UNREADABLE_VIDEO from "./sleap_rtc_worker/fixes/unreadable_video.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/hooks/live_progress.py" with { type: "text" };
+import NAMED_ANIMALS from "./sleap_rtc_worker/hooks/named_animals.py" with { type: "text" };
 import PREDICTION_HOOK from "./sleap_rtc_worker/hooks/prediction_hook.py" with { type: "text" };
 import RESUMABLE_FIT from "./sleap_rtc_worker/hooks/resumable_fit.py" with { type: "text" };
+import START_VALUES from "./sleap_rtc_worker/hooks/start_values.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/hooks/tracker_input.py" with { type: "text" };
 import TRACKING_HOOK from "./sleap_rtc_worker/hooks/tracking_hook.py" with { type: "text" };
 import TRAINING_HOOK from "./sleap_rtc_worker/hooks/training_hook.py" with { type: "text" };
@@ -143,14 +148,17 @@ export const WORKER_FILES = {
   "fixes/heap_trimming.py": HEAP_TRIMMING,
   "fixes/kept_labels.py": KEPT_LABELS,
   "fixes/lost_colour.py": LOST_COLOUR,
+  "fixes/negative_centroids.py": NEGATIVE_CENTROIDS,
   "fixes/ordered_videos.py": ORDERED_VIDEOS,
   "fixes/unreadable_video.py": UNREADABLE_VIDEO,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
   "hooks/__init__.py": HOOKS_INIT,
   "hooks/live_progress.py": LIVE_PROGRESS,
+  "hooks/named_animals.py": NAMED_ANIMALS,
   "hooks/prediction_hook.py": PREDICTION_HOOK,
   "hooks/resumable_fit.py": RESUMABLE_FIT,
+  "hooks/start_values.py": START_VALUES,
   "hooks/tracker_input.py": TRACKER_INPUT,
   "hooks/tracking_hook.py": TRACKING_HOOK,
   "hooks/training_hook.py": TRAINING_HOOK,

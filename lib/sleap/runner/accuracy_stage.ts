@@ -36,6 +36,7 @@ export function accuracyStages(
     ranges: spec.frames === undefined
       ? null
       : frameRanges(spec.frames).map(({ from, to }) => [from, to]),
+    has_tracker: spec.options?.["tracking"] === true,
   });
   return [{
     // Clients of earlier releases know a stage only by its title.

@@ -28,6 +28,8 @@ export interface InstalledProgram {
   readonly isFromSource?: boolean;
   /** The version of the sleap-io in its environment. */
   readonly ioVersion?: string;
+  /** Whether its environment is known to lack the package that loads `pretrained` backbones. */
+  readonly lacksTransformers?: boolean;
   /** Whether `sleap-rtc trainer install` installed it. */
   readonly isManaged?: boolean;
   /** The Python that runs it, if it is an installer's unmodified script. */

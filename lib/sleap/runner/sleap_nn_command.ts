@@ -16,6 +16,7 @@ import {
 } from "./tracking_option.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 import { BATCH_SIZE_KEYS, configOverrides } from "./training_option.ts";
+import { DEFAULT_SEED } from "../config/saved_training.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
 import { offlineOverrides } from "../config/wandb.ts";
 
@@ -99,7 +100,7 @@ export function overriddenKeys(spec: Training, model: ModelRun): string[] {
   return [...jobOverrides(spec, paths, model), ...workerOverrides(spec, paths, model)].map((
     [key],
   ) => key)
-    .filter((key) => !colourDefaults(model).some(([colour]) => colour === key));
+    .filter((key) => !omittedDefaults(model).some(([omitted]) => omitted === key));
 }
 
 /** The overrides from the job's options. */
@@ -149,7 +150,7 @@ function workerOverrides(
     ["data_config.cache_img_path", "null"],
     ["data_config.use_existing_imgs", "false"],
     ["data_config.delete_cache_imgs_after_training", "true"],
-    ...colourDefaults(model),
+    ...omittedDefaults(model),
     ...offlineOverrides(model.config.text),
     // The original's fixed ports 9000 and 9001 conflict between jobs on one machine. Progress is
     // read from `training_log.csv` instead.
@@ -159,13 +160,19 @@ function workerOverrides(
 }
 
 /**
- * Sets two omitted keys to sleap-nn's defaults. Up to 0.2.0, it fails without them when it
- * evaluates the model after the last epoch.
+ * Sets omitted keys to the defaults of a recent sleap-nn. Up to 0.2.0, it fails without the first two
+ * when it evaluates the model after the last epoch. Old releases have no default seed, so each of a
+ * training's processes would draw other validation frames.
  */
-function colourDefaults({ config: { text } }: ModelRun): Override[] {
-  return ["ensure_rgb", "ensure_grayscale"]
-    .filter((key) => !new RegExp(`^[^#\n]*\\b${key}\\b`, "m").test(text))
-    .map((key) => [`data_config.preprocessing.${key}`, "false"]);
+function omittedDefaults({ config: { text } }: ModelRun): Override[] {
+  const defaults: Override[] = [
+    ["data_config.preprocessing.ensure_rgb", "false"],
+    ["data_config.preprocessing.ensure_grayscale", "false"],
+    ["trainer_config.seed", String(DEFAULT_SEED)],
+  ];
+  return defaults.filter(([key]) =>
+    !new RegExp(`^[^#\n]*\\b${key.split(".").at(-1)}\\b`, "m").test(text)
+  );
 }
 
 /** Whether the configuration sets `save_top_k` to 0. */

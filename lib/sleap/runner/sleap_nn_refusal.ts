@@ -2,7 +2,9 @@
 
 import { NEWEST_LISTED, unknownKeyFault } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
+import { settingsIn } from "../config/legacy_config.ts";
 import { readTrainingConfig } from "../config/training_config.ts";
+import { valueAt } from "../config/yaml_text.ts";
 import { framesFault } from "./frame_selection.ts";
 import { needsOwnFilters } from "./prediction_filter.ts";
 import type { Executables, InstalledProgram } from "./runner_command.ts";
@@ -11,6 +13,8 @@ import type { TrackingRequest, Training } from "./sleap_nn_job.ts";
 import { predictionSettingsOf } from "./sleap_nn_prediction.ts";
 import { trainerPythonOf, trainerVersionOf } from "./sleap_nn_program.ts";
 import { canShard, knownBugFault, versionFault } from "./sleap_nn_version.ts";
+
+const PRETRAINED_BACKBONE = ["model_config", "backbone_config", "pretrained"];
 
 export function pinRefusal(
   { trainer_version: wanted }: Training | TrackingRequest,
@@ -89,6 +93,11 @@ export function configRefusal(
     if (unknown !== undefined) {
       const place = models.length === 1 ? "The configuration" : `Configuration ${index + 1}`;
       return `${place} (${config.modelType}), line ${unknown.line}: ${unknown.message}`;
+    }
+    if (program?.lacksTransformers && valueAt(settingsIn(text), PRETRAINED_BACKBONE)) {
+      return "A pretrained backbone needs the package transformers, which this worker's sleap-nn " +
+        "lacks; install sleap-nn[backbones] in its environment and restart the worker, or choose " +
+        "another backbone";
     }
     const bug = config.modelType === "multi_class_topdown"
       ? knownBugFault(installed, ["multi_class_topdown_training"])

@@ -95,6 +95,8 @@ export interface ProgramOrders {
     readonly video_index: number | null;
     /** The first and last frame of each selected range. */
     readonly ranges: readonly (readonly number[])[] | null;
+    /** Whether the predictions have their tracks from a tracker, and not from the model. */
+    readonly has_tracker: boolean;
   };
   readonly restore_videos: { readonly folder: string };
   readonly export_predictions: {

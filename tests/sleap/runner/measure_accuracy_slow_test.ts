@@ -13,7 +13,8 @@ from sleap_rtc_worker.programs.measure_accuracy import main
 os.chdir(sys.argv[1])
 POINTS = {"head": (100, 100), "tail": (900, 700), "nose": (1, 1)}
 
-def save(path, kind, parts, shifts, second=None, days=(0, 1)):
+def save(path, kind, parts, shifts, second=None, days=(0, 1), names=None):
+    tracks = [sio.Track(name) for name in names] if names else [None, None]
     skeletons, frames = [sio.Skeleton(list(parts))] * 2, []
     if second:
         skeletons[1] = sio.Skeleton(second, name="second")
@@ -21,14 +22,15 @@ def save(path, kind, parts, shifts, second=None, days=(0, 1)):
     for (video, frame), shift in shifts.items():
         skeleton = skeletons[video]
         points = np.array([POINTS[part] for part in skeleton.node_names], float) + (shift, 1000 * video)
-        frames.append(sio.LabeledFrame(videos[video], frame, [kind.from_numpy(points, skeleton=skeleton)]))
+        frames.append(sio.LabeledFrame(videos[video], frame, [kind.from_numpy(points, skeleton=skeleton, track=tracks[video])]))
     sio.Labels(frames, skeletons=skeletons[:2 if second else 1]).save(path)
 
-def measure(parts, shifts, labelled=("head", "tail"), video_index=None, ranges=None, second=None, days=(0, 1)):
-    save("labels.slp", sio.Instance, labelled, dict.fromkeys(ALL if days[1] else shifts, 0), second, days)
-    save("predictions.slp", sio.PredictedInstance, parts, shifts, days=days)
+def measure(parts, shifts, labelled=("head", "tail"), video_index=None, ranges=None, second=None, days=(0, 1),
+            names=None, has_tracker=False):
+    save("labels.slp", sio.Instance, labelled, dict.fromkeys(ALL if days[1] else shifts, 0), second, days, ["male", "female"])
+    save("predictions.slp", sio.PredictedInstance, parts, shifts, days=days, names=names)
     files = {"source": "labels.slp", "predictions": "predictions.slp", "record": "r", "scratch": "s"}
-    main(json.dumps({**files, "video_index": video_index, "ranges": ranges}))
+    main(json.dumps({**files, "video_index": video_index, "ranges": ranges, "has_tracker": has_tracker}))
     return json.load(open("r"))
 
 ALL = {(0, 0): 1, (0, 5): 1, (1, 0): 3, (1, 5): 3}
@@ -45,6 +47,13 @@ print(json.dumps({
     "twice": measure(["head", "tail"], ALL, days=(0, 0)),
     "mixed": measure(["head", "tail"], ALL, second=["tail", "nose"]),
     "other": measure(["nose", "tail"], ALL),
+    "named": [
+        measure(["head", "tail"], ALL, names=names, has_tracker=has_tracker).get("identity_metrics")
+        for names, has_tracker in [
+            (["male", "female"], False), (["female", "male"], False), (["male", "pup"], False),
+            (["track_0", "track_1"], True), (None, False),
+        ]
+    ],
 }))`;
 
 Deno.test({
@@ -54,7 +63,7 @@ Deno.test({
     withFolder(async (folder) => {
       // sleap-nn logs to standard output too.
       const printed = await sleapPython(PROGRAM, folder);
-      const { other, mixed, twice, astray, ...records } = JSON.parse(
+      const { other, mixed, twice, astray, named, ...records } = JSON.parse(
         printed.split("\n").at(-1) ?? "",
       );
       const rows = Object.entries<{ body_parts: string[]; labelled_frames: number }>(records).map((
@@ -85,6 +94,7 @@ Deno.test({
           { labelled: 4, predicted: 2, matched: 1 },
         ],
       );
+      deepEqual(named, [...[4, 0, 2].map((right) => ({ compared: 4, right })), null, null]);
       match(mixed.unmeasured, /skeletons with different body parts/);
       match(twice.unmeasured, /a frame is labelled twice/);
       match(other.unmeasured, /predicts nose, tail, but the labels have head, tail/);

@@ -8,6 +8,7 @@ import {
   drawnFrames,
   frameKey,
   frameOfKey,
+  NEGATIVE,
   videoIndexMapper,
 } from "../training_package/label_count.ts";
 import { LabelTable, rowsOf } from "../training_package/label_table.ts";
@@ -18,8 +19,6 @@ import { videosIn } from "../training_package/video_list.ts";
 import type { DataFrame } from "./core/label_choice.ts";
 
 const FRAME_COLUMNS = ["video", "frame_idx", "instance_id_start", "instance_id_end"];
-/** The frames that a person has marked as showing no animal. */
-const NEGATIVE = { table: "negative_frames", columns: ["video_id", "frame_idx"] };
 
 export interface LabelledFrame extends Omit<DataFrame, "file" | "picture"> {
   /** Its row in the table of frames. Absent if it has only masks, boxes, centroids or regions. */

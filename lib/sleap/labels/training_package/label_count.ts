@@ -7,9 +7,10 @@ import type { File } from "h5wasm/node";
 import { LabelTable } from "./label_table.ts";
 import { TEXTS_MAX } from "./label_texts.ts";
 import { LabelsRefused } from "./refusal.ts";
+import { USER_INSTANCE } from "./user_poses.ts";
 
-/** sleap-io's `InstanceType.USER`. */
-const USER = 0;
+/** The frames that a person has marked as showing no animal. */
+export const NEGATIVE = { table: "negative_frames", columns: ["video_id", "frame_idx"] };
 /** The annotation tables other than poses. */
 export const DRAWN = ["masks", "bboxes", "centroids", "rois"] as const;
 /**
@@ -24,6 +25,8 @@ export interface LabelCount {
   /** All frames in the file, including predicted ones. */
   readonly frames: number;
   readonly labelledFrames: number;
+  /** Frames that a person has marked as showing no animal. */
+  readonly negativeFrames: number;
   /** User-labelled poses. */
   readonly instances: number;
   /** Labelled frames by video index. */
@@ -76,6 +79,7 @@ export function countLabels(
   return {
     frames: frames.rows,
     labelledFrames,
+    negativeFrames: LabelTable.open(file, NEGATIVE.table)?.rows ?? 0,
     instances: before.at(-1) ?? 0,
     ofVideo,
     predictedOfVideo,
@@ -90,7 +94,7 @@ function userInstancesBefore(instances: LabelTable): Uint32Array {
   if (instances.rows === 0) return before;
   for (const [types] of instances.slices("instance_type")) {
     for (const type of types ?? []) {
-      before[row + 1] = (before[row] ?? 0) + (type === USER ? 1 : 0);
+      before[row + 1] = (before[row] ?? 0) + (type === USER_INSTANCE ? 1 : 0);
       row++;
     }
   }

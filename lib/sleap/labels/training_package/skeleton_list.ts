@@ -61,12 +61,6 @@ export function skeletonMetadata(
   return z.object({ skeletons: list, nodes: list }).safeParse(storedMetadata(file)).data;
 }
 
-/** Returns whether the file defines any track. */
-export function hasTracks(file: File): boolean {
-  const tracks = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
-  return tracks instanceof Dataset && (tracks.shape?.[0] ?? 0) > 0;
-}
-
 /** Returns the name of each track, or none if the file has more than `max`. */
 export function trackNames(file: File, max = TEXTS_MAX): (string | undefined)[] {
   const list = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;

@@ -5,7 +5,7 @@ import { LabelTable, TABLE_ROWS_MAX } from "./label_table.ts";
 import { LabelsRefused } from "./refusal.ts";
 
 /** sleap-io's `InstanceType.USER`. */
-const USER = 0;
+export const USER_INSTANCE = 0;
 /** Labelled poses in a file. Higher: a damaged file takes longer, and more memory, to refuse. */
 const POSES_MAX = 2_000_000;
 /** Rows per read, and the most animals of a frame or points of an animal. Higher: more memory. */
@@ -34,7 +34,7 @@ export function userPoseReader(file: File): (start: number, end: number) => Gene
   return function* (start, end) {
     const [types = none, tracks = none, starts = none, ends = none] = instancesAt(start, end);
     for (let at = 0; at < types.length; at++) {
-      if (types[at] !== USER) continue;
+      if (types[at] !== USER_INSTANCE) continue;
       if (++poses > POSES_MAX) {
         throw new LabelsRefused(
           `${file.filename} has more than ${POSES_MAX} labelled animals. Train on a part of it.`,

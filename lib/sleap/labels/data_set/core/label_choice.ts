@@ -49,17 +49,21 @@ export function isAgreed({ earlier, later }: Repeat): boolean {
 
 /**
  * Returns the frames to validate on instead of sleap-nn's split, which puts a file's only frame into
- * both parts. They are evenly spaced in the largest file. If each file has one frame, it is the last
- * file's. None if no file has that problem, or if there is only one frame in all.
+ * both parts, and fails on a file without animals. They are evenly spaced in the largest file. If each
+ * file has one frame, it is the last file's. None if no file has such a problem, or if there is only
+ * one frame in all.
+ *
+ * @param frames The frames with animals.
+ * @param fileCount The number of training files, including those that have only empty frames.
  */
 export function holdOut<Frame extends DataFrame>(
   frames: readonly Frame[],
-  fraction: number,
+  { fraction, fileCount }: { readonly fraction: number; readonly fileCount: number },
 ): Frame[] {
   const files = [...Map.groupBy(frames, ({ file }) => file).values()]
     .toSorted((one, other) => other.length - one.length);
   const [largest = []] = files;
-  if (files.at(-1)?.length !== 1) return [];
+  if (files.length === fileCount && files.at(-1)?.length !== 1) return [];
   if (largest.length === 1) return frames.slice(1).slice(-1);
   const wanted = Math.min(largest.length - 1, Math.max(1, Math.round(frames.length * fraction)));
   return evenlySpaced(largest, wanted);

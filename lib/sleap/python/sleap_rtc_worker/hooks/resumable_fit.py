@@ -8,6 +8,7 @@ most a twentieth of the time. A model that is already trained is only unpacked.
 
 import errno
 import hashlib
+import json
 import os
 import sys
 import time
@@ -16,6 +17,17 @@ from pathlib import Path
 from typing import Any
 
 from ..upstream.patching import Function, intercept
+from .start_values import changed_keys, start_values
+
+
+def can_continue(checkpoint: Path, values: dict[str, str]) -> bool:
+    """The archive's comment has the values that its weights were trained with."""
+    with zipfile.ZipFile(checkpoint) as archive:
+        changed = changed_keys(json.loads(archive.comment or "{}"), values)
+    if changed:
+        keys = ", ".join(changed)
+        print(f"The training starts again, because its checkpoint may differ in {keys}", flush=True)
+    return not changed
 
 
 def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> None:
@@ -39,6 +51,7 @@ def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> No
         def __init__(self, folder: Path) -> None:
             self.folder, self.epochs, self.due = folder, 0, 0.0
             self.earlier: Path | None = None
+            self.values = start_values(folder)
             self.model = hashlib.sha256(folder.name.encode()).hexdigest()[:8]
 
         # No sooner: a rank that finds a model in its folder at its start takes another folder.
@@ -69,6 +82,7 @@ def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> No
         def pack(self, name: str) -> None:
             files = [*self.folder.glob("[!.]*.ckpt"), *self.folder.glob("training_log.csv")]
             with zipfile.ZipFile(target / "part", "w") as archive:
+                archive.comment = json.dumps(self.values).encode()
                 for file in [*files, *target.glob("state")]:
                     archive.write(file, file.name)
             # After a power cut, a checkpoint that has its name must be whole.
@@ -93,6 +107,8 @@ def fit_resumably(fit: Function, trainer: Any, *args: Any, **options: Any) -> No
 
     saver = Saver(Path(trainer.checkpoint_callback.dirpath))
     for earlier in source.glob(saver.model + ".*.ckpt"):
+        if not can_continue(earlier, saver.values):
+            continue
         saver.epochs, saver.earlier = int(earlier.name.split(".")[1]), earlier
         if ".done." in earlier.name:
             saver.on_fit_start(trainer, None)

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 import sleap_io as sio
 
+from ..hooks.named_animals import identity_metrics
 from ..stage.memory_request import LABELS_COST, admit_stage
 from ..stage.stage_order import AccuracyOrder
 
@@ -80,12 +81,13 @@ def aligned(labels: Any, predictions: Any) -> tuple[Any, Any]:
     for frame in labels:
         video = videos[identity(frame.video)]
         poses = [
-            sio.Instance.from_numpy(points_of(pose, skeleton), skeleton=skeleton) for pose in frame
+            sio.Instance.from_numpy(points_of(pose, skeleton), skeleton=skeleton, track=pose.track)
+            for pose in frame
         ]
         labelled.append(sio.LabeledFrame(video, frame.frame_idx, poses))
         poses = [
             sio.PredictedInstance.from_numpy(
-                points_of(pose, skeleton), skeleton=skeleton, score=pose.score
+                points_of(pose, skeleton), skeleton=skeleton, score=pose.score, track=pose.track
             )
             for pose in found.get((identity(frame.video), frame.frame_idx), [])
         ]
@@ -138,6 +140,8 @@ def measure(order: AccuracyOrder) -> dict[str, Any]:
         "labelled_frames": len(labels),
         "animals": count_animals(evaluator),
         **plain(evaluator.evaluate()),
+        # A tracker's names are arbitrary.
+        **({} if order.has_tracker else identity_metrics(evaluator)),
     }
 
 

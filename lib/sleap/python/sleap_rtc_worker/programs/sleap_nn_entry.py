@@ -6,8 +6,10 @@ import sys
 
 from ..fixes.best_checkpoint import name_best_checkpoint
 from ..fixes.hdf5_axes import keep_hdf5_axes
+from ..fixes.negative_centroids import keep_negative_frames
 from ..fixes.ordered_videos import save_videos_in_order
 from ..fixes.video_description import describe_every_video
+from ..hooks.named_animals import count_named_animals
 from ..hooks.training_hook import hook_training
 from ..shortcuts.frame_cache import cache_frames_by_default
 from ..shortcuts.sparse_targets import use_sparse_targets
@@ -29,6 +31,8 @@ def train(args: list[str], has_ranks: bool = False) -> None:
     save_videos_in_order()
     describe_every_video()
     keep_hdf5_axes()
+    keep_negative_frames()
+    count_named_animals()
     use_sparse_targets()
     # A rank exits in the usual way, at which extensions report frozen objects as leaks.
     if not has_ranks:

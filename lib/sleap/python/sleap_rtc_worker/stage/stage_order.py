@@ -90,6 +90,7 @@ class AccuracyOrder:
     scratch: str
     video_index: int | None
     ranges: list[list[int]] | None
+    has_tracker: bool
 
 
 @dataclass(frozen=True)
