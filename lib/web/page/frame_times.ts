@@ -1,10 +1,5 @@
 /** Converts between frame numbers and the times at which a video shows them. Pure. */
 
-/** Returns evenly spaced times, for a video whose index is not known. */
-export function evenTimes(frames: number, durationS: number): Float64Array {
-  return Float64Array.from({ length: frames }, (_, frame) => frame * durationS / frames);
-}
-
 /** Returns the frame that starts nearest to `seconds`, because browsers round a frame's time. */
 export function frameStartingAt(times: Float64Array, seconds: number): number {
   let low = 0;

@@ -7,7 +7,7 @@
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { fetchAnswer, jobUrl } from "./api.ts";
-import { evenTimes, frameStartingAt, seekTime } from "./frame_times.ts";
+import { frameStartingAt, seekTime } from "./frame_times.ts";
 import type { PagePredictions, PageRange } from "./job_model.ts";
 import { clamp } from "./zoom.ts";
 
@@ -241,7 +241,7 @@ function usePicture(
 
 /** Returns the picture, or why the video cannot be used. */
 function pictureOf(
-  { videoWidth, videoHeight, duration }: HTMLVideoElement,
+  { videoWidth, videoHeight }: HTMLVideoElement,
   indexed: Float64Array,
   { width, height, frames }: PagePredictions,
 ): Picture | string {
@@ -251,15 +251,10 @@ function pictureOf(
   if (videoWidth !== width && videoHeight !== height) {
     return `The video has ${videoWidth} × ${videoHeight} pixels, but the predictions are for ${width} × ${height}`;
   }
-  const aspect = videoWidth / videoHeight;
-  if (indexed.length > 0) {
-    const caveat = indexed.length === frames
-      ? ""
-      : `The video has ${indexed.length} frames, but SLEAP counted ${frames}, so the skeletons may not line up.`;
-    return { times: indexed, aspect, caveat };
-  }
-  if (!Number.isFinite(duration)) return "The video does not state its length";
-  const caveat =
-    "This video has no index of its frames. If some were dropped, the skeletons drift.";
-  return { times: evenTimes(frames, duration), aspect, caveat };
+  // Evenly spaced times would put the skeletons on other pictures once a frame was dropped.
+  if (indexed.length === 0) return "The video does not give the times of its frames";
+  const caveat = indexed.length === frames
+    ? ""
+    : `The video has ${indexed.length} frames, but SLEAP counted ${frames}, so the skeletons may not line up.`;
+  return { times: indexed, aspect: videoWidth / videoHeight, caveat };
 }

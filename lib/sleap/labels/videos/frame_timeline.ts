@@ -2,7 +2,7 @@
  * Reads the times and key frames of an MP4, MOV, Matroska or AVI video, without decoding it.
  *
  * The demuxers mediabunny and mp4box read no AVI, and need more time and memory for a long video.
- * They also list packets, whereas a frame's number counts only those that FFmpeg decodes.
+ * They also list all packets, whereas a frame's number counts only those that FFmpeg would show.
  */
 
 import { open } from "node:fs/promises";
@@ -17,34 +17,32 @@ export type { FrameTimeline };
 const MATROSKA_SIGNATURE = 0x1a45dfa3;
 
 /**
- * Returns `undefined` if the file does not give the times of all its frames. Damage within a
- * picture is not noticed, although a decoder may skip that frame.
+ * Returns `undefined` if the file does not give its frame rate and the times of all its frames. A frame
+ * whose picture is damaged keeps its place, as it does in a prediction.
  *
  * @throws If the file cannot be read.
  */
-export function readTimeline(path: string): Promise<FrameTimeline | undefined> {
-  return readWith(path, async (file) => {
-    const head = await file.read(0, 12);
-    if (head.readUInt32BE() === MATROSKA_SIGNATURE) return await matroskaTimeline(file);
-    if (head.toString("latin1", 8) === "AVI ") return await aviTimeline(file);
-    return await mp4Timeline(file);
-  });
+export async function readTimeline(path: string): Promise<FrameTimeline | undefined> {
+  const timeline = await parseTimeline(path);
+  return timeline && timeline.rate > 0 && timeline.rate < Infinity ? timeline : undefined;
 }
 
-/** Returns the times of an MP4 or MOV file only. A player cannot wait for a pass over Matroska. */
+/** Returns only the times, which a Matroska file gives even if it states no frame rate. */
 export async function readFrameTimes(path: string): Promise<Float64Array<ArrayBuffer> | undefined> {
-  return (await readWith(path, mp4Timeline))?.times;
+  return (await parseTimeline(path))?.times;
 }
 
-async function readWith(
-  path: string,
-  parse: (file: FileWindow) => Promise<FrameTimeline>,
-): Promise<FrameTimeline | undefined> {
+async function parseTimeline(path: string): Promise<FrameTimeline | undefined> {
   await using handle = await open(path);
+  const file = new FileWindow(handle, (await handle.stat()).size);
+  const head = await file.read(0, 12);
+  const isAvi = head.toString("latin1", 8) === "AVI ";
+  const isMatroska = head.readUInt32BE() === MATROSKA_SIGNATURE;
   try {
-    const timeline = await parse(new FileWindow(handle, (await handle.stat()).size));
-    const { times, rate } = timeline;
-    return times.length > 0 && rate > 0 && rate < Infinity ? timeline : undefined;
+    const timeline = await (isMatroska ? matroskaTimeline : isAvi ? aviTimeline : mp4Timeline)(
+      file,
+    );
+    return timeline.times.length > 0 ? timeline : undefined;
   } catch (error) {
     if (error instanceof UnknownTimes) return undefined;
     throw error;

@@ -4,7 +4,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_timeline.ts";
-import { evenTimes, frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
+import { frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
 import { withFolder } from "../../../support/condition.ts";
 
@@ -15,14 +15,12 @@ async function slotsOf(name: string, fps: number): Promise<number[] | undefined>
 
 Deno.test("frame times have gaps where a camera dropped frames", async () => {
   const slots = Array.from({ length: 100 }, (_, at) => at + (at < 30 ? 0 : at < 70 ? 20 : 27));
-  deepEqual(await slotsOf("dropped.mp4", 25), slots);
+  for (const name of ["dropped.mp4", "dropped.webm"]) deepEqual(await slotsOf(name, 25), slots);
 });
 
-Deno.test("frame times leave out what an edit list hides, and need an MP4 file", async () => {
+Deno.test("frame times leave out what an edit list hides, and need a container that has them", async () => {
   deepEqual(await slotsOf("videos/trimmed.mp4", 10), Array.from({ length: 13 }, (_, at) => at));
-  for (const name of ["sound.mkv", "stack.tif"]) {
-    equal(await slotsOf(`videos/${name}`, 10), undefined, name);
-  }
+  equal(await slotsOf("videos/stack.tif", 10), undefined);
 });
 
 Deno.test("a rounded time finds its frame, and a seek lands inside the frame", () => {
@@ -36,7 +34,6 @@ Deno.test("a rounded time finds its frame, and a seek lands inside the frame", (
     3,
   ]);
   deepEqual([0, 1, 3].map((frame) => seekTime(times, frame)), [0.5, 3, 6.5]);
-  deepEqual([...evenTimes(4, 2)], [0, 0.5, 1, 1.5]);
 });
 
 Deno.test("an index cannot claim more frames than its file has bytes", () =>

@@ -25,7 +25,7 @@ export interface Packet extends Span {
 
 /** When a video's frames are shown, and where a seek can land. */
 export interface FrameTimeline {
-  /** In seconds, for each frame that decodes, in order. The first need not be zero. */
+  /** In seconds, for each frame, in order. The first need not be zero. */
   readonly times: Float64Array<ArrayBuffer>;
   /** For each key frame, the earliest time for which a seek lands on it. NaN for other frames. */
   readonly seekTimes: Float64Array;
