@@ -9,6 +9,7 @@ import STREAMED_EXPORT from "./sleap_rtc_worker/exports/streamed_export.py" with
 import TRACK_CONFLICTS from "./sleap_rtc_worker/exports/track_conflicts.py" with { type: "text" };
 import FIXES_INIT from "./sleap_rtc_worker/fixes/__init__.py" with { type: "text" };
 import BEST_CHECKPOINT from "./sleap_rtc_worker/fixes/best_checkpoint.py" with { type: "text" };
+import CONTAINER_DAMAGE from "./sleap_rtc_worker/fixes/container_damage.py" with { type: "text" };
 import EXACT_FRAMES from "./sleap_rtc_worker/fixes/exact_frames.py" with { type: "text" };
 import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text" };
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
@@ -21,6 +22,7 @@ import ORDERED_VIDEOS from "./sleap_rtc_worker/fixes/ordered_videos.py" with { t
 import UNREADABLE_VIDEO from "./sleap_rtc_worker/fixes/unreadable_video.py" with { type: "text" };
 import VIDEO_DECODERS from "./sleap_rtc_worker/fixes/video_decoders.py" with { type: "text" };
 import VIDEO_DESCRIPTION from "./sleap_rtc_worker/fixes/video_description.py" with { type: "text" };
+import VIDEO_PACKETS from "./sleap_rtc_worker/fixes/video_packets.py" with { type: "text" };
 import HOOKS_INIT from "./sleap_rtc_worker/hooks/__init__.py" with { type: "text" };
 import LIVE_PROGRESS from "./sleap_rtc_worker/hooks/live_progress.py" with { type: "text" };
 import NAMED_ANIMALS from "./sleap_rtc_worker/hooks/named_animals.py" with { type: "text" };
@@ -143,6 +145,7 @@ export const WORKER_FILES = {
   "exports/track_conflicts.py": TRACK_CONFLICTS,
   "fixes/__init__.py": FIXES_INIT,
   "fixes/best_checkpoint.py": BEST_CHECKPOINT,
+  "fixes/container_damage.py": CONTAINER_DAMAGE,
   "fixes/exact_frames.py": EXACT_FRAMES,
   "fixes/hdf5_axes.py": HDF5_AXES,
   "fixes/heap_trimming.py": HEAP_TRIMMING,
@@ -153,6 +156,7 @@ export const WORKER_FILES = {
   "fixes/unreadable_video.py": UNREADABLE_VIDEO,
   "fixes/video_decoders.py": VIDEO_DECODERS,
   "fixes/video_description.py": VIDEO_DESCRIPTION,
+  "fixes/video_packets.py": VIDEO_PACKETS,
   "hooks/__init__.py": HOOKS_INIT,
   "hooks/live_progress.py": LIVE_PROGRESS,
   "hooks/named_animals.py": NAMED_ANIMALS,

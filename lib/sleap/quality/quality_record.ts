@@ -48,6 +48,8 @@ const measuresSchema = z.object({
   stop: amount,
   /** Whether the file is shorter than its container says. */
   is_file_cut: z.boolean(),
+  /** The frames that were left out because they are damaged. Older workers do not record them. */
+  damaged: stretchesSchema.optional(),
   animals_per_frame: amount,
   /** Absent if an older worker has left the animals in blank and frozen frames out of all figures. */
   counts_all_animals: z.boolean().optional(),

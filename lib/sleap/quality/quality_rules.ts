@@ -226,10 +226,14 @@ function flagsOf(
 }
 
 function fileFlags(video: VideoMeasures): QualityFlag[] {
-  const { frames_expected: expected, frames_read: read, stop, picture } = video;
+  const { frames_expected: expected, frames_read: read, stop, picture, damaged } = video;
   const flags: QualityFlag[] = [];
-  const unread = expected - read;
-  if (unread > (video.is_file_cut ? 0 : Math.max(2, UNREAD_SHARE_MIN * expected))) {
+  const unread = expected - read - (damaged?.frames ?? 0);
+  if (damaged !== undefined && damaged.frames > 0) {
+    const cut = video.is_file_cut ? " and truncated" : "";
+    const reason = `the file is damaged${cut}: only ${read} of ${expected} frames can be read`;
+    flags.push(flag("truncated", reason, damaged.ranges));
+  } else if (unread > (video.is_file_cut ? 0 : Math.max(2, UNREAD_SHARE_MIN * expected))) {
     const cause = video.is_file_cut ? "the file is truncated" : "the file may be truncated";
     const reason = `${cause}: only ${read} of ${expected} frames can be read`;
     flags.push(flag("truncated", reason, [[stop, stop + unread - 1]]));

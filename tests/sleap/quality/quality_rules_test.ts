@@ -49,6 +49,11 @@ const ALONE: readonly Case[] = [
     { frames_expected: 2_000 },
     "the file may be truncated: only 1000 of 2000 frames can be read (frames 1000-1999)",
   ],
+  [
+    "a few damaged frames",
+    { frames_expected: 1_005, damaged: framesFrom(20, 24) },
+    "the file is damaged: only 1000 of 1005 frames can be read (frames 20-24)",
+  ],
   ["a black first frame", { picture: { ...PICTURE, blank: framesFrom(0, 0) } }, ""],
   [
     "a frozen picture",

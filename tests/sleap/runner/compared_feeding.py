@@ -8,6 +8,7 @@ import sys
 import threading
 from pathlib import Path
 
+import cv2
 import h5py
 import numpy as np
 import sleap_io as sio
@@ -18,17 +19,21 @@ from compared_predictions import (
     arguments,
     compare,
     labels,
+    model,
     pictures,
     planted,
     predict,
     start_in,
     video,
 )
+from omegaconf import OmegaConf
 from sleap_nn.inference.ops import paf
 from sleap_nn.inference.ops.crops import crop_bboxes, make_centered_bboxes
+from sleap_nn.training.model_trainer import ModelTrainer
+from sleap_rtc_worker.fixes.lost_colour import keep_colour_in_training
 from sleap_rtc_worker.shortcuts import fast_feeding, fast_grouping, fast_pictures, frame_preparation
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
-from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
+from sleap_rtc_worker.upstream.patching import undo_patches
 
 
 def stack(dtype):
@@ -88,28 +93,57 @@ def steps_that_differ():
     return sorted(differing)
 
 
-def warns_of_colour(channels, path, *options, off=""):
-    Path(WARNINGS_NAME).unlink(missing_ok=True)
-    predict(arguments(["single_instance"], channels, 1.0, path, *options), off)
-    return Path(WARNINGS_NAME).exists()
+def network_inputs(heads, channels, path, *options, off=""):
+    found, _, _ = predict(arguments(heads, channels, 1.0, path, *options), off)
+    return [digest for *_, digest, _thread in found["inputs"]]
 
 
-def colour_warnings():
-    """Returns the cases that get the warning."""
+def gets_colour(path, *options, heads=("single_instance",), channels=3, off=""):
+    """Returns whether the networks get what they do from the video if labels call it colour."""
+    source = sio.load_slp(path).videos[0].filename if path.endswith(".slp") else path
+    sio.Labels(videos=[sio.load_video(source, grayscale=False)]).save("rgb.slp")
+    wanted = network_inputs(heads, channels, "rgb.slp", "--video_index", "0", *options)
+    index = ["--video_index", "0"] * path.endswith(".slp")
+    return network_inputs(heads, channels, path, *index, *options, off=off) == wanted
+
+
+def pair_gets_colour(path):
+    """Only the second model takes colour."""
+    first = ["--model_paths", model("centroid", 1, 1.0)]
+    return gets_colour(path, *first, heads=["centered_instance"])
+
+
+def training_gets_colour(path):
+    config = OmegaConf.load(f"{model('single_instance', 3, 1.0)}/training_config.yaml")
+    config.data_config.train_labels_path = [labels("dark.slp", path, animals=1)]
+    keep_colour_in_training()
+    try:
+        frames = ModelTrainer.get_model_trainer_from_config(config).train_labels[0]
+        return all(frame.image.shape[-1] == 3 for frame in frames if frame.frame_idx > 0)
+    finally:
+        undo_patches()
+
+
+def cases_with_colour():
     black_start = video(3, black=1)
-    sio.Labels(videos=[sio.load_video(black_start, grayscale=False)]).save("rgb.slp")
-    sio.Labels(videos=[sio.load_video(video(3), grayscale=True)]).save("grey.slp")
+    sio.Labels(videos=[sio.load_video(black_start)]).save("detected.slp")
+    sio.Labels(videos=[sio.load_video(video(3), grayscale=True)]).save("chosen.slp")
+    Path("sequence").mkdir()
+    for at, picture in enumerate(pictures(6, 45, 59, 3)):
+        cv2.imwrite(f"sequence/{at}.png", picture * (at > 0))
     cases = {
-        "black start": warns_of_colour(3, black_start),
-        "long black start": warns_of_colour(3, video(3, black=16), off="fast_feeding"),
-        "later frames": warns_of_colour(3, black_start, "--frames", "20-22"),
-        "colour video": warns_of_colour(3, video(3)),
-        "grey video": warns_of_colour(3, video(1)),
-        "grey model": warns_of_colour(1, black_start),
-        "added as RGB": warns_of_colour(3, "rgb.slp", "--video_index", "0"),
-        "added as grey": warns_of_colour(3, "grey.slp", "--video_index", "0"),
+        "black start": gets_colour(black_start),
+        "long black start": gets_colour(video(3, black=18)),
+        "without shortcuts": gets_colour(video(3, black=18), off="fast_feeding"),
+        "later frames": gets_colour(black_start, "--frames", "20-22"),
+        "labels": gets_colour("detected.slp"),
+        "pictures": gets_colour("sequence"),
+        "pair": pair_gets_colour(black_start),
+        "training": training_gets_colour(black_start),
+        "grey model": gets_colour(black_start, channels=1),
+        "grey by choice": gets_colour("chosen.slp"),
     }
-    return [name for name, is_warned in cases.items() if is_warned]
+    return [name for name, has_colour in cases.items() if has_colour]
 
 
 def threads_after_lack_of_memory():
@@ -182,7 +216,7 @@ faults = {
     ),
 }
 others = {
-    "colour": colour_warnings(),
+    "colour": cases_with_colour(),
     "steps": steps_that_differ(),
     "threads": threads_after_lack_of_memory(),
 }

@@ -2,7 +2,7 @@
  * Tests that a frame number means the same frame in every container, wherever a prediction starts.
  */
 
-import { deepEqual, match } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "zod";
 import { isNotice } from "../../../lib/sleap/runner/stage_title.ts";
 import { lacks } from "../../requirements.ts";
@@ -11,7 +11,6 @@ import { sleapPython } from "../../support/sleap_python.ts";
 import UNEVEN_VIDEOS from "./uneven_videos.py" with { type: "text" };
 
 const ALL = [...Array(120).keys()];
-const WITHOUT_67 = ALL.filter((frame) => frame !== 67);
 const JUMP = /^[^\n]*Frame 80 is counted from the start[^\n]*\n$/;
 
 /** The input and options, the numbers on the frames that are predicted, and the notes. */
@@ -24,7 +23,6 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["dropped.mkv", ALL, /has 120 readable frames, but its header says 150/],
   ["dropped.mkv --frames 118-400", [118, 119], /has 120 readable frames/],
   ["dropped.mkv --frames 2,119,125", [2, 119], /has 120 readable frames/],
-  ["dropped.mkv --frames 130-140", [], /--frames starts at 130, but the last frame is 119/],
   ["dropped.avi", ALL, /has 120 readable frames/],
   ["sound.mkv", ALL, /has 120 readable frames/],
   ["trimmed.mp4", ALL, /has 120 readable frames, but its header says 127/],
@@ -35,12 +33,49 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   ["av1.mkv", ALL, /header does not give its length/],
   ["live.mkv", ALL, /header does not give its length/],
   ["cut.mp4", ALL, /^[^\n]*has 120 readable frames[^\n]*\n$/],
-  ["bad_packet.mp4", WITHOUT_67, /has 119 readable frames/],
-  ["bad_frame.mp4", WITHOUT_67, /damaged.*\n.*has 119 readable frames/],
   ["labels.slp --video_index 0 --frames 80-82", [80, 81, 82], JUMP],
   // These are the pictures that SLEAP's window shows for frames 80 to 82.
   ["labels.slp --video_index 0 --frames 80-82 --gui", [70, 71, 72], /^$/],
   ["labels.slp --video_index 0 --frames 80-82 --only_suggested_frames", [70, 71, 72], /^$/],
+];
+
+/** The input and options, the first and last frame that is predicted, and those without a pose. */
+const DAMAGED: [line: string, wanted: [number, number], lost?: [number, number]][] = [
+  ["key_simple.mp4", [0, 119], [40, 59]],
+  ["key_simple.mov", [0, 119], [40, 59]],
+  ["key_simple.avi", [0, 119], [40, 59]],
+  ["key_fragments.mp4", [0, 119], [40, 59]],
+  // The decoder drops the frame that it still holds back.
+  ["key_reordered.mp4", [0, 119], [39, 59]],
+  ["key_xvid.avi", [0, 119], [40, 59]],
+  ["key_jpeg.avi", [0, 119], [40, 44]],
+  ["start.mp4", [0, 119], [0, 19]],
+  ["end.mp4", [0, 119], [117, 119]],
+  // These frames decode, but from a picture that is missing or wrong.
+  ["reference.mp4", [0, 119], [45, 59]],
+  ["garbage.mp4", [0, 119], [45, 59]],
+  ["hole.mp4", [0, 119], [40, 59]],
+  ["patched_up.mp4", [0, 119], [40, 59]],
+  ["ahead.mp4", [0, 119], [44, 59]],
+  ["leading.mp4", [0, 119], [47, 59]],
+  // Frame 46 is in the file, but not the two before it.
+  ["cut_off.mp4", [0, 43]],
+  ["reference.mp4 --frames 50-70", [50, 70], [50, 59]],
+  ["garbage.mp4 --frames 50-70", [50, 70], [50, 59]],
+  ["key_simple.avi --frames 90-99", [90, 99]],
+  ["key_jpeg.avi --frames 90-99", [90, 99]],
+  ["start.mp4 --frames 90-99", [90, 99]],
+  ["key_simple.mkv --frames 0-23", [0, 23]],
+  ["key_reordered.avi --frames 0-23", [0, 23]],
+];
+const UNKNOWN_PLACE = /is damaged near frame \d+, .* --frames 0-2\d, or encode it again/;
+const REFUSED: [line: string, error: RegExp][] = [
+  ["key_simple.mkv", UNKNOWN_PLACE],
+  ["key_simple.mkv --frames 90-99", UNKNOWN_PLACE],
+  ["key_reordered.avi", UNKNOWN_PLACE],
+  ["two_fragments.mp4", UNKNOWN_PLACE],
+  ["dropped.mkv --frames 130-140", /--frames starts at 130, but the last frame is 119/],
+  ["all.mp4 --frames 5-50", /All requested frames of all.mp4 are damaged/],
 ];
 
 const findingsSchema = z.object({
@@ -48,8 +83,15 @@ const findingsSchema = z.object({
   decoded: z.object({ frames: z.int(), seeks: z.int() }),
   unreadable: z.string(),
   failing_disk: z.string(),
-  unread: z.array(z.int()),
-  predictions: z.array(z.object({ shown: z.array(z.int()), notes: z.string() })),
+  unread: z.array(z.unknown()),
+  predictions: z.array(
+    z.object({
+      frames: z.array(z.int()),
+      shown: z.array(z.int()),
+      notes: z.string(),
+      warning: z.string(),
+    }),
+  ),
 });
 
 Deno.test(
@@ -57,7 +99,7 @@ Deno.test(
   { ignore: lacks("sleap-io") },
   (test) =>
     withFolder(async (folder) => {
-      const lines = CASES.map(([line]) => line);
+      const lines = [...CASES, ...DAMAGED, ...REFUSED].map(([line]) => line);
       const output = await sleapPython(UNEVEN_VIDEOS, folder, ...lines);
       const { misread, decoded, unread, unreadable, failing_disk, predictions } = findingsSchema
         .parse(
@@ -70,7 +112,7 @@ Deno.test(
         deepEqual(decoded, { frames: 15, seeks: 1 });
       });
       await test.step("the quality check misses a damaged frame, but no hidden one", () => {
-        deepEqual(unread, [0, 0, 1]);
+        deepEqual(unread, [[0], [0], [15, [45, 59]]]);
       });
       await test.step("an unreadable video fails, although sleap-nn 0.3.3 would find it empty", () => {
         match(unreadable, /Cannot read any frame of unreadable.mp4/);
@@ -84,6 +126,21 @@ Deno.test(
           const printed = predictions[index]?.notes ?? "";
           match(printed, notes);
           deepEqual(isNotice({ text: printed }), printed !== "");
+          equal(predictions[index]?.warning, "");
+        });
+      }
+      for (const [line, [first, last], lost] of DAMAGED) {
+        await test.step(`each picture of ${line} keeps its number`, () => {
+          const { frames, shown, warning } = predictions[lines.indexOf(line)] ?? {};
+          const wanted = ALL.slice(first, last + 1)
+            .filter((frame) => lost === undefined || frame < lost[0] || frame > lost[1]);
+          deepEqual({ frames, shown }, { frames: wanted, shown: wanted });
+          equal(warning?.match(/have no poses: ([^.]*)\./)?.[1], lost?.join("-"));
+        });
+      }
+      for (const [line, error] of REFUSED) {
+        await test.step(`${line} fails`, () => {
+          match(predictions[lines.indexOf(line)]?.notes ?? "", error);
         });
       }
     }),

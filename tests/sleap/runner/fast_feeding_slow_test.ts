@@ -69,8 +69,17 @@ Deno.test("sleap-nn: fast feeding and streamed saving change no bit", {
       }
     });
 
-    await test.step("a colour model that gets a colour video as grey causes a warning", () => {
-      deepEqual(answer.colour, ["black start", "long black start", "later frames"]);
+    await test.step("a colour model gets colour, whatever the first frame looks like", () => {
+      deepEqual(answer.colour, [
+        "black start",
+        "long black start",
+        "without shortcuts",
+        "later frames",
+        "labels",
+        "pictures",
+        "pair",
+        "training",
+      ]);
     });
 
     await test.step("a lack of GPU memory is raised, and leaves no thread running", () => {

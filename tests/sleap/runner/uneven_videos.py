@@ -7,7 +7,6 @@ Each frame shows its own number.
 import contextlib
 import errno
 import io
-import itertools
 import json
 import os
 import random
@@ -23,10 +22,12 @@ import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
 from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
-from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder, hidden_flags
+from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
+from sleap_rtc_worker.fixes.video_packets import list_packets
 from sleap_rtc_worker.programs import measure_quality
 from sleap_rtc_worker.programs.exact_prediction import predict_exactly
 from sleap_rtc_worker.stage.arguments import parse_frames, value_of
+from sleap_rtc_worker.stage.job_warnings import WARNINGS_NAME
 from sleap_rtc_worker.upstream.patching import undo_patches
 
 LENGTH = 120
@@ -48,6 +49,21 @@ VIDEOS = {
     "mpeg4.avi": ("mpeg4", {"g": "25", "qmax": "3"}, "gaps"),
     "av1.mp4": ("libsvtav1", AV1, "gaps"),
     "av1.mkv": ("libsvtav1", AV1, "gaps"),
+}
+
+H264 = "-c:v libx264 -pix_fmt yuv420p -b_strategy 0 -movflags faststart"
+# FFmpeg's options for the videos that are then damaged. With B-frames, every third frame is stored early.
+INTACT = {
+    "simple.mp4": f"{H264} -bf 0",
+    "simple.mov": f"{H264} -bf 0",
+    "simple.mkv": f"{H264} -bf 0 -cluster_time_limit 500",
+    "simple.avi": f"{H264} -bf 0",
+    "fragments.mp4": f"{H264} -bf 0 -movflags frag_keyframe+empty_moov",
+    "reordered.mp4": f"{H264} -bf 2",
+    "reordered.avi": f"{H264} -bf 2",
+    "open.mp4": f"{H264} -bf 2 -x264-params open-gop=1",
+    "xvid.avi": "-c:v mpeg4 -q:v 3 -sc_threshold 1000000000",
+    "jpeg.avi": "-c:v mjpeg -q:v 3",
 }
 
 
@@ -84,14 +100,58 @@ def write(path, codec, options, traits):
             file.mux([*sound.encode(frame), *sound.encode()])
 
 
-def damage(source, target, kept):
-    """Copies a video, and overwrites all but `kept` bytes of a B-frame's packet."""
+def damage(source, target, first, count=1, kept=0, filler=b"\0"):
+    """Copies a video, and overwrites all but `kept` bytes of packets, from that of a frame on."""
     with av.open(source) as file:
-        packets = [packet for packet in file.demux(video=0) if packet.size > 0]
-    late = next(one for before, one in itertools.pairwise(packets[60:]) if one.pts < before.pts)
+        packets = [
+            (one.pts or one.dts or 0, one.pos, one.size) for one in file.demux(video=0) if one.size
+        ]
+    at = packets.index(sorted(packets)[first])
     data = bytearray(Path(source).read_bytes())
-    data[late.pos + kept : late.pos + late.size] = b"\xff" * (late.size - kept)
+    start, stop = packets[at][1] + kept, sum(packets[at + count - 1][1:])
+    data[start:stop] = filler * (stop - start)
     Path(target).write_bytes(data)
+
+
+def overwrite(source, target, share, new):
+    """Overwrites bytes in the middle of the first key frame after that share of the file."""
+    data = bytearray(Path(source).read_bytes())
+    with av.open(source) as file:
+        keys = (one for one in file.demux(video=0) if one.is_keyframe)
+        at = next(one.pos + one.size // 2 for one in keys if one.pos > share * len(data))
+    data[at : at + len(new)] = new
+    Path(target).write_bytes(data)
+
+
+def cut_after(source, target, frame):
+    """Ends a file within the packet that follows this frame's."""
+    with av.open(source) as file:
+        packets = [(one.pts, one.pos + one.size) for one in file.demux(video=0) if one.size]
+    Path(target).write_bytes(Path(source).read_bytes()[: sorted(packets)[frame][1] + 8])
+
+
+def encode(name, options):
+    """Has FFmpeg encode numbered frames with some grain, and a key frame every 20."""
+    grain = np.random.default_rng(1).integers(0, 20, (LENGTH, 64, 64), np.uint8)
+    frames = b"".join((draw(number) + grain[number]).tobytes() for number in range(LENGTH))
+    line = f"-v error -f rawvideo -pix_fmt gray -s 64x64 -i - -g 20 -sc_threshold 0 {options}"
+    subprocess.run([imageio_ffmpeg.get_ffmpeg_exe(), *line.split(), name], input=frames, check=True)
+
+
+def write_damaged():
+    for name, options in INTACT.items():
+        encode(name, options)
+        damage(name, f"key_{name}", 40, 5)
+    damage("simple.mp4", "start.mp4", 0, 3)
+    damage("simple.mp4", "end.mp4", 117, 3)
+    damage("simple.mp4", "all.mp4", 1, 119)
+    damage("simple.mp4", "reference.mp4", 45)
+    damage("simple.mp4", "garbage.mp4", 45, kept=4, filler=b"\xff")
+    damage("reordered.mp4", "ahead.mp4", 46)
+    damage("open.mp4", "leading.mp4", 49)
+    overwrite("simple.mp4", "hole.mp4", 0.3, bytes(32))
+    overwrite("simple.mp4", "patched_up.mp4", 0.3, b"\0\0\1\x0c")
+    cut_after("reordered.mp4", "cut_off.mp4", 46)
 
 
 def hide_end(source, target, frames):
@@ -131,13 +191,14 @@ class FailingDisk(io.FileIO):
 def flags_on_failing_disk(name):
     with mock.patch("builtins.open", FailingDisk):
         try:
-            return f"{sum(hidden_flags(name))} hidden packets"
+            return f"{len(list_packets(name, LENGTH).hidden)} hidden packets"
         except OSError as error:
             return errno.errorcode[error.errno]
 
 
 def count_unread(path):
-    """Returns how many frames the quality check misses."""
+    """Returns how many frames the quality check misses, and the ranges that it calls damaged."""
+    predict(f"{path} -o found.slp")
     sio.Labels([sio.LabeledFrame(sio.load_video(path), 0)]).save("found.slp")
     Path("names.json").write_text("[]")
     files = {
@@ -148,30 +209,42 @@ def count_unread(path):
     }
     measure_quality.main(json.dumps({"range": [0, None], **files}))
     (video,) = json.loads(Path("quality.json").read_text())["videos"]
-    return video["frames_expected"] - video["frames_read"]
+    return [video["frames_expected"] - video["frames_read"], *video["damaged"]["ranges"]]
 
 
 def predict(line):
-    """Returns the numbers on the frames that a stand-in for sleap-nn reads, and the notes."""
-    shown = []
+    """Returns the frames that a stand-in for sleap-nn reads, the numbers on them, and the notes."""
+    shown = {}
 
     def cli():
         path, text = value_of(sys.argv, "--data_path"), value_of(sys.argv, "--frames")
         video = sio.load_slp(path).videos[0] if path.endswith(".slp") else sio.load_video(path)
         frames = range(len(video)) if text is None else parse_frames(text)
-        shown[:] = [number_of(video[frame]) for frame in frames if frame < len(video)]
+        shown.clear()
+        shown.update({frame: number_of(video[frame]) for frame in frames if frame < len(video)})
 
     sys.modules["sleap_nn.cli"] = types.SimpleNamespace(cli=cli)
     with contextlib.redirect_stderr(io.StringIO()) as notes:
         try:
             predict_exactly(["predict", "--model_paths", "m", "--data_path", *line.split()])
         except SystemExit as end:
+            shown.clear()
             print(end.code, file=sys.stderr)
     undo_patches()
-    return {"shown": shown, "notes": notes.getvalue()}
+    warnings = Path(WARNINGS_NAME)
+    warnings.touch()
+    warning = warnings.read_text()
+    warnings.unlink()
+    return {
+        "frames": [*shown],
+        "shown": [*shown.values()],
+        "notes": notes.getvalue(),
+        "warning": warning,
+    }
 
 
 os.chdir(sys.argv[1])
+LINES = sys.argv[2:]
 for name, recipe in VIDEOS.items():
     write(name, *recipe)
 write("raw.h264", "libx264", {**B_FRAMES, "b_strategy": "0"}, "")
@@ -183,8 +256,8 @@ subprocess.run(
     [imageio_ffmpeg.get_ffmpeg_exe(), "-i", "plain.mp4", "-c", "copy", "-live", "1", "live.mkv"],
     check=True,
 )
-damage("plain.mp4", "bad_packet.mp4", 0)
-damage("plain.mp4", "bad_frame.mp4", 4)
+write_damaged()
+damage("fragments.mp4", "two_fragments.mp4", 38, 5)
 hide_end("plain.mp4", "hidden_end.mp4", 6)
 write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
 decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
@@ -201,9 +274,9 @@ print(
             "unreadable": unreadable,
             "failing_disk": flags_on_failing_disk("cut.mp4"),
             "unread": [
-                count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "bad_packet.mp4")
+                count_unread(name) for name in ("cut.mp4", "hidden_end.mp4", "reference.mp4")
             ],
-            "predictions": [predict(line) for line in sys.argv[2:]],
+            "predictions": [predict(line) for line in LINES],
         }
     )
 )

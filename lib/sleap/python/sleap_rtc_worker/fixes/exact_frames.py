@@ -1,23 +1,28 @@
-"""Reads a video so that frame N is always the Nth frame that decodes, as in a run from its start.
+"""Reads a video so that frame N is always its Nth picture, wherever the reading starts.
 
 sleap-io seeks by time, and lands on another frame without an error if frames were dropped. It also
 takes the length from the header, which counts gaps and sound. Here a frame is found by the
 timestamps of the video's packets, or else by decoding from the start.
+
+A frame whose picture is damaged keeps its number, and is _lost_. That needs the timestamps: without
+them, the frames after the damage have no known number.
 """
 
 import bisect
 import functools
 import itertools
+import math
 import os
 import sys
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from ..stage.program_state import PROCESS
 from ..upstream.availability import fits, require_names
 from ..upstream.patching import Function, intercept, once_per_program, patch
-from .video_decoders import OpenCvDecoder, PyAvDecoder, count_hidden_start, shows_every_packet
+from .video_decoders import DELAYED_MAX, OpenCvDecoder, PyAvDecoder
+from .video_packets import NAL_CODECS, Packets, list_packets
 
 # Clients print the lines that begin with this.
 FRAME_NOTE = "Note on frames:"
@@ -36,6 +41,13 @@ COMPARED_JUMPS = 8
 # The end of a longer video is always decoded in advance, which takes a few seconds. Higher: damage
 # in the last frames causes a longer second prediction.
 TRUSTED_FRAMES_MAX = 10_000
+# The frames that are inspected after a decoder's first complaint, which may be harmless. Each further
+# inspection takes four times as many.
+INSPECTED_FRAMES_MIN = 64
+
+
+class UnknownPlace(Exception):
+    """Damage has made the numbers of the requested frames unknown."""
 
 
 class ExactVideo:
@@ -43,30 +55,36 @@ class ExactVideo:
 
     def __init__(self, path: str, probe: Any, first_time: float, claimed: int) -> None:
         """`probe` is a decoder that has read the first frame."""
-        decoder: Any = type(probe)
-        self.path, self._open = path, functools.partial(decoder, path)
+        self.path, self._kind = path, type(probe)
         self._probe, self._first_time = probe, first_time
         # The number of frames according to the header.
         self.claimed = claimed
-        self.stop = LAST_FRAME + 1
-        # Set if a frame before `stop` did not decode. `stop` is then the true end.
-        self.ended_early = False
+        self.stop = self._wanted_stop = LAST_FRAME + 1
+        self.packets = Packets(path)
+        self.lost: set[int] = set()
+        # Set if reading has added to `lost` or lowered `stop`. A prediction must then start again.
+        self.has_changed = False
         # The time and image of these frames are kept once they are read. sleap-io often reads 0.
         self.kept: dict[int, Any] = {0: None}
         self.notes: list[str] = []
         self.on_decoded: Callable[[int, Any], None] = lambda _frame, _image: None
-        self.on_read_as_grey: Callable[[Any], None] = lambda _image: None
         self._times: list[float] = []
         self._key_times: list[float] = []
+        # Whether a picture's time gives its number. Otherwise the pictures are counted.
+        self._is_timed = False
+        self.is_watched = False
+        self._has_troubled_start = False
+        self._inspected = range(0)
         self._last: tuple[int, Any] = (-1, None)
         # sleap-nn reads on several threads.
         self._lock = threading.Lock()
         self._opened: Any = None
-        self._position = 0
+        # The decoder holds the frame before `_position`, which has this time.
+        self._position, self._time = 0, 0.0
 
     @property
     def _decoder(self) -> Any:
-        self._opened = self._opened or self._open()
+        self._opened = self._opened or self._kind(self.path, self.packets.by_index)
         return self._opened
 
     @property
@@ -76,88 +94,211 @@ class ExactVideo:
 
     def limit(self, stop: int) -> None:
         """Sets `stop`, or the end of the video if that comes first."""
-        start = [self._first_time] if self._probe else []
-        probe, self._probe = self._probe or self._open(), None
-        key_times: list[float] = []
-        packets = sorted(itertools.islice(probe.packet_times(key_times), stop + EXTRA_PACKETS))
+        self._wanted_stop = stop
+        packets = self.packets = list_packets(self.path, stop + EXTRA_PACKETS)
+        count = len(packets.times)
         # Reading past the end is slow, and needless if the header and the packets agree on it.
-        end = len(packets) if len(packets) == self.claimed > 0 else LAST_FRAME + 1
-        decoded = [
-            *start,
-            *itertools.islice(iter(probe.grab, None), min(end, NEAR_FRAMES) - len(start)),
-        ]
-        hidden = count_hidden_start(self.path)
-        # OpenCV counts the packets' times from the first one, even if an edit list hides that.
-        shift = packets[hidden] - decoded[0] if 0 < hidden < len(packets) else 0
-        self._key_times = sorted(time - shift for time in key_times)
-        # In AVI, a frame has the time of a later packet.
-        times = [time - shift for time in packets if time - shift > decoded[0] - SAME_MS]
-        is_same = all(abs(one - other) < SAME_MS for one, other in zip(times, decoded))
-        if is_same and len(set(times)) == len(times) >= len(decoded):
-            self._times = times
+        end = count if count == self.claimed > 0 else LAST_FRAME + 1
+        decoded = self._decode_start(min(end, NEAR_FRAMES))
+        self._find_times(decoded)
+        is_whole = count < stop + EXTRA_PACKETS
+        if self._is_timed:
+            self.stop = min(stop, len(self._times))
+            self._add_lost(packets.spoiled())
+            is_trusted = packets.codec in NAL_CODECS and count <= TRUSTED_FRAMES_MAX
+            if is_whole and not is_trusted and len(decoded) < self.stop:
+                self._decode(self.stop - 1)
+            return
+        if packets.end_ms < math.inf:
+            stop = min(stop, sum(time <= packets.end_ms for time in packets.times))
         # Without usable times, counting means decoding everything. That needs a reason. Unordered
         # times are one: FFmpeg gives them to a raw stream with B-frames, and hides its first packets.
         is_plausible = (
-            not (self._times or hidden)
-            and len(packets) == self.claimed > 0
-            and decoded == sorted(decoded)
+            not (self._times or packets.hidden) and count == end and decoded == sorted(decoded)
         )
-        if len(packets) == stop + EXTRA_PACKETS or is_plausible:
-            self.stop = min(stop, len(packets))
-            return
-        is_regular = len(self._times) == end <= TRUSTED_FRAMES_MAX
-        if len(decoded) >= min(stop, end) or (is_regular and shows_every_packet(self.path)):
-            self.stop = min(stop, end)
+        if not is_whole or is_plausible or len(decoded) >= min(stop, end):
+            self.stop = min(stop, count)
             return
         self._move_to(max(0, min(stop, len(self._times)) - NEAR_FRAMES))
         self._decode_to(min(stop, end))
         self.stop = self._position
 
+    def watch(self, first: int) -> None:
+        """Makes sure that no damaged picture is read from `first` on."""
+        self.is_watched = True
+        self.require_places()
+        ahead = [frame for frame in self.lost if frame >= first]
+        if self._has_troubled_start and not self._is_timed:
+            self._inspect(0)
+        elif ahead:
+            self._inspect(max(first, min(ahead) - DELAYED_MAX))
+
+    def require_places(self) -> None:
+        """Raises `UnknownPlace` if a watched video has damage after which frames cannot be counted."""
+        packets = self.packets
+        breaks = [] if packets.gap_at is None else [packets.gap_at]
+        breaks += [] if self._is_timed else packets.damaged
+        if breaks and self.is_watched:
+            # Frames are stored in another order than they are shown.
+            known = max(0, min(breaks) - DELAYED_MAX - len(packets.hidden))
+            if known < self._wanted_stop:
+                raise UnknownPlace(describe_unknown_place(self.path, min(breaks), known))
+
     def read(self, frame: int) -> Any:
-        """Returns a frame's image, or None if the video ends before it."""
+        """Returns a frame's image, or None if it is lost or the video ends before it."""
         with self._lock:
+            if frame in self.lost:
+                return None
             if self.kept.get(frame) is not None:
                 return self.kept[frame][1]
             if frame != self._last[0]:
-                self._move_to(frame)
-                time = self._decode_to(frame + 1)
-                if time is None:
-                    self.ended_early |= self._position < self.stop
-                    self.stop = min(self.stop, self._position)
+                if not self._decode(frame):
                     return None
                 self._last = (frame, self._decoder.image())
                 self.on_decoded(*self._last)
                 if frame in self.kept:
-                    self.kept[frame] = (time, self._last[1])
+                    self.kept[frame] = (self._time, self._last[1])
             return self._last[1]
 
     def time_of(self, frame: int) -> "float | None":
         """Returns a frame's time, or None if the video ends before it."""
+        if self._is_timed:
+            return self._times[frame] if frame < len(self._times) else None
         self._move_to(frame)
-        return self._decode_to(frame + 1)
+        return self._time if self._decode_to(frame + 1) else None
 
     def note(self, text: str) -> None:
         self.notes.append(text)
         print(FRAME_NOTE, text, file=sys.stderr, flush=True)
 
+    def _decode_start(self, count: int) -> list[float]:
+        """Returns the times of the first frames that decode."""
+        is_probed = self._probe is not None and not self.packets.by_index
+        probe, start = (self._probe, [self._first_time]) if is_probed else (self._decoder, [])
+        start += itertools.islice(iter(probe.grab, None), count - len(start))
+        self._has_troubled_start = probe.take_failure() | probe.take_complaint()
+        self._probe = None
+        self._rewind()
+        return [time for time in start if time < self.packets.end_ms + SAME_MS]
+
+    def _find_times(self, decoded: list[float]) -> None:
+        """Takes the packets' times as those of the frames, if the first frames confirm that."""
+        packets = self.packets
+        self._key_times = sorted(packets.times[key] for key in packets.keys)
+        shown = sorted(
+            time
+            for at, time in enumerate(packets.times)
+            if at not in packets.hidden and time <= packets.end_ms
+        )
+        # In AVI, a frame may have the time of a later packet. Those before a key frame give none.
+        first = min(decoded[:1], default=0.0)
+        may_lack_frames = self._has_troubled_start and packets.has_own_times
+        if may_lack_frames:
+            first = min([first, *self._key_times[:1]])
+        self._times = [time for time in shown if time > first - SAME_MS]
+        numbers = [self._number_at(time) for time in decoded]
+        is_confirmed = numbers == list(range(len(numbers))) or (
+            may_lack_frames and None not in numbers
+        )
+        if not is_confirmed or len(set(self._times)) < len(self._times):
+            self._times = []
+        self._is_timed = self.has_times and packets.has_own_times
+
+    def _number_at(self, time: float) -> "int | None":
+        at = bisect.bisect(self._times, time - SAME_MS)
+        return at if at < len(self._times) and self._times[at] < time + SAME_MS else None
+
+    def _add_lost(self, packets: Iterable[int]) -> None:
+        numbers = {self._number_at(self.packets.times[at]) for at in packets}
+        lost = {frame for frame in numbers if frame is not None and frame < self.stop}
+        self.has_changed |= not lost <= self.lost
+        self.lost |= lost
+
+    def _inspect(self, frame: int) -> None:
+        """Finds the lost frames from `frame` on. Looks further than near it only if there are some."""
+        if (
+            frame in self._inspected
+            and min(frame + 2 * DELAYED_MAX, self.stop - 1) in self._inspected
+        ):
+            return
+        packets = self.packets
+        times = self._times if self._is_timed else sorted(packets.times)
+        reach = max(INSPECTED_FRAMES_MIN, 4 * len(self._inspected))
+        for stop in min(frame + reach, self.stop), self.stop:
+            start_ms, stop_ms = (times[min(at, len(times) - 1)] for at in (frame, stop - 1))
+            shown, missing = packets.inspect(start_ms, stop_ms)
+            self._inspected = range(frame, stop)
+            spoiled = packets.spoiled()
+            order = [packets.times[at] for at in shown if at not in spoiled]
+            if self._is_timed and order != sorted(order):
+                self._count_instead()
+            self.require_places()
+            if not self._is_timed:
+                return
+            # After a seek, some videos give no picture until they have renewed all its parts.
+            self._add_lost([*spoiled, *(at for at in missing if shown and at > shown[0])])
+            if not self.lost or stop == self.stop:
+                return
+
+    def _count_instead(self) -> None:
+        self._is_timed, self._times = False, []
+        self._rewind()
+
+    def _decode(self, frame: int) -> bool:
+        """Returns whether the decoder now holds a sound picture of that frame."""
+        self._move_to(frame)
+        is_reached = self._decode_to(frame + 1)
+        decoder = self._decoder
+        has_failed, has_complained = decoder.take_failure(), decoder.take_complaint()
+        is_at_cut = self.packets.structure.is_cut and frame + 2 * DELAYED_MAX >= self.stop
+        # Only PyAV tells which packets are damaged, and its AV1 decoder names later ones.
+        if has_failed and not is_at_cut and (self._kind is PyAvDecoder or not self.packets.codec):
+            self.packets.gap_at = min(frame, self._position)
+            self.require_places()
+        elif (
+            self.packets.codec
+            and frame < self.stop
+            and (not is_reached or (self.is_watched and (has_failed or has_complained)))
+        ):
+            was_timed = self._is_timed
+            self._inspect(frame)
+            if self._is_timed and not is_reached and self.lost:
+                # After damage, OpenCV may drop other pictures than PyAV.
+                self.has_changed |= frame not in self.lost
+                self.lost.add(frame)
+            elif was_timed and not (is_reached and self._is_timed):
+                self._count_instead()
+                return self._decode(frame)
+        if not is_reached and not self._is_timed and self._position < self.stop:
+            self.stop, self.has_changed = self._position, True
+        return is_reached and frame not in self.lost
+
     def _rewind(self) -> None:
         self._opened, self._position = None, 0
 
-    def _decode_to(self, position: int) -> "float | None":
-        """Returns the time of the last frame that it decodes, or None if it falls short."""
-        time = None
-        while self._position < position and (time := self._decoder.grab()) is not None:
+    def _grab(self) -> bool:
+        """Decodes the next frame, and returns whether there is one."""
+        left = len(self._times) - self._position if self._is_timed else 0
+        if (time := self._decoder.grab(left)) is None:
+            return False
+        self._time = time
+        if not self._is_timed:
             self._position += 1
-        return time
+        elif (number := self._number_at(time)) is not None:
+            self._position = number + 1
+        return True
+
+    def _decode_to(self, position: int) -> bool:
+        while self._position < position and self._grab():
+            pass
+        return self._position == position
 
     def _move_to(self, frame: int) -> None:
-        """Moves to `frame`, or to a position before it."""
+        """Makes the decoder hold `frame`, or one before it."""
         known = min(frame, len(self._times))
         if frame >= self._position and not self._is_seek_shorter(known):
             return
-        if known > NEAR_FRAMES and self._seek_past(self._times[known - 1]):
-            self._position = known
-        else:
+        if known <= NEAR_FRAMES or not self._seek_before(known):
             self._rewind()
 
     def _is_seek_shorter(self, frame: int) -> bool:
@@ -170,15 +311,31 @@ class ExactVideo:
         )
         return there > here or not self._key_times
 
-    def _seek_past(self, time: float) -> bool:
+    def _seek_before(self, frame: int) -> bool:
+        time = self._times[frame - 1]
         for margin in SEEK_MARGINS:
             self._decoder.seek(time, margin)
+            if self._is_timed:
+                self._position = 0
+                if self._grab() and 0 < self._position <= frame + 1:
+                    return True
+                continue
             for reached in iter(self._decoder.grab, None):
                 if abs(reached - time) < SAME_MS:
+                    self._position = frame
                     return True
                 if reached > time:
                     break
         return False
+
+
+def describe_unknown_place(path: str, near: int, known: int) -> str:
+    part = f"track the frames before the damage with --frames 0-{known - 1}, or " * (known > 0)
+    return (
+        f"{os.path.basename(path)} is damaged near frame {near}, and the file does not tell the "
+        f"numbers of the later frames. Restore it from a backup, or {part}encode it again with "
+        "`ffmpeg -i VIDEO -fps_mode passthrough NEW.mp4`, which numbers the remaining frames anew."
+    )
 
 
 @once_per_program
@@ -240,12 +397,13 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
         nonlocal previous, comparisons
         if not is_ours(backend.filename):
             return read_one(backend, frame)
+        # sleap-io takes the size from frame 0. No prediction asks for a frame that is lost.
+        if frame == 0:
+            frame = next(one for one in itertools.count() if one not in video.lost)
         image = video.read(int(frame))
-        if image is None:
+        if image is None or (video.has_changed and video.is_watched):
             raise IndexError(f"Failed to read frame index {frame}.")
-        if backend.grayscale:
-            video.on_read_as_grey(image)
-        if comparisons > 0 and frame > previous + 1:
+        if comparisons > 0 and frame > previous + 1 and not video.lost:
             comparisons -= 1
             if is_missed(backend, frame, image):
                 comparisons = 0

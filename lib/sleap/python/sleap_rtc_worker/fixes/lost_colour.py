@@ -1,34 +1,33 @@
-"""Warns if a colour model has got only the red channel of a colour video.
+"""Gives a model that takes colour the colour of each picture.
 
-sleap-io reads a whole video as grey if its first frame is. The points stay those of sleap-nn.
+sleap-io keeps only the red channel of a whole video if its first frame is grey or black, and labels
+remember that. Here each picture decides for itself, so grey ones stay as small and fast as they were.
 """
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
+from ..hooks.prediction_hook import read_batches_with
 from ..poses.arrays import Picture
-from ..stage.arguments import value_of
-from ..stage.job_warnings import warn_beside
-from .exact_frames import ExactVideo
+from ..upstream.availability import fits
+from ..upstream.patching import Function, intercept, once_per_program
 
-WARNING = (
-    "The colour model got only the red channel of this colour video, because its first frame is "
-    "black or grey. Add the video to a SLEAP project as RGB and track that project, or cut off the "
-    "frames without colour."
-)
-# One in so many frames is examined. Lower: the prediction is slower.
-FRAME_STEP = 8
-# The rows and columns that are examined. Lower: a small coloured mark is missed.
-PIXEL_LINES = 256
-# The channels of a grey scene differ by less, despite the codec.
-COLOUR_LEVELS = 24
+# Decoders round the channels of a grey picture differently, by up to so many levels.
+ROUNDING_LEVELS = 3
 
 
 def has_colour(picture: Picture) -> bool:
-    step = -(-max(picture.shape) // PIXEL_LINES)
-    red, *others = picture[::step, ::step].transpose(2, 0, 1).astype("int16", order="C")
-    return any(abs(red - other).max() > COLOUR_LEVELS for other in others)
+    import cv2
+
+    if picture.shape[-1] != 3:
+        return False
+    if picture.dtype != "uint8":
+        return bool((picture[..., 1:] != picture[..., :1]).any())
+    # OpenCV's pictures are reversed views, which are slow to copy. Two rows share their colour.
+    first, *others = cv2.split(picture[::2, :, :: -1 if picture.strides[-1] < 0 else 1])
+    return any(cv2.norm(first, other, cv2.NORM_INF) > ROUNDING_LEVELS for other in others)
 
 
 def takes_colour(model: Path) -> bool:
@@ -37,31 +36,82 @@ def takes_colour(model: Path) -> bool:
 
     folder = model if model.is_dir() else model.parent
     if (path := folder / "training_config.yaml").exists():
-        backbones = yaml.safe_load(path.read_bytes())["model_config"]["backbone_config"]
+        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+        network = yaml.load(path.read_bytes(), loader).get("model_config", {})
+        backbones = network.get("backbone_config", {})
         return any(one and one.get("in_channels") == 3 for one in backbones.values())
-    # SLEAP 1.4 does not record the channels of its network.
+    # SLEAP 1.4 does not record the channels of its network. sleap-nn gives it those that it takes.
     if (path := folder / "training_config.json").exists():
-        return bool(json.loads(path.read_bytes())["data"]["preprocessing"].get("ensure_rgb"))
+        return not json.loads(path.read_bytes())["data"]["preprocessing"].get("ensure_grayscale")
     return False
 
 
-class ColourWatch:
-    def __init__(self, video: ExactVideo) -> None:
-        self._video = video
-        self._seen = 0
-        self._is_lost = False
-        video.on_read_as_grey = self._see
+class ColourKeeper:
+    def __init__(self) -> None:
+        self.is_on = False
+        # Whether one batch may have both grey and colour pictures.
+        self.can_mix = True
+        self._starts_grey: dict[object, bool] = {}
 
-    def _see(self, picture: Picture) -> None:
-        self._seen += 1
-        if not self._is_lost and (self._seen < FRAME_STEP or self._seen % FRAME_STEP == 0):
-            self._is_lost = has_colour(picture)
+    def doubts(self, backend: Any) -> bool:
+        """Returns whether only its first frame makes a video grey. Otherwise the user chose that."""
+        if not (self.is_on and backend.grayscale):
+            return False
+        name = backend.filename[0] if isinstance(backend.filename, list) else backend.filename
+        if (key := (name, getattr(backend, "dataset", None))) not in self._starts_grey:
+            first = backend.read_test_frame()
+            self._starts_grey[key] = bool((first[..., 0] == first[..., -1]).all())
+        return self._starts_grey[key]
 
-    def warn(self, args: Sequence[str]) -> None:
-        """Call it after the prediction with these arguments."""
-        # If the first frame has colour, the user has chosen grey in the labels.
-        if not self._is_lost or "--ensure_grayscale" in args or has_colour(self._video.read(0)):
-            return
-        models = [Path(path) for option, path in zip(args, args[1:]) if option == "--model_paths"]
-        if any(map(takes_colour, models)):
-            warn_beside(value_of(args, "-o") or "", WARNING)
+    def start(self) -> None:
+        if not self.is_on and fits("lost_colour"):
+            intercept("sleap_io.io.video_reading:VideoBackend.get_frame")(self._get_frame)
+            self.is_on = True
+
+    def _get_frame(self, plain: Function, backend: Any, frame: int) -> Any:
+        if not (backend.has_frame(frame) and self.doubts(backend)):
+            return plain(backend, frame)
+        picture = backend._read_frame(frame)
+        if has_colour(picture):
+            return picture
+        return picture[..., [0] if self.can_mix else [0, 0, 0]]
+
+
+colour_keeper = once_per_program(ColourKeeper)
+
+
+def read_mixed_batches(_plain: Function, provider: Any, video: Any) -> Iterator[Any]:
+    import numpy as np
+    from sleap_nn.inference.providers import Batch
+
+    frames, size = provider._frame_indices, provider.batch_size
+    for start in range(0, len(frames), size):
+        numbers = frames[start : start + size]
+        images = np.stack(np.broadcast_arrays(*(video[number] for number in numbers)))
+        yield Batch(images, np.array(numbers, np.int64), np.zeros(len(numbers), np.int64))
+
+
+def keep_colour_for(args: Sequence[str]) -> None:
+    """Applies the fix if a prediction with these arguments has a model that takes colour."""
+    keeper = colour_keeper()
+    models = [Path(path) for option, path in zip(args, args[1:]) if option == "--model_paths"]
+    if keeper.is_on or "--ensure_grayscale" in args or not (models and fits("lost_colour")):
+        return
+    if not any(map(takes_colour, models)):
+        return
+    keeper.start()
+    keeper.can_mix = args[0] != "track" and fits("batch_reader")
+    if keeper.can_mix:
+        read_batches_with(read_mixed_batches)
+
+
+def keep_colour_in_training() -> None:
+    if not fits("colour_training"):
+        return
+
+    @intercept("sleap_nn.training.model_trainer:ModelTrainer._verify_model_input_channels")
+    def verify(plain: Function, trainer: Any) -> None:
+        # It sets `ensure_rgb` for weights that were trained in colour.
+        plain(trainer)
+        if trainer.config.data_config.preprocessing.ensure_rgb:
+            colour_keeper().start()

@@ -1,8 +1,10 @@
-"""Decodes a video in order with OpenCV or PyAV, and lists the times of its packets."""
+"""Decodes a video in order with OpenCV or PyAV, and notices when the decoder meets damage."""
 
-import contextlib
+import ctypes
+import functools
+import os
+import sys
 from collections.abc import Iterator
-from importlib.util import find_spec
 from typing import Any
 
 from ..stage.program_state import retire_process
@@ -13,33 +15,68 @@ DAMAGED_MAX = 256
 DELAYED_MAX = 16
 # A decoder may have corrupted the memory of its process.
 DAMAGED = "the video is damaged"
+OPENCV_OPTIONS = "OPENCV_FFMPEG_CAPTURE_OPTIONS"
+LINE_BYTES = 1_024
+# `_IOLBF` in C.
+LINE_BUFFERED = 1
+
+
+def format_flags(by_index: bool) -> str:
+    """`sortdts` makes FFmpeg find the chunks of an AVI file by its index."""
+    return "+sortdts" if by_index else "-sortdts"
+
+
+def can_follow_index(path: str) -> bool:
+    """On Windows, OpenCV's FFmpeg does not see changes of the environment."""
+    return path.lower().endswith(".avi") and os.name == "posix"
+
+
+@functools.cache
+def last_c_error_line() -> "ctypes.Array[ctypes.c_char]":
+    """Returns a buffer through which each line passes that a C library writes to `stderr`.
+
+    That is the only place where OpenCV tells of a damaged picture that FFmpeg has patched up.
+    """
+    if os.name != "posix":
+        return ctypes.create_string_buffer(LINE_BYTES)
+    libc = ctypes.CDLL(None)
+    libc.calloc.restype = ctypes.c_void_p
+    # C still uses the buffer after Python has freed its own objects.
+    line = (ctypes.c_char * LINE_BYTES).from_address(libc.calloc(LINE_BYTES, 1))
+    stream = ctypes.c_void_p.in_dll(libc, "__stderrp" if sys.platform == "darwin" else "stderr")
+    libc.setvbuf(stream, line, LINE_BUFFERED, ctypes.c_size_t(LINE_BYTES))
+    return line
 
 
 class OpenCvDecoder:
-    """Times are in milliseconds, here and in `PyAvDecoder`."""
+    """Times are in milliseconds since the start of the stream, here and in `PyAvDecoder`."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, by_index: bool = False) -> None:
         import cv2
 
-        self._cv2, self._path, self._capture = cv2, path, cv2.VideoCapture(path)
+        self._cv2, self._path, self._line = cv2, path, last_c_error_line()
+        self._has_failed = False
+        if by_index:
+            os.environ[OPENCV_OPTIONS] = f"fflags;{format_flags(by_index)}"
+        self._capture = cv2.VideoCapture(path)
+        if by_index:
+            del os.environ[OPENCV_OPTIONS]
 
     def claimed_frames(self) -> int:
         """Returns 0 if the header has no length, for which OpenCV gives a huge negative number."""
         return max(0, int(self._capture.get(self._cv2.CAP_PROP_FRAME_COUNT)))
 
-    def packet_times(self, key_times: list[float]) -> Iterator[float]:
-        """Adds the times of key frames to `key_times`."""
+    def packets(self) -> Iterator[tuple[float, bool]]:
+        """Yields the time of each packet that is not damaged, and whether it is a key frame."""
         cv2 = self._cv2
         packets = cv2.VideoCapture(self._path, cv2.CAP_FFMPEG, [cv2.CAP_PROP_FORMAT, -1])
-        while self._advance(packets):
-            time = packets.get(cv2.CAP_PROP_POS_MSEC)
-            if packets.get(cv2.CAP_PROP_LRF_HAS_KEY_FRAME):
-                key_times.append(time)
-            yield time
+        while self._advance(packets, 0):
+            is_key = bool(packets.get(cv2.CAP_PROP_LRF_HAS_KEY_FRAME))
+            yield packets.get(cv2.CAP_PROP_POS_MSEC), is_key
 
-    def grab(self) -> "float | None":
+    def grab(self, packets_left: int = 0) -> "float | None":
         """Decodes the next frame and returns its time, or None at the end."""
-        is_read = self._advance(self._capture)
+        is_read = self._advance(self._capture, packets_left)
         return self._capture.get(self._cv2.CAP_PROP_POS_MSEC) if is_read else None
 
     def image(self) -> Any:
@@ -49,11 +86,22 @@ class OpenCvDecoder:
         estimate = round(time / 1000 * self._capture.get(self._cv2.CAP_PROP_FPS))
         self._capture.set(self._cv2.CAP_PROP_POS_FRAMES, max(0, estimate - margin))
 
-    @staticmethod
-    def _advance(capture: Any) -> bool:
-        for failures in range(DAMAGED_MAX):
+    def take_failure(self) -> bool:
+        """Returns whether a packet has failed to decode since the last call."""
+        has_failed, self._has_failed = self._has_failed, False
+        return has_failed
+
+    def take_complaint(self) -> bool:
+        """Returns whether FFmpeg has logged an error since the last call. Some are harmless."""
+        if (at := self._line.raw.find(b" @ 0x")) >= 0:
+            self._line[at + 1] = b"-"
+        return at >= 0
+
+    def _advance(self, capture: Any, packets_left: int) -> bool:
+        for failures in range(DAMAGED_MAX + packets_left):
             if capture.grab():
                 if failures > 0:
+                    self._has_failed = True
                     retire_process(DAMAGED)
                 return True
         return False
@@ -62,83 +110,47 @@ class OpenCvDecoder:
 class PyAvDecoder:
     """Decodes what OpenCV cannot, such as AV1."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, by_index: bool = False) -> None:
         import av
 
-        self._av, self._path, self._container = av, path, av.open(path)
+        self._av = av
+        self._container = av.open(path, container_options={"fflags": format_flags(by_index)})
         self._stream = self._container.streams.video[0]
         self._stream.thread_type = "AUTO"
-        self._tick = float(self._stream.time_base * 1000)
+        self._tick, self._origin = (
+            float(self._stream.time_base * 1000),
+            self._stream.start_time or 0,
+        )
         self._frames = self._decode()
         self._frame: Any = None
+        self._has_failed = False
 
-    def packet_times(self, key_times: list[float]) -> Iterator[float]:
-        with self._av.open(self._path) as container:
-            for packet in container.demux(video=0):
-                if packet.size > 0:
-                    time = (packet.pts or 0) * self._tick
-                    if packet.is_keyframe:
-                        key_times.append(time)
-                    yield time
-
-    def grab(self) -> "float | None":
+    def grab(self, packets_left: int = 0) -> "float | None":
         self._frame = next(self._frames, None)
-        return None if self._frame is None else float(self._frame.pts or 0) * self._tick
+        if self._frame is None:
+            return None
+        return float((self._frame.pts or 0) - self._origin) * self._tick
 
     def image(self) -> Any:
         return self._frame.to_ndarray(format="rgb24")
 
     def seek(self, time: float, margin: int) -> None:
         earlier = time - margin * 1000 / float(self._stream.guessed_rate or 1)
-        self._container.seek(max(0, round(earlier / self._tick)), stream=self._stream)
+        goal = self._origin + max(0, round(earlier / self._tick))
+        self._container.seek(goal, stream=self._stream)
         self._frames = self._decode()
+
+    def take_failure(self) -> bool:
+        has_failed, self._has_failed = self._has_failed, False
+        return has_failed
+
+    def take_complaint(self) -> bool:
+        return self._frame is not None and bool(self._frame.is_corrupt)
 
     def _decode(self) -> Iterator[Any]:
         for packet in self._container.demux(self._stream):
             try:
                 yield from packet.decode()
-            except self._av.error.InvalidDataError:
+            except self._av.error.FFmpegError:
+                self._has_failed = True
                 retire_process(DAMAGED)
-
-
-def shows_every_packet(path: str) -> bool:
-    """Returns whether each packet is known to be one whole frame, which no edit list hides."""
-    if find_spec("av") is None:
-        return False
-    import av
-
-    try:
-        with av.open(path, metadata_errors="ignore") as container:
-            # Older codecs have packets without a picture.
-            if container.streams.video[0].codec_context.name not in ("h264", "hevc"):
-                return False
-            return not any(
-                packet.is_discard or packet.is_corrupt for packet in container.demux(video=0)
-            )
-    except (av.error.FFmpegError, AttributeError):
-        # Only OpenCV reads it, or this PyAV lacks the flags.
-        return False
-
-
-def hidden_flags(path: str) -> Iterator[bool]:
-    """Yields for each packet whether an edit list hides it, or nothing if PyAV cannot tell.
-
-    Raises OSError if the disk fails. FFmpeg has the same error for a damaged file, so Python reads it.
-    """
-    if find_spec("av") is None or not path.lower().endswith((".mp4", ".mov")):
-        return
-    import av
-
-    unknown = contextlib.suppress(av.error.FFmpegError, AttributeError)
-    with open(path, "rb") as file, unknown, av.open(file, metadata_errors="ignore") as container:
-        yield from (packet.is_discard for packet in container.demux(video=0))
-
-
-def count_hidden_start(path: str) -> int:
-    """A clip that was cut without encoding begins with the packets since the key frame before it."""
-    hidden = 0
-    for count, is_hidden in enumerate(hidden_flags(path), 1):
-        hidden += is_hidden
-        if hidden == 0 or count - hidden > DELAYED_MAX:
-            break
-    return hidden

@@ -35,6 +35,11 @@ class PredictionHook:
     sink: BatchSink | None = None
 
 
+def read_batches_with(read: Function) -> None:
+    """`read` gets the function that it replaces, the provider, and its video."""
+    intercept("sleap_nn.inference.providers:VideoProvider._read_batches")(read)
+
+
 @once_per_program
 def hook_prediction() -> PredictionHook:
     hook = PredictionHook()

@@ -2,19 +2,28 @@
 
 import bisect
 import contextlib
+import os
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
+from ..fixes.exact_frames import (
+    LAST_FRAME,
+    ExactVideo,
+    UnknownPlace,
+    note_length,
+    open_exactly,
+    replace_reader,
+)
 from ..fixes.hdf5_axes import keep_hdf5_axes
 from ..fixes.heap_trimming import trimming_heap
-from ..fixes.lost_colour import ColourWatch
+from ..fixes.lost_colour import keep_colour_for
 from ..fixes.unreadable_video import require_readable
 from ..fixes.video_decoders import DAMAGED
 from ..fixes.video_description import describe_every_video
 from ..hooks.prediction_hook import hook_prediction
 from ..stage.arguments import parse_frames, value_of, with_frames
+from ..stage.job_warnings import warn_beside
 from ..stage.program_state import retire_process
 from ..upstream.availability import is_on
 
@@ -23,6 +32,7 @@ if TYPE_CHECKING:
 
 # The quality check samples most frames of a shorter video, and should do so after the GPU is free.
 SURVEYED_FRAMES_MIN = 64
+NAMED_RANGES_MAX = 20
 
 
 def run_sleap_nn(args: Sequence[str]) -> None:
@@ -30,6 +40,7 @@ def run_sleap_nn(args: Sequence[str]) -> None:
 
     describe_every_video()
     keep_hdf5_axes()
+    keep_colour_for(args)
     sys.argv = ["sleap-nn", *args]
     try:
         cli()
@@ -100,38 +111,82 @@ def predict_exactly(
     stop = min(wanted[-1] + 1, video.claimed) if is_labels else wanted[-1] + 1
     video.limit(stop)
     replace_reader(video, compares=True)
-    survey = start_survey(video, wanted[: bisect.bisect_left(wanted, video.stop)])
-    colour = ColourWatch(video)
     with using_shortcuts(args):
-        predict_readable(args, video, wanted, stop, on_attempt)
-    colour.warn(args)
-    if survey is not None:
-        from ..quality.picture_survey import save_surveys
+        try:
+            video.watch(wanted[0])
+            survey = predict_readable(args, video, wanted, on_attempt)
+        except UnknownPlace as error:
+            sys.exit(str(error))
+    note_length(video, stop)
+    output = value_of(args, "-o") or ""
+    damaged = ranges_of(frame for frame in sorted(video.lost) if is_among(frame, wanted))
+    if damaged:
+        warn_beside(output, describe_damage(video.path, damaged))
+    if survey is not None or damaged:
+        from ..quality.picture_survey import EMPTY_SURVEY, save_surveys
 
-        save_surveys([survey], video.path, value_of(args, "-o") or "")
+        save_surveys([{**(survey or EMPTY_SURVEY), "damaged": damaged}], video.path, output)
+
+
+def is_among(frame: int, frames: Sequence[int]) -> bool:
+    at = bisect.bisect_left(frames, frame)
+    return at < len(frames) and frames[at] == frame
+
+
+def ranges_of(frames: Iterable[int]) -> list[list[int]]:
+    """Returns the first and the last of each run of ascending frames."""
+    ranges: list[list[int]] = []
+    for frame in frames:
+        if not ranges or ranges[-1][1] != frame - 1:
+            ranges.append([frame, frame])
+        ranges[-1][1] = frame
+    return ranges
+
+
+def describe_damage(path: str, ranges: list[list[int]]) -> str:
+    named = [f"{first}-{last}" if last > first else str(first) for first, last in ranges]
+    rest = f" and {len(named) - NAMED_RANGES_MAX} more ranges" * (len(named) > NAMED_RANGES_MAX)
+    return (
+        f"{os.path.basename(path)} is damaged, so these frames have no poses: "
+        f"{', '.join(named[:NAMED_RANGES_MAX])}{rest}. The other frames keep their numbers."
+    )
+
+
+def readable_frames(video: ExactVideo, wanted: Sequence[int]) -> Sequence[int]:
+    frames = wanted[: bisect.bisect_left(wanted, video.stop)]
+    if not frames:
+        sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
+    if video.lost:
+        frames = [frame for frame in frames if frame not in video.lost]
+    if not frames:
+        name = os.path.basename(video.path)
+        sys.exit(f"All requested frames of {name} are damaged. Restore it from a backup.")
+    return frames
 
 
 def predict_readable(
     args: Sequence[str],
     video: ExactVideo,
     wanted: Sequence[int],
-    stop: int,
     on_attempt: Callable[[ExactVideo], None],
-) -> None:
+) -> "SurveyRecord | None":
+    """Starts again whenever reading shows that further frames cannot be read."""
     while True:
-        note_length(video, stop)
-        video.ended_early = False
-        if video.stop < min(stop, video.claimed):
-            if wanted[0] >= video.stop:
-                sys.exit(f"--frames starts at {wanted[0]}, but the last frame is {video.stop - 1}")
-            args = with_frames(args, wanted[: bisect.bisect_left(wanted, video.stop)])
+        video.has_changed = False
+        frames = readable_frames(video, wanted)
+        if video.lost or video.stop < min(wanted[-1] + 1, video.claimed):
+            args = with_frames(args, frames)
+        survey = start_survey(video, frames)
         on_attempt(video)
         try:
             run_sleap_nn(args)
-        except IndexError:
-            if not video.ended_early:
+        except (Exception, SystemExit):
+            # Releases of sleap-nn pass a reader's error on, replace it, or only log it.
+            video.require_places()
+            if not video.has_changed:
                 raise
-        else:
-            return
+        video.require_places()
+        if not video.has_changed:
+            return survey
         retire_process(DAMAGED)
-        video.note("Some frames are damaged and do not decode. Predicting again without them.")
+        video.note("Some frames do not decode. Predicting again without them.")

@@ -19,7 +19,7 @@ from ..quality.animal_measures import measure_animals
 from ..quality.found_animals import Animals, read_animals, read_tracker_input
 from ..quality.frame_coverage import measure_coverage, with_omitted_frames
 from ..quality.picture_measures import measure_picture
-from ..quality.picture_survey import load_surveys
+from ..quality.picture_survey import join_surveys, read_surveys
 from ..quality.possible_swaps import PLACES_MAX
 from ..quality.quality_record import VideoMeasures, VideoRecord
 from ..quality.track_measures import measure_tracks
@@ -42,13 +42,14 @@ def measure_video(
 ) -> VideoMeasures:
     """`video` is None if it must not be opened. `listed` has the frames in the predictions."""
     exact = None if video is None else open_exactly(video.filename)
-    coverage, frames = measure_coverage(video, exact, listed, order)
+    surveys = [] if exact is None else read_surveys(exact.path, order.predictions)
+    damaged = [one for survey in surveys for one in survey.get("damaged", [])]
+    coverage, frames = measure_coverage(video, exact, listed, damaged, order)
     picture = None
     is_usable: Mask = np.ones(len(frames), bool)
     if video is not None:
         read = video.__getitem__ if exact is None else exact.read
-        survey = load_surveys("" if exact is None else exact.path, order.predictions, frames)
-        picture, is_usable = measure_picture(read, survey, frames, animals)
+        picture, is_usable = measure_picture(read, join_surveys(surveys, frames), frames, animals)
     stated = order.target_animals or order.max_tracks or 0
     found = measure_animals(animals, frames, is_usable, stated)
     return {

@@ -17,6 +17,7 @@ import h5py
 import numpy as np
 
 from ..fixes.exact_frames import FRAME_NOTE, ExactVideo, open_exactly, replace_reader
+from ..fixes.lost_colour import keep_colour_for
 from ..hooks.tracker_input import record_tracker_input
 from ..hooks.tracking_hook import hook_tracking
 from ..poses.pose_tables import TABLES, append_tables, open_for_appending
@@ -45,6 +46,9 @@ def doubt_about(shards: list[Shard]) -> str | None:
         return "OpenCV reads none of the requested frames"
     if len({shard["length"] for shard in shards}) > 1:
         return "the workers count its frames differently"
+    for shard in filled:
+        if not os.path.exists(shard["path"]):
+            return f"some of frames {shard['start']}-{shard['stop'] - 1} do not decode"
     for one, other in itertools.pairwise(filled):
         if not one["next"] or not other["first"]:
             return f"a worker has not recorded frame {other['start']}, where two shards join"
@@ -53,8 +57,6 @@ def doubt_about(shards: list[Shard]) -> str | None:
             return f"two workers decode frame {other['start']} differently"
     layouts = set()
     for shard in filled:
-        if not os.path.exists(shard["path"]):
-            return f"some of frames {shard['start']}-{shard['stop'] - 1} do not decode"
         with h5py.File(shard["path"]) as file:
             wanted = np.arange(shard["start"], shard["stop"])
             if "frames" not in file or not np.array_equal(file["frames"]["frame_idx"], wanted):
@@ -212,6 +214,7 @@ def main(text: str, *options: str) -> None:
     else:
         merged = os.path.join(os.path.dirname(output), "merged.slp")
         args = ["predict", "--data_path", merged, "-o", output, *order.tracking]
+        keep_colour_for(options)
         track = track_spooled if can_spool(order) else track_loaded
         try:
             track(shards, order, merged, args)

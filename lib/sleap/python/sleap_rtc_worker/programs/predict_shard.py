@@ -4,12 +4,19 @@ The record of the shard identifies its first frame and the one after its last, s
 check that the shards join.
 """
 
+import contextlib
 import hashlib
 import json
 import os
 
-from ..fixes.exact_frames import LAST_FRAME, ExactVideo, note_length, open_exactly, replace_reader
-from ..fixes.lost_colour import ColourWatch
+from ..fixes.exact_frames import (
+    LAST_FRAME,
+    ExactVideo,
+    UnknownPlace,
+    note_length,
+    open_exactly,
+    replace_reader,
+)
 from ..stage.quick_exit import run_and_exit
 from ..stage.required_gpus import require_gpus
 from ..stage.shard_record import ShardRecord
@@ -37,6 +44,17 @@ def marks_of(video: ExactVideo, frame: int) -> list[str]:
     return [f"{time:.3f} {hashlib.sha256(image[..., ::-1].tobytes()).hexdigest()}"]
 
 
+def predict_undamaged(video: ExactVideo, args: list[str]) -> None:
+    video.has_changed = False
+    try:
+        with using_shortcuts(args):
+            run_sleap_nn(args)
+    except (Exception, SystemExit):
+        video.require_places()
+        if not video.has_changed:
+            raise
+
+
 def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> ShardRecord:
     start, planned = frame_range(order, video.claimed)
     video.limit(planned)
@@ -48,17 +66,13 @@ def predict(video: ExactVideo, order: ShardOrder, args: list[str]) -> ShardRecor
     if start < stop:
         # A single run would jump only to the first shard.
         replace_reader(video, compares=start == first)
-        video.read(start)
-        colour = ColourWatch(video)
-        try:
-            with using_shortcuts(args):
-                run_sleap_nn([*args, "--frames", f"{start}-{stop - 1}"])
-        except IndexError:
-            # The merge finds no predictions of this shard, and predicts in one run.
-            if not video.ended_early:
-                raise
-        video.read(stop)
-        colour.warn(args)
+        # The merge finds no predictions of a shard with damage, and predicts in one run.
+        with contextlib.suppress(UnknownPlace):
+            video.watch(start)
+            video.read(start)
+            if video.lost.isdisjoint(range(start, stop)):
+                predict_undamaged(video, [*args, "--frames", f"{start}-{stop - 1}"])
+            video.read(stop)
     return {
         "length": video.claimed,
         "start": start,

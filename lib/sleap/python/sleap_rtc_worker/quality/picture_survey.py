@@ -6,10 +6,11 @@ clearly not frozen either (_ordinary_).
 """
 
 import bisect
+import copy
 import json
 import os
 from collections.abc import Sequence
-from typing import Any, Literal, NamedTuple, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypedDict
 
 import numpy as np
 
@@ -26,6 +27,9 @@ from .picture_sample import (
     take_sample,
 )
 
+if TYPE_CHECKING:
+    from typing import NotRequired
+
 # The side of the sparse copy of each frame. Higher: the prediction is slower.
 GLANCE_PX = 256
 # Covers at least as much of the picture as a pixel of a sample's thumbnail.
@@ -41,6 +45,11 @@ class SurveyRecord(TypedDict):
     samples: dict[int, dict[str, Any]]
     shown: list[list[int]]
     ordinary: list[list[int]]
+    # The frames that were left out. These ranges include their end.
+    damaged: "NotRequired[list[list[int]]]"
+
+
+EMPTY_SURVEY: SurveyRecord = {"samples": {}, "shown": [], "ordinary": []}
 
 
 class Survey(NamedTuple):
@@ -85,7 +94,7 @@ class Surveyor:
         self._frames, self._sampled = frames, set(even_positions(len(frames)))
         # The position, image and glance of the frame before.
         self._last: tuple[int, Any, Any] = (-2, None, None)
-        self.survey: SurveyRecord = {"samples": {}, "shown": [], "ordinary": []}
+        self.survey = copy.deepcopy(EMPTY_SURVEY)
 
     def see(self, frame: int, image: Picture) -> None:
         at = bisect.bisect_left(self._frames, frame)
@@ -123,12 +132,16 @@ def save_surveys(surveys: list[SurveyRecord], video: str, predictions: str) -> N
             print(f"Cannot save the survey of the pictures: {error}", flush=True)
 
 
-def load_surveys(video: str, predictions: str, frames: Integers) -> Survey:
+def read_surveys(video: str, predictions: str) -> list[Any]:
+    if not os.path.exists(path := os.path.join(os.path.dirname(predictions), SURVEY_NAME)):
+        return []
+    with open(path, encoding="utf-8") as file:
+        return list(json.load(file).get(os.path.realpath(video), []))
+
+
+def join_surveys(surveys: list[Any], frames: Integers) -> Survey:
     """Joins those of all shards. The result is empty if there is none."""
-    surveys, joined = [], Survey({}, *np.zeros((2, len(frames)), bool))
-    if os.path.exists(path := os.path.join(os.path.dirname(predictions), SURVEY_NAME)):
-        with open(path, encoding="utf-8") as file:
-            surveys = json.load(file).get(os.path.realpath(video), [])
+    joined = Survey({}, *np.zeros((2, len(frames)), bool))
     for survey in surveys:
         for start, stop in np.searchsorted(frames, survey["ordinary"]):
             joined.ordinary[start:stop] = True

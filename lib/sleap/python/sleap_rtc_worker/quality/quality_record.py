@@ -72,6 +72,7 @@ class CoverageMeasures(TypedDict):
     frames_read: int
     stop: int
     is_file_cut: bool
+    damaged: Stretches
 
 
 class AnimalMeasures(TypedDict):

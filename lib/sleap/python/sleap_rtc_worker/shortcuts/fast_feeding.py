@@ -16,7 +16,8 @@ from sleap_io.io.video_reading import MediaVideo
 from sleap_nn.inference.predictor import _safe_len
 from sleap_nn.inference.streaming import group_scored_batch
 
-from ..upstream.patching import Function, intercept, once_per_program, patch
+from ..hooks.prediction_hook import read_batches_with
+from ..upstream.patching import Function, once_per_program, patch
 from .checked_calls import checked
 from .fast_grouping import match_candidates, score_candidates
 from .fast_pictures import cut_crops
@@ -85,7 +86,7 @@ class Pipeline:
 
 @once_per_program
 def replace_steps() -> None:
-    @intercept("sleap_nn.inference.providers:VideoProvider._read_batches")
+    @read_batches_with
     def read(plain: Function, provider: Any, video: Any) -> Any:
         if not video.is_open and video.open_backend:
             video.open()

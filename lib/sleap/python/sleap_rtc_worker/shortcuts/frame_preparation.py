@@ -13,6 +13,7 @@ from sleap_nn.data.normalization import convert_to_grayscale
 from sleap_nn.data.resizing import apply_sizematcher, resize_image
 from sleap_nn.inference.providers import Batch
 
+from ..fixes.lost_colour import colour_keeper, has_colour
 from ..upstream.patching import patched_copy
 from .checked_calls import checked
 from .fast_pictures import padded_like, resized_planes, stack_into
@@ -50,11 +51,12 @@ def has_size(frames: Any, size: Sequence["int | None"]) -> bool:
 
 def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterator[Any]:
     """Yields what `VideoProvider._read_batches` does, for a `MediaVideo`."""
-    is_grey = backend.shape[-1] == 1
+    is_grey = is_read_as_grey = backend.shape[-1] == 1
+    may_have_colour = colour_keeper().doubts(backend)
     layouts: dict[object, dict[str, Any]] = {}
 
     def shapes_of(pictures: list[Any]) -> tuple[object, ...]:
-        return tuple(map(shape_of, pictures))
+        return is_grey, *map(shape_of, pictures)
 
     def stack_plainly(pictures: list[Any]) -> Any:
         batch = np.stack([picture[..., [0]] if is_grey else picture for picture in pictures])
@@ -75,7 +77,9 @@ def read_batches(backend: Any, frames: Sequence[int], batch_size: int) -> Iterat
     stack = checked(SHORTCUT, stack_frames, kind_of_pictures, CHECKED_BATCHES)(stack_plainly)
     for start in range(0, len(frames), batch_size):
         numbers = frames[start : start + batch_size]
-        images = stack([backend._read_frame(number) for number in numbers])
+        pictures = [backend._read_frame(number) for number in numbers]
+        is_grey = is_read_as_grey and not (may_have_colour and any(map(has_colour, pictures)))
+        images = stack(pictures)
         yield Batch(images, np.array(numbers, np.int64), np.zeros(len(numbers), np.int64))
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from ..fixes.exact_frames import open_exactly, replace_reader
+from ..fixes.lost_colour import keep_colour_for
 from ..upstream.patching import Function, intercept
 from .frame_tables import count_frames, temporary_tables
 from .prediction_spool import BEGIN, END, POSES, REST, Spool, unpack_frames
@@ -82,6 +83,7 @@ def track_in_blocks(spool: Spool, args: Sequence[str], output: str) -> None:
     labels, config, reading = spool.load(begin)
     print("Tracking the frames in blocks, as they arrive", flush=True)
     read_as_predicted(reading)
+    keep_colour_for(args)
     keep_one_tracker()
     with contextlib.ExitStack() as stack:
         keeps_empty_frames = "--no_empty_frames" not in args
@@ -117,6 +119,7 @@ def track_whole(spool: Spool, args: Sequence[str]) -> None:
     from sleap_nn.inference import predictor, provenance, run
 
     labels, config = load_whole(spool)
+    keep_colour_for(args)
     with tracking_progress(args) as report:
         labels = predictor.apply_tracking(labels, config, report)
     if "--no_empty_frames" in args:
