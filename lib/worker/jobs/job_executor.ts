@@ -52,6 +52,7 @@ import type { JobPreparation } from "./job_preparation.ts";
 import { JobRun, type JobRunOptions, type RunOrigin } from "./job_run.ts";
 import { KeptModels } from "./kept_models.ts";
 import type { LeftoverWatch } from "./leftover_watch.ts";
+import { recordLinkedInputs } from "./linked_inputs.ts";
 import { MemoryAdmission } from "./memory_admission.ts";
 import { withPaddedPaths, writeNames } from "./result_paths.ts";
 import { watchStandbys } from "./standby_watch.ts";
@@ -198,6 +199,7 @@ export class JobExecutor {
       const notes = [trainerRemark(spec, executables) ?? [], labels.notes].flat();
       for (const text of notes) this.#dispatch({ type: "remarked", jobId: job.jobId, text });
       await writeNames(folder, labels);
+      await outlastHiccup(() => recordLinkedInputs(folder, labels.mountedFiles));
       return folder.pathsWith(await withPaddedPaths(labels.copies, folder, spec));
     };
     this.#launch(job, folder, { type: "new", prepare, takeGpus });

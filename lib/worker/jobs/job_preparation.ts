@@ -12,7 +12,7 @@ import { SECOND_MS } from "../../base/time.ts";
 import { videoPattern } from "../../base/video_type.ts";
 import { originalPath } from "../../files/core/origin.ts";
 import { MapMemory } from "../../files/mounts/map_memory.ts";
-import type { MountTable } from "../../files/mounts/mount_table.ts";
+import type { MountedFile, MountTable } from "../../files/mounts/mount_table.ts";
 import { measureLeftovers } from "../../files/transfer/file_destination.ts";
 import { within, withinOr } from "../../os/deadline.ts";
 import { diskAmount, SPARE_BYTES } from "../../os/disk_space.ts";
@@ -63,6 +63,8 @@ export interface PreparedLabels {
   readonly videoNames: readonly PathPair[];
   /** One sentence for each video that the worker chose a file for. */
   readonly notes: readonly string[];
+  /** The files of the videos that the trainer reads on a mount. */
+  readonly mountedFiles: readonly MountedFile[];
 }
 
 /** The parts of a job's folder that preparation uses. */
@@ -260,17 +262,22 @@ export class JobPreparation {
     await linkMountedVideos(videos, folder);
     const notes = new Set<string>();
     const learntMaps = new Map<string, PathMap>();
+    const mounted = new Map<string, MountedFile>();
     for (const { match, ...video } of videos) {
       if (match === undefined || match.kind === "own") continue;
       notes.add(describeSubstitution(video, match).slice(0, NOTE_LENGTH_MAX));
+      match.paths.forEach((path, at) => mounted.set(path, { path, name: match.names[at] ?? path }));
       const [path = ""] = match.paths;
       const mapping = inferPathMap(video.files[0] ?? "", path);
-      if (mapping !== undefined && !isWithin(folder.inputs, path)) {
-        learntMaps.set(mapping.from, mapping);
-      }
+      if (mapping !== undefined) learntMaps.set(mapping.from, mapping);
     }
     await this.#memory.learn(client, [...learntMaps.values()]);
-    return { copies, videoNames: names.flat(), notes: [...notes] };
+    return {
+      copies,
+      videoNames: names.flat(),
+      notes: [...notes],
+      mountedFiles: [...mounted.values()],
+    };
   }
 
   async #resolve<Video extends WorkerVideo>(

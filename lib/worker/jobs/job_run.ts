@@ -58,7 +58,7 @@ import type { ModelHolder, WarmSlot } from "../trainer/warm_slot.ts";
 import { markSmallestBatch, reduceBatches } from "./batch_sizes.ts";
 import { uuidsIn } from "./job_gpu.ts";
 import type { GpuTakeover } from "./kept_models.ts";
-import { changedInputsWarning, recordLinkedInputs } from "./linked_inputs.ts";
+import { changedInputsFault } from "./linked_inputs.ts";
 import { stoppedModels } from "./model_stop.ts";
 import { addWarning, hasLostNames, rewriteResultPaths } from "./result_paths.ts";
 
@@ -262,7 +262,6 @@ export class JobRun {
     let paths: RunnerPaths;
     try {
       paths = await outlastHiccupIn(this.#folder.path, () => prepare(aborted));
-      await outlastHiccup(() => recordLinkedInputs(this.#folder));
     } catch (error) {
       if (aborted.aborted) return undefined;
       throw error;
@@ -436,7 +435,14 @@ export class JobRun {
         pinnedVersion(spec) !== undefined;
       if (judged.type === "failed" || isPinnedPrediction) return this.#lost(change);
     }
-    if (judged.type !== "cancelled") await this.#warnOfChangedInputs();
+    try {
+      const fault = judged.type !== "cancelled" && await changedInputsFault(this.#folder);
+      if (fault) return failed(null, fault);
+    } catch (error) {
+      const reason = `Cannot check the job's inputs for changes: ${diskErrorMessage(error)}`;
+      if (judged.type === "finished") return this.#lost(reason);
+      this.#options.handlers.warned(reason);
+    }
     if (judged.type !== "finished") {
       return kindTraits(spec.kind).predicts ? markSmallestBatch(judged, outcomes) : judged;
     }
@@ -500,17 +506,6 @@ export class JobRun {
   #lost(reason: string): Verdict {
     this.#options.handlers.remarked(`${reason}, so this run does not count`);
     return { type: "lost", reason };
-  }
-
-  async #warnOfChangedInputs(): Promise<void> {
-    try {
-      const warning = await changedInputsWarning(this.#folder);
-      if (warning !== undefined) await this.#warnInResults(warning);
-    } catch (error) {
-      this.#options.handlers.warned(
-        `Cannot check the job's inputs for changes: ${errorMessage(error)}`,
-      );
-    }
   }
 
   async #warnInResults(warning: string): Promise<void> {

@@ -3,7 +3,7 @@
  * and werift links. sleap-nn is a script that records its arguments.
  */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
@@ -28,6 +28,7 @@ const RECORDS = [
   "n=$(ls output | grep -c calls || true)",
   'printf "%s\\n" "$@" > output/calls.$n',
   "mkdir -p output/fly; echo model > output/fly/best.ckpt",
+  "[ ! -e ../../mount/live.mp4 ] || echo more >> ../../mount/live.mp4",
   // The worker removes the inputs when the job ends.
   "[ -e seen ] || cp -a inputs seen",
   "cat resolved/0/*.slp 2>/dev/null | tr -cd '[:print:]' > output/resolved.txt",
@@ -145,6 +146,17 @@ test("on a shared mount, videos are linked, labels are copied, and only missing 
   const last = (await namesIn(join(worker.folder, "jobs"))).find((name) => !jobs.includes(name));
   const fresh = join(worker.folder, "jobs", last ?? "", "seen", path);
   equal((await Deno.lstat(fresh)).isSymlink, false);
+});
+
+test("a job fails if the video of its labels changes on the mount while it runs", async (scene) => {
+  const { signaling, folder, mount } = scene;
+  await write(join(mount, "live.mp4"));
+  const packagePath = join(folder, "labels.slp");
+  await writeOutsideLabels(packagePath, [join(mount, "live.mp4")]);
+  await rejects(
+    submit(signaling, { folder, packagePath, spec: SPEC }),
+    /lab:live\.mp4 changed on the mount while the job ran/,
+  );
 });
 
 test("a missing video is refused before the upload, with the closest matches", async (scene) => {
@@ -286,7 +298,10 @@ test("a dry run reports the chosen worker and the objections, and uploads nothin
     candidates: [],
   }]]);
   await write(join(mount, "fly", "clip.mp4"));
-  const { answers, chosen } = await ask(spec);
+  const map = { from: "/home/ann/fly/clip.mp4", to: "lab:fly/clip.mp4" };
+  const guessed = await ask(spec);
+  deepEqual([guessed.chosen, guessed.answers[0]?.missing[0]?.map], [undefined, map]);
+  const { answers, chosen } = await ask({ ...spec, maps: [map] });
   deepEqual(answers.map(({ refusal }) => refusal), [undefined]);
   equal(chosen, answers[0]?.worker);
   const small = await ask(spec, 16_000);

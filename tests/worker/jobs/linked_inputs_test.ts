@@ -1,12 +1,9 @@
-/** Tests the warning for inputs that change on a mount while their job runs. */
+/** Tests the check for inputs that change on a mount while their job runs. */
 
 import { equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
-import {
-  changedInputsWarning,
-  recordLinkedInputs,
-} from "../../../lib/worker/jobs/linked_inputs.ts";
+import { changedInputsFault, recordLinkedInputs } from "../../../lib/worker/jobs/linked_inputs.ts";
 import { withFolder } from "../../support/condition.ts";
 
 Deno.test("a linked input is reported if it is saved again, but not if it is only moved away", () =>
@@ -19,12 +16,17 @@ Deno.test("a linked input is reported if it is saved again, but not if it is onl
     const files = [{ path: "a.slp", ...await digestFile(mounted), shared }];
     const origins = [{ path: "a.slp", place: "/Volumes/lab/a.slp" }];
     const folder = { path, inputs: path, manifest: () => Promise.resolve({ files, origins }) };
-    await recordLinkedInputs(folder);
-    equal(await changedInputsWarning(folder), undefined);
+    const video = { path: join(path, "clip.mp4"), name: "lab:clip.mp4" };
+    await Deno.writeTextFile(video.path, "one");
+    await recordLinkedInputs(folder, [video]);
+    equal(await changedInputsFault(folder), undefined);
     await Deno.writeTextFile(mounted, "two");
-    match(await changedInputsWarning(folder) ?? "", /^\/Volumes\/lab\/a\.slp changed on the mount/);
+    match(await changedInputsFault(folder) ?? "", /^\/Volumes\/lab\/a\.slp changed on the mount/);
     await Deno.remove(mounted);
-    equal(await changedInputsWarning(folder), undefined);
+    equal(await changedInputsFault(folder), undefined);
     await Deno.writeTextFile(mounted, "new");
-    match(await changedInputsWarning(folder) ?? "", /changed on the mount/);
+    match(await changedInputsFault(folder) ?? "", /changed on the mount/);
+    await Deno.remove(mounted);
+    await Deno.writeTextFile(video.path, "longer");
+    match(await changedInputsFault(folder) ?? "", /^lab:clip\.mp4 changed on the mount/);
   }));
