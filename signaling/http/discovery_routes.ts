@@ -9,15 +9,13 @@ import type { AppPorts } from "./app_ports.ts";
 import { type AppEnv, decodeBody, decodeQuery, requestCredentials } from "./request.ts";
 import { discoverQuerySchema, discoverSchema } from "./request_body.ts";
 
-/** The deprecation date (RFC 9745), and the sunset date six months later (RFC 8594). */
+/** The deprecation date (RFC 9745). There is no sunset date, because clients fall back on this route. */
 const DEPRECATED_AT = Date.UTC(2026, 10, 20);
-const SUNSET_AT = Date.UTC(2027, 4, 20);
 /**
  * Headers that announce the deprecation and the successor. See docs/api_reference.md#deprecations.
  */
 const DEPRECATION = {
   deprecation: `@${DEPRECATED_AT / SECOND_MS}`,
-  sunset: new Date(SUNSET_AT).toUTCString(),
   link: '</ws>; rel="successor-version", </docs>; rel="deprecation"; type="text/html"',
 };
 

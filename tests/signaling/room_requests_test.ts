@@ -165,7 +165,7 @@ Deno.test("app: members can list workers by GET and POST, with deprecation heade
     assert.equal(response.status, 200);
     assert.deepEqual(workerListSchema.parse(await response.json()), EMPTY_LIST);
     assert.match(response.headers.get("deprecation") ?? "", /^@\d+$/);
-    assert(Date.parse(response.headers.get("sunset") ?? "") > Date.UTC(2027, 0, 1));
+    assert.equal(response.headers.get("sunset"), null);
     assert.match(response.headers.get("link") ?? "", /successor-version/);
   }
   assert.equal((await world.get(`/discover-workers${query}`)).status, 401);
