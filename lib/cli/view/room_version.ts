@@ -1,5 +1,6 @@
 /** Shows the sleap-rtc versions in a room, if any differs from this program's. */
 
+import { workerName } from "../../protocol/name/peer_name.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -23,16 +24,18 @@ export function versionColumn(
   return [{ head: "VERSION", droppedAt, cell: (worker) => versionOf(worker) ?? "-" }];
 }
 
-/**
- * Returns a note with this program's and the server's versions, if any version in the room differs.
- *
- * @param server The server's version. Old servers do not report it.
- */
+/** Returns a note with this program's version and those in the room that differ from it, if any does. */
 export function versionNote(
   workers: readonly WorkerView[],
   server: string | undefined,
 ): readonly string[] {
-  if (![server, ...workers.map(versionOf)].some(isOther)) return [];
-  const atServer = server === undefined ? "" : `, the server is ${server}`;
-  return [`Versions differ: this program is ${SOFTWARE_VERSION}${atServer}`];
+  const differing = workers.filter((worker) => isOther(versionOf(worker)));
+  const others = [...Map.groupBy(differing, versionOf)].map(([version, [first, ...more]]) =>
+    first && more.length === 0
+      ? `${workerName(first.peer_id)} is ${version}`
+      : `${more.length + 1} workers are ${version}`
+  );
+  if (isOther(server)) others.unshift(`the server is ${server}`);
+  if (others.length === 0) return [];
+  return [`Versions differ: this program is ${SOFTWARE_VERSION}, ${others.join(", ")}`];
 }

@@ -165,7 +165,9 @@ Deno.test("versions are shown only if one differs from ours", () => {
   match(mixed[0] ?? "", / VERSION /);
   match(mixed[2] ?? "", / 99\.0\.0 /);
   match(mixed[3] ?? "", / - +340ms ago$/);
-  equal(mixed.at(-1), `Versions differ: this program is ${SOFTWARE_VERSION}`);
+  for (const lines of [mixed, shown("99.0.0", SOFTWARE_VERSION)]) {
+    equal(lines.at(-1), `Versions differ: this program is ${SOFTWARE_VERSION}, gpu-b is 99.0.0`);
+  }
   equal(
     shown(SOFTWARE_VERSION, "99.1.0").at(-1),
     `Versions differ: this program is ${SOFTWARE_VERSION}, the server is 99.1.0`,
