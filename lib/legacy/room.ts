@@ -4,7 +4,7 @@ import { z } from "zod";
 import { Failure } from "../base/failure.ts";
 import { UsageError } from "../base/usage_error.ts";
 import { signIn } from "../remote/room/room_api.ts";
-import { refusePythonAnswer } from "../net/room/python_server_check.ts";
+import { refusePythonAnswer } from "../net/room/server_check.ts";
 import { post, read } from "../net/room/server_api_call.ts";
 import { bindingIn } from "../protocol/name/identity.ts";
 import { roomIdSchema } from "../protocol/name/name.ts";

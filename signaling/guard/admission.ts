@@ -1,13 +1,15 @@
-/** Checks a registration's protocol version, identity and invite. The rooms check capacity. */
+/** Checks a registration's versions, identity and invite. The rooms check capacity. */
 
 import { causeChain } from "../../lib/base/failure.ts";
 import type { Log } from "../../lib/base/log.ts";
 import { type Clock, SECOND_MS } from "../../lib/base/time.ts";
 import { isSignedBy, ownsPeerId } from "../../lib/protocol/name/identity.ts";
+import { workerName } from "../../lib/protocol/name/peer_name.ts";
 import { PROTOCOL_VERSION } from "../../lib/protocol/name/version.ts";
 import type { LinkHelp } from "../../lib/protocol/signal/ice_server.ts";
 import { registrationBytes } from "../../lib/protocol/signal/registration.ts";
 import type { RefusalCode } from "../../lib/protocol/signal/refusal_code.ts";
+import { outdatedReason, outdatedWorkerReason } from "../../lib/protocol/worker/oldest_peer.ts";
 import { type Identity, IdentityUnavailable } from "../identity/identity.ts";
 import type { AdmittedRoom, Registration } from "../rooms/room_event.ts";
 import {
@@ -83,6 +85,11 @@ async function check(
       `The server uses protocol ${PROTOCOL_VERSION}, but this computer uses ${protocol}; ` +
       `update sleap-rtc on ${older}`;
     return { ok: false, code: "PROTOCOL_VERSION", reason };
+  }
+  const outdated = outdatedReason(registration.version) ?? outdatedWorkerReason(registration);
+  if (outdated !== undefined) {
+    const name = role === "worker" ? workerName(peer_id) : "Your computer";
+    return { ok: false, code: "PROTOCOL_VERSION", reason: `${name} ${outdated}` };
   }
   if (!ownsPeerId(public_key, peer_id)) {
     const reason = `The peer ID ${peer_id} does not match its public key`;

@@ -7,7 +7,9 @@ import { roleOf } from "../../protocol/member/invite_role.ts";
 import type { Pass } from "../../protocol/member/pass.ts";
 import { boundedParse } from "../../protocol/decoding/bounded_parse.ts";
 import { isSignedBy, ownsPeerId, type PublicKey } from "../../protocol/name/identity.ts";
+import { workerName } from "../../protocol/name/peer_name.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
+import { outdatedReason } from "../../protocol/worker/oldest_peer.ts";
 import type { Certificates, LinkOptions } from "./lifecycle/link.ts";
 
 /** Our identity and credentials, the same on every link. */
@@ -93,8 +95,8 @@ export function writeHello(self: HelloSelf, place: HelloBinding): string {
 /**
  * Parses and verifies the peer's hello.
  *
- * @throws {HelloError} If it is malformed, from the wrong peer, not authentic, not admitted, or
- *   shows that the connection was intercepted.
+ * @throws {HelloError} If it is malformed, from the wrong peer, not authentic, not admitted, from an
+ *   outdated worker, or shows that the connection was intercepted.
  */
 export function readHello(text: string, { self, place, peerId }: HelloExpectation): Hello {
   const parsed = boundedParse(decodeJson(text), helloSchema);
@@ -127,6 +129,9 @@ export function readHello(text: string, { self, place, peerId }: HelloExpectatio
       `The invite of ${hello.peer_id} has the user role, which cannot run a worker`,
     );
   }
+  // A worker refuses an outdated client's requests instead, so that the user sees the reason.
+  const outdated = hello.role === "worker" ? outdatedReason(hello.version) : undefined;
+  if (outdated !== undefined) throw new HelloError(`${workerName(hello.peer_id)} ${outdated}`);
   const { certificates: ours } = place;
   const { certificates: theirs } = hello;
   const isSame = ours === undefined || theirs === null ||

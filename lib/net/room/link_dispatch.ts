@@ -15,6 +15,7 @@ import {
   readBetweenWorkers,
   readFromClient,
 } from "../../protocol/link/link_message.ts";
+import { refusalIfOutdated } from "../../protocol/link/outdated_client.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
 import type { Removal } from "../../protocol/member/removal.ts";
 import type { PeerLink } from "../link/peer_link.ts";
@@ -86,6 +87,8 @@ export class LinkDispatch {
     const arrivedAt = systemClock.now();
     const message = reader.read(link, hello, text, readFromClient);
     if (message === undefined) return;
+    const refusal = refusalIfOutdated(hello, message);
+    if (refusal !== undefined) return void sendToPeer(link, refusal);
     if (message.type === "members_removed") return learn(message.removals);
     if (isRecordMessage(message)) return handlers.records?.hear(link, hello, message);
     if (isTaskMessage(message)) return handlers.tasks?.hear(link, hello, message);

@@ -327,8 +327,6 @@ export class MeshPeer {
 
   #registered(message: Extract<FromServer, { type: "registered_auth" }>): void {
     const { room, peerId, log } = this.#options;
-    // A server from before roles admits any invite as a worker.
-    if (roleOf(message.pass) === "user") return this.#refused("ROOM_REFUSED", USER_CANNOT_WORK);
     this.#redial.registered();
     if (this.#isWaitingForRoom) {
       log.write("info", "The room was restored", { event: "room_restored" });
@@ -428,7 +426,8 @@ export class MeshPeer {
     if (code === "REPLACED") return this.#runner.push({ type: "replaced" });
     if (code === "ROOM_REFUSED") this.#memory.refused();
     const info = { event: "server_refused", code };
-    this.#options.log.write("error", `The server denied access: ${message}`, info);
+    const text = code === "PROTOCOL_VERSION" ? message : `The server denied access: ${message}`;
+    this.#options.log.write("error", text, info);
     this.#options.handlers.failed(registrationFailure(code, message));
   }
 }

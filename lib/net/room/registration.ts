@@ -6,7 +6,7 @@ import { systemClock } from "../../os/clock.ts";
 import { type RoomKey, roomKeyOf } from "../../protocol/member/room_key.ts";
 import { tokenProof } from "../../protocol/member/token_proof.ts";
 import type { Role } from "../../protocol/name/name.ts";
-import { PROTOCOL_VERSION } from "../../protocol/name/version.ts";
+import { PROTOCOL_VERSION, SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import type { RefusalCode } from "../../protocol/signal/refusal_code.ts";
 import { registrationBytes } from "../../protocol/signal/registration.ts";
 import type { ToServer } from "../../protocol/signal/signal_message.ts";
@@ -62,6 +62,7 @@ export class SignedRegistration {
       role,
       incarnation,
       protocol: PROTOCOL_VERSION,
+      version: SOFTWARE_VERSION,
       public_key: identity.publicKey,
       signature: identity.sign(claim),
       ...(sponsor &&

@@ -13,6 +13,7 @@ import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { requestServer } from "../paths/server_connection.ts";
 import { throughProxy } from "../paths/server_proxy.ts";
 import { explainConnectionError, NEW_ADDRESS_ADVICE } from "../paths/connection_error.ts";
+import { refuseUnusableServer } from "./server_check.ts";
 
 /** The response timeout. Higher: slow networks work; lower: a dead server is reported sooner. */
 const ANSWER_MS_MAX = 10 * SECOND_MS;
@@ -66,6 +67,10 @@ export interface ApiResponse {
 export async function post(request: ApiRequest): Promise<ApiResponse> {
   const atSeconds = unixSeconds(systemClock.wallMs());
   const answer = await send(request, atSeconds);
+  // An outdated server does not know some routes and fields.
+  if (answer.status === 400 || answer.status === 404) {
+    await refuseUnusableServer(request, request.signal);
+  }
   const isSkewed = Math.abs(answer.atSeconds - atSeconds) > CLOCK_SECONDS_MAX;
   return request.token !== undefined && answer.status === 403 && isSkewed
     ? await send(request, answer.atSeconds)

@@ -10,7 +10,7 @@ import { metadataSchema } from "../worker/worker.ts";
 
 export const helloSchema = z.object({
   type: z.literal("hello"),
-  /** The sender's `SOFTWARE_VERSION`, for display only. */
+  /** The sender's `SOFTWARE_VERSION`. */
   version: z.string().min(1).max(64),
   peer_id: peerIdSchema,
   role: roleSchema,

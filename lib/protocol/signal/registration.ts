@@ -21,6 +21,8 @@ export const registrationSchema = z.object({
   role: roleSchema,
   incarnation: z.int().min(0),
   protocol: z.int().min(1),
+  /** Its `SOFTWARE_VERSION`. Other programs and release 0.7.0 omit it. */
+  version: z.string().min(1).max(64).optional(),
   public_key: z.string().max(64),
   /** Signs {@linkcode registrationBytes}, which proves that the sender owns the peer ID. */
   signature: z.string().max(128),

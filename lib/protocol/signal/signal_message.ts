@@ -192,7 +192,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     removals: removalsSchema.optional(),
     /** Settings for links across networks. */
     link_help: linkHelpSchema.optional(),
-    /** The server's `SOFTWARE_VERSION`, for display only. Older servers omit it. */
+    /** The server's `SOFTWARE_VERSION`. */
     version: z.string().min(1).max(64).optional(),
   }),
   /** Updates `has_standalone`. Sent only to workers with the capability `room_queries`. */

@@ -5,6 +5,7 @@
 import { formatDuration } from "../../base/time.ts";
 import { gpuShortage } from "./gpu_fit.ts";
 import type { Listed } from "./match.ts";
+import { outdatedWorkerReason } from "./oldest_peer.ts";
 import { announcementOf, isPool, poolOf, poolText, prospectiveWorker } from "./pool.ts";
 import { propertyOf } from "./property.ts";
 import type { Needs } from "./queue_message.ts";
@@ -17,6 +18,8 @@ import { timeLeftMs } from "./time_left.ts";
 export function unfitReason(member: Listed, needs: Needs): string | undefined {
   const worker = prospectiveWorker(member);
   if (!isAskedFor(worker, needs)) return "was not requested";
+  const outdated = outdatedWorkerReason(member);
+  if (outdated !== undefined) return outdated;
   if (needs.workers?.some((id) => answersTo(worker, id)) === false) return "cannot run this job";
   if (needs.suspects?.includes(worker.peer_id)) return "has already failed to run this job";
   if (timeLeftMs(worker) < (needs.duration_ms ?? 0)) {

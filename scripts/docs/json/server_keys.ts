@@ -28,6 +28,7 @@ export const SERVER_MESSAGES: Readonly<Record<string, KeyTable>> = {
       member_key: ["text", "The public key that is [derived from the token](#authentication)"],
       member_signature: ["text", "By that key. It proves that the peer has the invite."],
       metadata: ["object", "Its `tags` and [`properties`](protocol.md#worker-properties)"],
+      version: ["optional text", "Its version of sleap-rtc. Other programs leave it out."],
       id_token: ["optional text", "Its sign-in. The server keeps that user while it is connected."],
       sponsor: [
         "optional object",

@@ -58,6 +58,7 @@ const changes: readonly [name: string, change: Record<string, unknown>, reason: 
     { metadata: { tags: [], properties: WIDE } },
     /invalid metadata/,
   ],
+  ["an outdated worker", { version: "0.6.0" }, /ada runs sleap-rtc 0\.6\.0, and must be upgraded/],
   ["another type", { type: "heartbeat" }, /invalid type/],
 ];
 for (const [name, change, reason] of changes) {

@@ -57,23 +57,23 @@ class FullServer {
   registrations = 0;
   readonly #server: WebSocketServer;
 
-  private constructor(server: WebSocketServer) {
+  private constructor(server: WebSocketServer, welcome: FromServer) {
     this.#server = server;
     server.on("connection", (socket) => {
       const say = (message: FromServer) => socket.send(JSON.stringify(message));
       say({ type: "challenge", nonce: "0123456789abcdef" });
       socket.once("message", () => {
-        if (++this.registrations !== 2) return say(WELCOME);
+        if (++this.registrations !== 2) return say(welcome);
         say({ type: "error", code: "ROOM_FULL", message: "Ten are here" });
         socket.close(1008);
       });
     });
   }
 
-  static async start(): Promise<FullServer> {
+  static async start(welcome = WELCOME): Promise<FullServer> {
     const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
     await once(server, "listening");
-    return new FullServer(server);
+    return new FullServer(server, welcome);
   }
 
   get room(): RoomAccess {
@@ -106,6 +106,14 @@ const WELCOME: Extract<FromServer, { type: "registered_auth" }> = {
   expires_at: null,
   ping_interval_ms: 20_000,
 };
+
+Deno.test("signal client: an outdated server is refused for good", async () => {
+  await using server = await FullServer.start({ ...WELCOME, version: "0.6.0" });
+  const peer = new Registration(server.room);
+  await until("the refusal", () => peer.refused.length > 0);
+  await peer.client.stop();
+  deepEqual([peer.refused, peer.said, peer.lost], [["PROTOCOL_VERSION"], [], []]);
+});
 
 Deno.test("signal client: registers, sends and leaves, and other peers see it leave", () =>
   SignalingLab.with(async ({ room }) => {

@@ -59,3 +59,24 @@ Deno.test("a member with a wrong clock retries once with the server's time", asy
   await server.shutdown();
   deepEqual(asked.length, 4);
 });
+
+Deno.test("a server that refuses a request is named as the cause only if it is outdated", async () => {
+  const error = { code: "BAD_REQUEST", message: "by_seconds: Invalid input" };
+  const expected = {
+    "0.2.0":
+      /^Failure: The signaling server at \S+ runs sleap-rtc 0\.2\.0, and must be upgraded to 0\.7\.0/,
+    "0.7.0": /by_seconds: Invalid input/,
+  };
+  for (const [version, message] of Object.entries(expected)) {
+    const { url, server } = serve((request) =>
+      request.url.endsWith("/health")
+        ? Response.json({ status: "ok", version })
+        : Response.json({ error }, { status: 400 })
+    );
+    await using _server = server;
+    await rejects(
+      extendRoom({ server: url, roomId: ROOM, token: "token" }, { bySeconds: null }),
+      message,
+    );
+  }
+});

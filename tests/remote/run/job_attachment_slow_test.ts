@@ -8,6 +8,7 @@ import type { JobId } from "../../../lib/base/id.ts";
 import type { SubmissionEvent } from "../../../lib/remote/run/event.ts";
 import { removeTree } from "../../../lib/os/folder_content.ts";
 import type { JobSpec } from "../../../lib/protocol/job/job_spec.ts";
+import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { type PeerIdentity, temporaryIdentity } from "../../../lib/settings/credentials.ts";
 import { roomOf } from "../../net/link/hello_self.ts";
 import { SAMPLE_CONFIG } from "../../sleap/config/sample_config.ts";
@@ -202,8 +203,9 @@ test("a job of another room is found if its worker is in this one", LEARNS, asyn
   // An earlier release stored only the run's record.
   for (const name of ["tasks", "copies", "submitted"]) await removeTree(join(records.folder, name));
   const earlier = { ...known, room_id: roomOf("elsewhere1") };
-  records.save({ ...earlier, worker: temporaryIdentity().peerIdOf("absent") });
-  const { kind, message } = await failureOf(endJob(scene.jobId, "cancel", scene.options));
+  const job_id = jobIdSchema.parse("job-elsewhere000");
+  records.save({ ...earlier, job_id, worker: temporaryIdentity().peerIdOf("absent") });
+  const { kind, message } = await failureOf(endJob(job_id, "cancel", scene.options));
   equal(kind, "no_worker");
   match(message, /job-\w+ was submitted to room elsewhere1/);
   equal(scene.worker.status, "busy");

@@ -37,6 +37,9 @@ const cases: [string, WorkerView[], WorkerConstraints, string[], string[]][] = [
   ["an empty room, with a named worker", [], { ...WISH, worker: peerOf("a") }, [], [
     "the room has no workers",
   ]],
+  ["an outdated worker", [worker("a", used({ sleap_rtc_version: "0.6.0" }))], WISH, [], [
+    "a runs sleap-rtc 0.6.0, and must be upgraded to 0.7.0 or newer",
+  ]],
   ["the order of the list", [worker("b"), worker("a")], WISH, ["b", "a"], []],
   ["one that is busy", [worker("a", { status: "busy" }), worker("b")], WISH, ["b"], ["a is busy"]],
   [

@@ -94,6 +94,33 @@ Deno.test("socket: an invalid registration is refused with its code, and the soc
     }
   }));
 
+Deno.test("socket: a peer that states an outdated version is told to upgrade, and any other is admitted", () =>
+  withServer(async (url, room) => {
+    const advice = "runs sleap-rtc 0.6.0, and must be upgraded to 0.7.0 or newer";
+    const published = (sleap_rtc_version: string) => ({
+      metadata: { properties: { sleap_rtc_version } },
+    });
+    const table: [fields: object, refusal: string | undefined][] = [
+      [published("0.6.0"), `w ${advice}`],
+      [{ version: "0.6.0" }, `w ${advice}`],
+      [published("0.7.0"), undefined],
+      [{ version: "0.10.0" }, undefined],
+      [{}, undefined],
+    ];
+    for (const [fields, reason] of table) {
+      const socket = new LabSocket(url);
+      const { nonce } = await socket.next("challenge");
+      socket.say({ ...registration(new PeerKey("w"), room, nonce), ...fields });
+      if (reason === undefined) await socket.next("registered_auth");
+      else {
+        const { code, message } = await socket.next("error");
+        assert.deepEqual([code, message], ["PROTOCOL_VERSION", reason]);
+      }
+      socket.close();
+      await socket.ended();
+    }
+  }));
+
 Deno.test("socket: a replayed registration is refused", () =>
   withServer(async (url, room) => {
     const key = new PeerKey("w");

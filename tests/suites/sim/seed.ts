@@ -6,7 +6,6 @@
 import { Digest } from "./base/digest.ts";
 import { simulateCluster } from "./cluster/cluster_simulation.ts";
 import { simulateLink } from "./link/link_simulation.ts";
-import { loadRelease, simulateMixedRoom } from "./mixed_room.ts";
 import { simulatePlans } from "./plan/plan_simulation.ts";
 import { simulatePool } from "./pool/pool_simulation.ts";
 import { type Outcome, simulate } from "./simulation.ts";
@@ -16,18 +15,15 @@ export interface SeedOptions {
   readonly workers?: number | undefined;
   /** Runs only the simulation of jobs and their keepers. */
   readonly isPlansOnly?: boolean | undefined;
-  /** Runs only the room, mixed with the release of this commit, whose sources are in `folder`. */
-  readonly release?: { readonly commit: string; readonly folder: string } | undefined;
 }
 
 /** Runs one seed. Automerge must be ready. */
 export async function simulateSeed(
   seed: number,
   trace?: (line: string) => void,
-  { workers, isPlansOnly = false, release }: SeedOptions = {},
+  { workers, isPlansOnly = false }: SeedOptions = {},
 ): Promise<Pick<Outcome, "seed" | "violation" | "virtualMs" | "digest">> {
   const roomOptions = trace === undefined ? { seed, workers } : { seed, workers, trace };
-  if (release) return simulateMixedRoom(await loadRelease(release.folder), roomOptions);
   const plans = simulatePlans({ seed, trace });
   const digest = new Digest().add(String(plans.virtualMs));
   if (isPlansOnly) return { seed, ...plans, digest: digest.hex };

@@ -53,8 +53,6 @@ export interface SimulationOptions {
   readonly createNode?: NodeFactory;
   readonly Reconnection?: typeof Reconnection;
   readonly createRooms?: ServerOptions["createRooms"];
-  /** Whether some processes are of a release that cannot use the server as a witness. */
-  readonly isMixed?: boolean;
   /** The number of clients that submit jobs. By default, the seed chooses 0, 4 or 8. */
   readonly queuers?: number;
   readonly createJobs?: JobsFactory;
@@ -84,7 +82,6 @@ export function simulate(options: SimulationOptions): Outcome {
 
 class Simulation {
   readonly #seed: number;
-  readonly #isMixed: boolean;
   readonly #random: Random;
   readonly #world: World;
   readonly #referee: Referee;
@@ -100,7 +97,6 @@ class Simulation {
   constructor(options: SimulationOptions) {
     const { seed, workers, trace, createNode, createRooms, createJobs, createClientJob } = options;
     this.#seed = seed;
-    this.#isMixed = options.isMixed ?? false;
     this.#random = new SeededRandom(seed);
     this.#referee = new Referee(() => this.#world);
     this.#adminReferee = new AdminReferee(() => this.#world);
@@ -198,7 +194,7 @@ class Simulation {
   #inQuiet(): void {
     this.#phase = "quiet";
     this.#trace.note("quiet");
-    this.#convergedMs = recover(this.#world, this.#random, this.#isMixed);
+    this.#convergedMs = recover(this.#world, this.#random);
   }
 
   #atRest(): void {

@@ -1,4 +1,4 @@
-/** Tests a published model with real processes, in a room that also has the previous release. */
+/** Tests a published model with real processes. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -6,13 +6,9 @@ import { z } from "zod";
 import { readProvenance } from "../../../lib/remote/run/provenance.ts";
 import { HANG_MS } from "./harness/condition.ts";
 import { copyFolder, onLaptop, pathExists, said } from "./harness/failover_scene.ts";
-import { makeRelease } from "./harness/other_version.ts";
 import { predictedPoints } from "./harness/predicted_points.ts";
 import { trackerScene } from "./harness/slow_tracker.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
-
-/** The last release that keeps tasks, but no models. */
-const BEFORE_MODELS = "35c93254";
 
 const modelSchema = z.object({
   id: z.string(),
@@ -24,13 +20,17 @@ const modelSchema = z.object({
 Deno.test("e2e: a colleague uses a published model, which outlives a worker, until it is withdrawn", () =>
   onStage("auto", async (stage) => {
     const at = (...names: string[]) => join(stage.folder, ...names);
-    const old = await makeRelease(at("release"), BEFORE_MODELS);
-    const [, first, second] = await stage.workers([{ name: "old", bin: old }, { name: "a" }, {
-      name: "b",
-    }]);
+    // A worker with a time limit keeps no models.
+    const [, first, second] = await stage.workers([
+      { name: "brief", trainer: ["--runner", "demo", "--time-limit", "1h"] },
+      { name: "a" },
+      {
+        name: "b",
+      },
+    ]);
     assert.ok(first && second);
-    const person = (env: Record<string, string>, bin?: string) => (code: number, line: string) =>
-      endsWith(stage.lab.start(line.split(" "), env, undefined, bin), code, HANG_MS);
+    const person = (env: Record<string, string>) => (code: number, line: string) =>
+      endsWith(stage.lab.start(line.split(" "), env), code, HANG_MS);
     const owner = person({});
     const { invite } = z.object({ invite: z.string() })
       .parse(JSON.parse((await owner(0, "invite --for bob --role user --json")).stdout));
@@ -53,11 +53,10 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
 
     await Deno.mkdir(at("other"));
     await Deno.writeTextFile(at("other", "best_model.json"), "{}");
-    const [single, taken, refused, oldJobs, jobs] = await Promise.all([
-      bob(0, "track a.pkg.slp --runner demo --model animal-v1 --worker old --output single"),
+    const [single, taken, refused, jobs] = await Promise.all([
+      bob(0, "track a.pkg.slp --runner demo --model animal-v1 --worker brief --output single"),
       bob(2, "models publish other --as animal-v1"),
       bob(6, "models withdraw animal-v1"),
-      person({}, old)(0, "jobs --json"),
       owner(0, "jobs --json"),
       owner(0, "clean"),
       bob(0, "models get animal-v1"),
@@ -66,9 +65,7 @@ Deno.test("e2e: a colleague uses a published model, which outlives a worker, unt
     assert.match(taken.stderr, /belongs to another model/);
     assert.doesNotMatch(taken.stderr, /Uploading/);
     assert.match(refused.stderr, /the room's owner can withdraw/);
-    for (const list of [oldJobs, jobs]) {
-      assert.ok(!list.stdout.includes(`"job_id":"${model.id}"`), list.stdout);
-    }
+    assert.ok(!jobs.stdout.includes(`"job_id":"${model.id}"`), jobs.stdout);
     const expected = await predictedPoints(at("direct", "predictions.slp"));
     assert.deepEqual(await predictedPoints(at("single", "predictions.slp")), expected);
     assert.equal(

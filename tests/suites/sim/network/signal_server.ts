@@ -46,7 +46,7 @@ interface Line {
 }
 
 export interface ServerOptions {
-  /** Creates the state of each server process. Default: that of this release. */
+  /** Creates the state of each server process. Default: the real one. */
   readonly createRooms?: ((limits: RoomsLimits) => Rooms) | undefined;
   /** Watches every message that the server sends. */
   readonly serverSent?: (message: FromServer) => void;

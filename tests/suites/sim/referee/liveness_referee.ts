@@ -53,9 +53,8 @@ export class LivenessReferee {
     if (hears || life.state !== "running") this.#reachedAt.set(life, now);
     const since = Math.max(this.#reachedAt.get(life) ?? 0, life.unsettledAt);
     if (now - since <= CUT_OFF_MS) return;
-    // A worker of an earlier release has no such field.
     const { partitioned, isCutOff } = life.view;
-    if (partitioned && isCutOff === false) {
+    if (partitioned && !isCutOff) {
       throw new Violation(`${life.name} trusts the server, although it hears nobody`);
     }
   }

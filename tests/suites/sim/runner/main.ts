@@ -1,22 +1,19 @@
 /** Entry point of `deno task simulate`, which runs seeds and lists those that fail. */
 
-import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { WORKERS_MAX } from "../../../../lib/base/limits.ts";
-import { unpackRelease } from "../../system/harness/other_version.ts";
 import type { SeedOptions } from "../seed.ts";
 import { runSeeds, type SeedReport, THREADS_MAX } from "./crew.ts";
 
 const USAGE = `Usage: deno task simulate [--seeds A..B] [--seed N --trace] [--minutes M]
-                          [--plans | --release COMMIT] [--workers N] [--threads N] [--json]
+                          [--plans] [--workers N] [--threads N] [--json]
 
   --seeds A..B  which seeds to run, 1..100 if left out
   --seed N      one seed
   --trace       prints all that happens in it
   --minutes M   goes on with further seeds for that long
   --plans       runs only the simulation of jobs and their keepers
-  --release C   runs only the room, with some workers and servers of the release at commit C
   --workers N   machines in each room, 2 to 10 by the seed if left out
   --threads N   seeds that run at once, as many as there are cores if left out
   --json        prints one JSON object last
@@ -40,10 +37,10 @@ function say(line: string): void {
 export function violationLines(
   seed: number,
   violation: string,
-  { workers, isPlansOnly, release }: SeedOptions = {},
+  { workers, isPlansOnly }: SeedOptions = {},
 ): string[] {
   const size = workers === undefined ? "" : ` --workers ${workers}`;
-  const part = release ? ` --release ${release.commit}` : isPlansOnly ? " --plans" : "";
+  const part = isPlansOnly ? " --plans" : "";
   return [
     `seed ${seed}: ${violation}`,
     `  replay: deno task simulate --seed ${seed}${size}${part} --trace`,
@@ -62,7 +59,6 @@ async function main(args: readonly string[]): Promise<number> {
       threads: { type: "string", default: String(navigator.hardwareConcurrency) },
       workers: { type: "string" },
       plans: { type: "boolean", default: false },
-      release: { type: "string" },
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -86,16 +82,7 @@ async function main(args: readonly string[]): Promise<number> {
   ) {
     throw new Error(`Expected --workers from 2 to ${WORKERS_MAX}, got ${values.workers}`);
   }
-  await using cleanup = new AsyncDisposableStack();
-  let release: SeedOptions["release"];
-  if (values.release !== undefined) {
-    if (values.plans) throw new Error("--plans and --release cannot be used together");
-    const parent = await Deno.makeTempDir({ prefix: "sleap-rtc-release-" });
-    cleanup.defer(() => Deno.remove(parent, { recursive: true }));
-    release = { commit: values.release, folder: join(parent, "sources") };
-    await unpackRelease(release.folder, release.commit);
-  }
-  const options = { workers, isPlansOnly: values.plans, release };
+  const options = { workers, isPlansOnly: values.plans };
   const badSeeds: number[] = [];
   const startedAt = performance.now();
   const sum = { seeds: 0, violations: 0, virtual_s: 0, wall_s: 0, cpu_s: 0 };

@@ -11,7 +11,6 @@ if (port === null) throw new Error("Expected to run as a thread of `deno task si
 const options = z.object({
   workers: z.int().optional(),
   isPlansOnly: z.boolean().optional(),
-  release: z.object({ commit: z.string(), folder: z.string() }).optional(),
 })
   .parse(workerData);
 // Listen immediately, because a message that arrives while Automerge loads would be lost.

@@ -2,7 +2,7 @@
  * Runs the quiet phase of a room: repairs all faults, and requires the room to converge in time.
  */
 
-import { pick, type Random } from "../../../../lib/base/random.ts";
+import type { Random } from "../../../../lib/base/random.ts";
 import { unfitReason } from "../../../../lib/protocol/worker/fitness.ts";
 import type { SimTime } from "../base/timeline.ts";
 import { pending } from "../referee/convergence.ts";
@@ -13,11 +13,6 @@ import type { World } from "../world/world.ts";
 
 /** The time allowed to converge. Dead workers are forgotten within 75 s. */
 const QUIET_MS = 100_000;
-/**
- * How long a room with workers of an earlier release gets to recover by itself before its missing
- * workers, which may be a majority, are started.
- */
-const MISSED_MS = 70_000;
 /** Extra time per waiting client, because a single remaining worker serves them in turn. */
 const SERVED_MS = 15_000;
 /** The time for a stopping worker to exit. */
@@ -33,7 +28,7 @@ const LASTING_MS = 7_000;
  *
  * @throws {Violation} If it takes too long.
  */
-export function recover(world: World, random: Random, isMixed: boolean): number {
+export function recover(world: World, random: Random): number {
   const startedAt = world.timeline.now;
   world.mend();
   for (const life of world.lives) life.falseReports.retract();
@@ -44,7 +39,6 @@ export function recover(world: World, random: Random, isMixed: boolean): number 
   settleQueue(world);
   const waiting = world.queuers.filter(({ request }) => request !== undefined).length;
   const quietMs = QUIET_MS + SERVED_MS * waiting;
-  let needsHelp = isMixed;
   let reason = pending(world);
   // Convergence can be temporary, because a dial, an expiry or a late close may still follow.
   let restingSince: SimTime | undefined;
@@ -54,16 +48,6 @@ export function recover(world: World, random: Random, isMixed: boolean): number 
     restingSince = reason === undefined ? restingSince ?? now : undefined;
     if (restingSince !== undefined && now - restingSince >= LASTING_MS) {
       return restingSince - startedAt;
-    }
-    // A minority of an earlier release waits for the others indefinitely.
-    if (
-      needsHelp && now - startedAt > MISSED_MS &&
-      world.lives.some(({ view }) => view.quorum !== "majority")
-    ) {
-      needsHelp = false;
-      world.startAll();
-      const told = pick(world.lives, random);
-      if (told !== undefined) world.tellGone(told);
     }
     if (now - startedAt > quietMs) {
       throw new Violation(`No rest: ${reason ?? "it does not last"}`);

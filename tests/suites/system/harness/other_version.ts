@@ -1,9 +1,6 @@
-/**
- * Builds other versions of this program for compatibility tests: a patched copy of the sources, or
- * a released commit.
- */
+/** Imitates other versions of this program with a patched and renumbered copy of its sources. */
 
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -46,13 +43,10 @@ export const LATER: readonly Edit[] = [
   ],
 ];
 
-/** Simulates an earlier version, which omits the optional fields added to worker messages since. */
-export const EARLIER: readonly Edit[] = [[
-  LINK_SPEECH,
-  SAID_ON_LINKS,
-  `const { cut_off, joining, more, has_chunks, ...earlier } = message;
-   const text = JSON.stringify(earlier);`,
-]];
+/** Simulates a version that does not state itself when it registers, as all up to 0.7.0. */
+export const UNSTATED: readonly Edit[] = [
+  ["lib/net/room/registration.ts", "version: SOFTWARE_VERSION,", ""],
+];
 
 /**
  * Writes a patched copy of the program to the new folder `folder`, and returns its launcher.
@@ -76,24 +70,6 @@ export async function makeVersion(
     if (!source.includes(line)) throw new Error(`Expected \`${line}\` in ${file}, got none`);
     await Deno.writeTextFile(path, source.replace(line, other));
   }
-  return await writeLauncher(folder);
-}
-
-/**
- * Unpacks the sources of a released commit into the new folder `folder`.
- *
- * @throws {Error} If the git history lacks that commit.
- */
-export async function unpackRelease(folder: string, commit: string): Promise<void> {
-  const archive = join(folder, "sources.tar");
-  await Deno.mkdir(folder);
-  execFileSync("git", ["archive", "--output", archive, commit, ...SOURCES], { cwd: ROOT });
-  execFileSync("tar", ["-xf", archive, "-C", folder]);
-}
-
-/** Does the same, and returns the release's launcher. */
-export async function makeRelease(folder: string, commit: string): Promise<string> {
-  await unpackRelease(folder, commit);
   return await writeLauncher(folder);
 }
 

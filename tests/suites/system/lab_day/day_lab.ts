@@ -134,8 +134,8 @@ export class DayLab {
     this.network = net && new DayNetwork(net, this);
   }
 
-  /** Writes the inputs, invites everybody and starts the workers. The old ones run `oldProgram`. */
-  async open(oldProgram: string | undefined): Promise<void> {
+  /** Writes the inputs, invites everybody and starts the workers. */
+  async open(): Promise<void> {
     const { stage, schedule: { jobs, workers, newcomers, notifiers } } = this;
     this.note("open");
     await this.project.create();
@@ -159,10 +159,7 @@ export class DayLab {
         ...(notifiers.includes(name) && { SLEAP_RTC_WEBHOOK: webhook }),
       };
       const invite = this.#invites.get("gpus") ?? "";
-      const isOld = this.schedule.network?.oldWorkers.includes(name);
-      if (isOld && oldProgram === undefined) throw new Error(`${name} needs the old program`);
-      const bin = isOld ? oldProgram : undefined;
-      this.workers.push(new WorkerMachine(stage.lab, { name, invite, args, env, bin }));
+      this.workers.push(new WorkerMachine(stage.lab, { name, invite, args, env }));
     }
     await Promise.all(this.workers.slice(0, workers.length).map((worker) => worker.boot()));
     const started = this.workers.flatMap(({ name, programs }) =>

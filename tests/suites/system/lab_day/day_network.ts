@@ -10,7 +10,7 @@ import { Netlab } from "../harness/network/netlab.ts";
 import { isRegistration } from "../harness/network/registration.ts";
 import type { Command, DayLab } from "./day_lab.ts";
 import type { NetworkRecord, RunRecord } from "./day_record.ts";
-import { recoverySeconds } from "./reachability.ts";
+import { RECOVERY_SECONDS } from "./reachability.ts";
 import { computerName, type NetworkChange, type Schedule } from "./schedule.ts";
 
 /** The host of the process that plays the day, with the webhook. No fault is aimed at it. */
@@ -60,10 +60,8 @@ export class DayNetwork {
 
   /** Waits until every worker has had its time to reconnect after the last step. */
   async awaitRecovery(): Promise<void> {
-    const { schedule } = this.#lab;
-    const seconds = recoverySeconds(schedule.workers, schedule);
     await delay(
-      Math.max(0, 1_000 * ((this.#changes.at(-1)?.atSeconds ?? 0) + seconds) - Date.now()),
+      Math.max(0, 1_000 * ((this.#changes.at(-1)?.atSeconds ?? 0) + RECOVERY_SECONDS) - Date.now()),
     );
   }
 

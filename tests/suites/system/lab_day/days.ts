@@ -1,13 +1,11 @@
 /** Plays a day in its own namespaces, so that nothing outlives it. */
 
-import { join } from "node:path";
 import { z } from "zod";
 import { Program } from "../../../../lib/demo/lab/program.ts";
 import { removeTree } from "../../../../lib/os/folder_content.ts";
-import { makeRelease } from "../harness/other_version.ts";
 import { BIN } from "../harness/tested_program.ts";
 import { generateDay } from "./generator.ts";
-import { OLD_RELEASE, scheduleLines } from "./schedule.ts";
+import { scheduleLines } from "./schedule.ts";
 
 const DAY_MS_MAX = 20 * 60_000;
 /** The shell is the namespace's init, so `times` covers detached processes too. */
@@ -28,24 +26,14 @@ export interface DayVerdict {
   readonly folder: string;
 }
 
-/** Returns the program of the old workers, if these seeds have any. It lasts as long as `stack`. */
-export async function installOldProgram(
-  seeds: readonly number[],
-  stack: AsyncDisposableStack,
-): Promise<string | undefined> {
-  if (!seeds.some((seed) => generateDay(seed).network?.oldWorkers.length)) return undefined;
-  const folder = stack.adopt(await Deno.makeTempDir({ prefix: "lab-day-release-" }), removeTree);
-  return await makeRelease(join(folder, OLD_RELEASE), OLD_RELEASE);
-}
-
-/** Plays one seed. `oldProgram` is from {@linkcode installOldProgram}. */
-export async function playDay(seed: number, oldProgram?: string): Promise<DayVerdict> {
+/** Plays one seed. */
+export async function playDay(seed: number): Promise<DayVerdict> {
   const folder = await Deno.makeTempDir({ prefix: `lab-day-${seed}-` });
   const startMs = performance.now();
   const program = new Program({
     script: "tests/suites/system/lab_day/one_day.ts",
-    within: ["unshare", ...generateDay(seed).network ? ["--net"] : [], ...NAMESPACES],
-    args: [String(seed), ...oldProgram === undefined ? [] : [oldProgram]],
+    within: ["unshare", ...generateDay(seed).hasNetwork ? ["--net"] : [], ...NAMESPACES],
+    args: [String(seed)],
     env: { SLEAP_RTC_E2E_BIN: BIN ?? "", TMPDIR: folder },
     cwd: folder,
   });

@@ -41,14 +41,13 @@ export class Machine {
     return processesOf(this.#folder).length > 0;
   }
 
-  /** Starts a command with `--json`. `bin` replaces the tested program. */
+  /** Starts a command with `--json`. */
   start(
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
-    bin?: string,
   ): Program {
     const own = { SLEAP_RTC_HOME: this.home, SLEAP_RTC_INVITE: this.invite };
-    return this.#lab.start([...args, "--json"], { ...own, ...env }, this.name, bin);
+    return this.#lab.start([...args, "--json"], { ...own, ...env }, this.name);
   }
 
   pause(): void {
@@ -94,21 +93,18 @@ export class WorkerMachine extends Machine {
   isRemoved = false;
   readonly #args: readonly string[];
   readonly #env: Readonly<Record<string, string>>;
-  readonly #bin: string | undefined;
   #running: Program | undefined;
 
-  constructor(lab: Lab, { name, invite, args, env, bin }: {
+  constructor(lab: Lab, { name, invite, args, env }: {
     readonly name: string;
     readonly invite: string;
     readonly args: readonly string[];
     readonly env: Readonly<Record<string, string>>;
-    readonly bin: string | undefined;
   }) {
     super(lab, { name, invite, home: "home" });
     this.folder = join(this.disk.path, "worker");
     this.#args = ["worker", "--name", name, "--folder", this.folder, ...args];
     this.#env = env;
-    this.#bin = bin;
   }
 
   /** Whether the worker has joined the room, and should answer. */
@@ -208,7 +204,7 @@ export class WorkerMachine extends Machine {
   }
 
   #launch(): Program {
-    const program = this.#running = this.start(this.#args, this.#env, this.#bin);
+    const program = this.#running = this.start(this.#args, this.#env);
     this.programs.push(program);
     program.status.then(() => {
       if (this.#running !== program) return;

@@ -2,7 +2,7 @@
 
 import { parseArgs } from "node:util";
 import { systemIo } from "../../../../lib/cli/terminal/io.ts";
-import { installOldProgram, playDay, verdictLines } from "./days.ts";
+import { playDay, verdictLines } from "./days.ts";
 import { generateDay } from "./generator.ts";
 import { scheduleLines } from "./schedule.ts";
 
@@ -27,13 +27,11 @@ const seeds = ranges.flatMap((range) => {
 if (values.print) {
   for (const seed of seeds) io.out(scheduleLines(generateDay(seed)).join("\n"));
 } else {
-  await using stack = new AsyncDisposableStack();
-  const oldProgram = await installOldProgram(seeds, stack);
   const waiting = seeds.values();
   const failed: number[] = [];
   await Promise.all(Array.from({ length: parallel }, async () => {
     for (const seed of waiting) {
-      const verdict = await playDay(seed, oldProgram);
+      const verdict = await playDay(seed);
       if (verdict.findings.length > 0) failed.push(seed);
       io.out(verdictLines(verdict).join("\n"));
     }

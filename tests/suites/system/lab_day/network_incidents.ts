@@ -77,7 +77,7 @@ const SCRIPTS: Readonly<Record<string, Script>> = {
     lasting({ action: "cut the server's power" }, { action: "boot the server" }, cast),
 };
 
-/** Returns the day with two or three network incidents, and often a training or an old worker. */
+/** Returns the day with two or three network incidents, and often a training. */
 export function addNetwork(plain: Draft, random: Random): Draft {
   const draft = addTraining(plain, random);
   const hasNewWorker = draft.workers.length < 3 && random.next() < 0.4;
@@ -101,13 +101,12 @@ export function addNetwork(plain: Draft, random: Random): Draft {
   if (random.next() < 0.8) {
     blocks.splice(submittedAt(blocks, draft.jobs[0]) + 1, 0, [{ on: "clock", seconds: 5 }]);
   }
-  const oldWorkers = random.next() < 0.25 ? [choose(workers, random)] : [];
   // A command that follows its job has more to ride out than one that has detached.
   const jobs = draft.jobs.map((job) => ({
     ...job,
     isDetached: job.isDetached && random.next() < 0.5,
   }));
-  const day = { ...draft, workers, jobs, blocks, network: { oldWorkers } };
+  const day = { ...draft, workers, jobs, blocks, hasNetwork: true } as const;
   return random.next() < 0.25 ? addLongSplit(day, laptops, random) : day;
 }
 

@@ -17,7 +17,7 @@ import {
   groupOf,
   type Period,
   Reachability,
-  recoverySeconds,
+  RECOVERY_SECONDS,
   type Span,
 } from "./reachability.ts";
 import { computerName, failoverSeconds, type Schedule } from "./schedule.ts";
@@ -78,8 +78,9 @@ export class NetworkReferee {
       const hasResult = runs.some((run) =>
         run.worker === worker && run.isComplete && run.endSeconds <= endSeconds
       );
-      return (this.#isOld(worker) && this.#hadOutage(worker, SERVER_PLACE, end)) ||
-        this.#reach.during(end).some((period) => this.#mayGiveUp(host, worker, hasResult, period));
+      return this.#reach.during(end).some((period) =>
+        this.#mayGiveUp(host, worker, hasResult, period)
+      );
     });
   }
 
@@ -149,17 +150,15 @@ export class NetworkReferee {
   #wasIsolated(worker: string, atSeconds: number): boolean {
     const { workers, jobs } = this.#schedule;
     const outsiders = [SERVER_PLACE, ...jobs.map(({ person }) => computerName(person))];
-    return !this.#isOld(worker) &&
-      this.#reach.during({ from: atSeconds - LAG_SECONDS, to: atSeconds }).every((period) => {
-        const hasRoute = (one: string, other: string) => this.#reach.hasRoute(one, other, period);
-        return 2 * groupOf(worker, workers, hasRoute).size <= workers.length &&
-          !outsiders.some((host) => hasRoute(worker, host));
-      });
+    return this.#reach.during({ from: atSeconds - LAG_SECONDS, to: atSeconds }).every((period) => {
+      const hasRoute = (one: string, other: string) => this.#reach.hasRoute(one, other, period);
+      return 2 * groupOf(worker, workers, hasRoute).size <= workers.length &&
+        !outsiders.some((host) => hasRoute(worker, host));
+    });
   }
 
-  /** A keeper of 0.6.0 ends every run but the newest, and the parts of a job end if one of them fails. */
+  /** The parts of a job end if one of them fails. */
   #needlessEnds(runs: readonly RunRecord[]): string[] {
-    if (this.#schedule.workers.some((worker) => this.#isOld(worker))) return [];
     return runs.filter((run) =>
       !run.isComplete && run.endSeconds < Infinity && !this.#followsMachineFault(run.endSeconds) &&
       this.#planOf(run)?.flaw === undefined && !this.#isReplaced(run)
@@ -188,9 +187,8 @@ export class NetworkReferee {
   /** Judges the steps after which its socket is certainly dead, if no other fault follows too soon. */
   #lateRegistrations(worker: string): string[] {
     const pair = [worker, SERVER_PLACE] as const;
-    const limitSeconds = recoverySeconds(pair, this.#schedule);
     return this.#reach.periods.filter(({ change, from }) => {
-      const wait = { from, to: from + limitSeconds + REGISTRATION_LAG_SECONDS };
+      const wait = { from, to: from + RECOVERY_SECONDS + REGISTRATION_LAG_SECONDS };
       const isUndisturbed = this.#reach.during(wait).every((period) =>
         period.to <= from || (this.#reach.hasLink(...pair, period) &&
           (period.from === from || !endsConnections(period.change, pair)))
@@ -202,7 +200,7 @@ export class NetworkReferee {
       return endsConnections(change, pair) && isUndisturbed && !hasRegistered &&
         !this.#followsMachineFault(wait.to);
     }).map(({ change, from }) =>
-      `${worker} did not register within ${limitSeconds} s of "${change?.action}" at ` +
+      `${worker} did not register within ${RECOVERY_SECONDS} s of "${change?.action}" at ` +
       Math.floor(from)
     );
   }
@@ -238,10 +236,6 @@ export class NetworkReferee {
 
   #followsMachineFault(seconds: number): boolean {
     return this.#record.machineSteps.some(({ atSeconds }) => atSeconds <= seconds);
-  }
-
-  #isOld(worker: string): boolean {
-    return this.#schedule.network?.oldWorkers.includes(worker) ?? false;
   }
 
   #planOf({ input }: RunRecord) {

@@ -36,7 +36,6 @@ interface Story {
   /** By second. */
   readonly changes: Readonly<Record<number, NetworkChange>>;
   readonly workers?: readonly string[];
-  readonly oldWorkers?: readonly string[];
   readonly runs?: readonly RunRecord[];
   readonly events?: Readonly<Record<number, string>>;
   /** The second at which each worker registers again. */
@@ -45,7 +44,7 @@ interface Story {
 }
 
 function referee(story: Story): NetworkReferee {
-  const { workers = ["w1", "w2"], oldWorkers = [], registeredAt = 12, exitAt = 500 } = story;
+  const { workers = ["w1", "w2"], registeredAt = 12, exitAt = 500 } = story;
   const timed = <T>(items: Readonly<Record<number, T>> = {}) =>
     Object.entries(items).map(([second, item]) => [Number(second), item] as const);
   const record: NetworkRecord = {
@@ -62,7 +61,7 @@ function referee(story: Story): NetworkReferee {
   };
   const plain = { seed: 0, newcomers: [], notifiers: [], steps: [], lateSteps: [] };
   const day: DayRecord = {
-    schedule: { ...plain, workers, jobs: [PLAN], network: { oldWorkers } },
+    schedule: { ...plain, workers, jobs: [PLAN], hasNetwork: true },
     diary: [],
     versions: {},
     commands: [COMMAND],
@@ -104,10 +103,8 @@ Deno.test("lab day: the network's referee accepts sound days", () => {
     { changes: TWO_SITES, runs: [run("w1", 0, 203), run("w2", 46)] },
     { changes: gap("w1", 60), runs: MOVED, events: { 20: "worker_lost", 45: "moving" } },
     { changes: NEW_ADDRESS, events: { 14: "worker_lost" } },
-    { changes: NEW_ADDRESS, oldWorkers: ["w1"], runs: MOVED, registeredAt: 70 },
     { changes: REBOOT, registeredAt: 34 },
     { changes: { ...REBOOT, 20: { action: "unplug", host: "server" } }, registeredAt: 300 },
-    { changes: TRAIN, oldWorkers: ["w1"], events: { 30: "worker_lost" } },
   ];
   for (const story of stories) assert.deepEqual(referee(story).findings(), []);
 });

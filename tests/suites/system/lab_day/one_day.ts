@@ -1,4 +1,4 @@
-/** Plays one day, and prints the verdict. `days.ts` starts it with the seed and any old program. */
+/** Plays one day, and prints the verdict. `days.ts` starts it with the seed. */
 
 import { join } from "node:path";
 import { systemIo } from "../../../../lib/cli/terminal/io.ts";
@@ -10,14 +10,14 @@ import { generateDay } from "./generator.ts";
 import { playSteps } from "./player.ts";
 import { judgeDay } from "./referee.ts";
 
-const [seed, oldProgram] = Deno.args;
+const [seed] = Deno.args;
 const schedule = generateDay(Number(seed));
-const net = schedule.network && await openNetlab(schedule);
+const net = schedule.hasNetwork && await openNetlab(schedule);
 const stage = await Stage.open(net && { site: net });
 const lab = new DayLab(stage, schedule, net);
 const findings: string[] = [];
 try {
-  await lab.open(oldProgram);
+  await lab.open();
   await playSteps(lab.schedule.steps, lab);
   findings.push(...judgeDay(await playEvening(lab)));
 } catch (error) {

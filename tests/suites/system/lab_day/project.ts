@@ -37,8 +37,8 @@ export class Project {
 
   /** Writes the inputs, and tells the stand-in which of them are held or broken. */
   async create(): Promise<void> {
-    const { jobs, network } = this.#schedule;
-    if (network !== undefined) {
+    const { jobs, hasNetwork } = this.#schedule;
+    if (hasNetwork) {
       const bulk = randomBytes(BULK_BYTES);
       await Deno.writeFile(join(this.#day, BULK_NAME), bulk);
       this.versions[BULK_NAME] = [sha256(bulk)];
@@ -64,7 +64,7 @@ export class Project {
   async save(job: PlannedJob, input: string): Promise<void> {
     const versions = this.versions[input] ??= [];
     const isOversized = job.flaw?.type === "oversized" && job.flaw.input === input;
-    const usualBytes = this.#schedule.network === undefined ? VIDEO_BYTES : BULK_BYTES;
+    const usualBytes = this.#schedule.hasNetwork ? BULK_BYTES : VIDEO_BYTES;
     const size = (isOversized ? 2 * INPUT_BYTES_MAX : usualBytes) + versions.length;
     const start = input.endsWith(".slp") ? await Deno.readFile(LABELS) : new Uint8Array();
     const bytes = Buffer.concat([start, Buffer.from(input.padEnd(size))]);

@@ -8,9 +8,7 @@ import type { NetworkRecord } from "./day_record.ts";
 import type { NetworkChange, Route, Schedule } from "./schedule.ts";
 
 /** The manual's time within which a worker that can reach the server has registered. */
-const RECOVERY_SECONDS = 25;
-/** A worker of 0.6.0 trusts a dead socket for a minute, and then pauses for up to ten seconds. */
-const OLD_RECOVERY_SECONDS = 70;
+export const RECOVERY_SECONDS = 25;
 /** The manual's slowest link. */
 const LINK_KBIT_MIN = 32;
 
@@ -32,12 +30,6 @@ export interface Period {
 export interface Span {
   readonly from: number;
   readonly to: number;
-}
-
-/** Returns how long these hosts may take to reconnect. */
-export function recoverySeconds(hosts: readonly string[], { network }: Schedule): number {
-  const hasOld = hosts.some((host) => network?.oldWorkers.includes(host));
-  return hasOld ? OLD_RECOVERY_SECONDS : RECOVERY_SECONDS;
 }
 
 /** The history of one day's network. */
@@ -86,7 +78,7 @@ export class Reachability {
    */
   hasLink(one: string, other: string, period: Period): boolean {
     const pair = [one, other];
-    const hasLine = (host: string) => (period.rates[host] ?? Infinity) >= this.#kbitMin(host, pair);
+    const hasLine = (host: string) => (period.rates[host] ?? Infinity) >= this.#kbitMin(host);
     if (!pair.every(hasLine)) return false;
     if (pair.includes(SERVER_PLACE)) return this.hasRoute(one, other, period);
     const isHidden = (host: string) =>
@@ -97,7 +89,6 @@ export class Reachability {
 
   /** Returns the times at which two hosts had no link, or may still have been restoring a broken one. */
   outages(one: string, other: string): Span[] {
-    const recovery = recoverySeconds([one, other], this.#schedule);
     const spans: Span[] = [];
     for (const [index, period] of this.periods.entries()) {
       const isApart = !this.hasLink(one, other, period);
@@ -105,7 +96,7 @@ export class Reachability {
       const last = spans.at(-1);
       const from = last !== undefined && period.from <= last.to ? last.from : period.from;
       if (from === last?.from) spans.pop();
-      spans.push({ from, to: (isApart ? period.to : period.from) + recovery });
+      spans.push({ from, to: (isApart ? period.to : period.from) + RECOVERY_SECONDS });
     }
     return spans;
   }
@@ -119,10 +110,9 @@ export class Reachability {
     );
   }
 
-  /** A worker or server shares its line among its links. 0.6.0 needs a fast line for large frames. */
-  #kbitMin(host: string, pair: readonly string[]): number {
-    const { workers, network } = this.#schedule;
-    if (pair.some((end) => network?.oldWorkers.includes(end))) return Infinity;
+  /** A worker or server shares its line among its links. */
+  #kbitMin(host: string): number {
+    const { workers } = this.#schedule;
     const isShared = host === SERVER_PLACE || workers.includes(host);
     return LINK_KBIT_MIN * (isShared ? workers.length + 1 : 1);
   }

@@ -164,12 +164,9 @@ export interface Schedule {
   readonly steps: readonly Step[];
   /** Played after the repair, when all earlier jobs have ended. */
   readonly lateSteps: readonly Step[];
-  /** Set if each machine has a network namespace. The old workers run {@linkcode OLD_RELEASE}. */
-  readonly network?: { readonly oldWorkers: readonly string[] };
+  /** Set if each machine has a network namespace. */
+  readonly hasNetwork?: true;
 }
-
-/** The commit of 0.6.0. */
-export const OLD_RELEASE = "102af9e6";
 
 /** Returns the name of a person's computer. */
 export function computerName(person: Person, kind: "laptop" | "desktop" = "laptop"): string {
@@ -177,8 +174,8 @@ export function computerName(person: Person, kind: "laptop" | "desktop" = "lapto
 }
 
 /** Returns each job's `--failover-after`. On a faulty network it is the default, which outlasts a reconnection. */
-export function failoverSeconds({ network }: Schedule): number {
-  return network === undefined ? 5 : 30;
+export function failoverSeconds({ hasNetwork }: Schedule): number {
+  return hasNetwork ? 30 : 5;
 }
 
 /** Returns whether a job has a task for each of several videos. */
@@ -220,10 +217,9 @@ function changeText(change: NetworkChange): string {
 
 /** Returns a schedule as lines. */
 export function scheduleLines(schedule: Schedule): string[] {
-  const { seed, workers, notifiers, jobs, steps, lateSteps, network } = schedule;
+  const { seed, workers, notifiers, jobs, steps, lateSteps } = schedule;
   return [
     `Seed ${seed}: workers ${workers.join(", ")}; webhook on ${notifiers.join(", then ")}`,
-    ...(network?.oldWorkers ?? []).map((name) => `  ${name} runs ${OLD_RELEASE}`),
     ...jobs.map((job) => `  ${jobText(job)}`),
     ...steps.map((step, index) => `  ${String(index + 1).padStart(2)}. ${stepText(step)}`),
     ...lateSteps.map((step) => `  After the repair: ${stepText(step)}`),
