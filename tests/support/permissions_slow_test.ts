@@ -29,7 +29,7 @@ Deno.test("without permissions, the pure tests pass and the others name the flag
   // Deno loads each file anew, also one that it then skips, so the whole tree takes minutes.
   const output = await denoTest(...sized([...firstFiles, IMPURE_FILE], []));
   for (const folder of FOLDERS) {
-    match(output, new RegExp(`^running [1-9]\\d* tests from \\./tests/${folder}/`, "m"));
+    match(output, new RegExp(`^running [1-9]\\d* tests? from \\./tests/${folder}/`, "m"));
   }
   match(output, /Run `deno test -P`/);
 });
