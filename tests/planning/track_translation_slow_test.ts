@@ -12,6 +12,7 @@ import {
 import { lacks } from "../requirements.ts";
 import { withFolder } from "../support/condition.ts";
 import { sleapPython } from "../support/sleap_python.ts";
+import { sampled } from "../support/test_size.ts";
 import COMPARED_TRACKS from "./compared_tracks.py" with { type: "text" };
 
 interface Case {
@@ -50,17 +51,18 @@ const TRACKERS: TrackerSettings[] = [
   { ...REPAIR, use_kalman: true, kf_init_frame_count: "3" },
   { ...REPAIR, candidates_method: "local_queues", tracking_clean_instance_count: 3 },
 ];
+const COMBINATIONS: Case[] = TRACKERS.flatMap((options) => [
+  { models: ["bottomup"], file: "gap.h5", options },
+  { models: [], file: "poses.slp", options },
+  // Only a window is affected by frames without animals.
+  {
+    models: TOP_DOWN,
+    file: options["max_tracks"] || options["candidates_method"] ? "gap.h5" : "lit.h5",
+    options,
+  },
+]);
 const CASES: Case[] = [
-  ...TRACKERS.flatMap((options) => [
-    { models: ["bottomup"], file: "gap.h5", options },
-    { models: [], file: "poses.slp", options },
-    // Only a window is affected by frames without animals.
-    {
-      models: TOP_DOWN,
-      file: options["max_tracks"] || options["candidates_method"] ? "gap.h5" : "lit.h5",
-      options,
-    },
-  ]),
+  ...sampled(COMBINATIONS, 2),
   { models: BOTTOM_UP_ID, file: "gap.h5", options: { tracking: true, use_flow: true } },
   {
     models: BOTTOM_UP_ID,

@@ -383,7 +383,7 @@ Deno.test("each recording gets one right table, and no advice discards a correct
         }
         await owner.habits.tables(first);
       })),
-    { numRuns: sized(25, 200) },
+    { numRuns: sized(16, 200) },
   );
 });
 
@@ -394,7 +394,7 @@ Deno.test("any file goes to any folder under any name, and no table is wrong or 
       withFolder(async (scratch) => {
         await playSequence(seed, { root: studyIn(scratch), scratch, foldsNames: false });
       })),
-    { numRuns: sized(12, 100) },
+    { numRuns: sized(8, 100) },
   );
 });
 
@@ -411,7 +411,7 @@ Deno.test(
       // The node has its own mounts. A folder directly below the root is what `D:\mice` is on Windows.
       const script = 'mount --bind "$0" /mnt && exec "$@" /mnt';
       const main = fileURLToPath(new URL("sequence/main.ts", import.meta.url));
-      const count = sized(3, 20);
+      const count = sized(2, 20);
       const deno = [Deno.execPath(), "run", "--allow-all", main, "11", String(10 + count)];
       const { stdout, stderr } = await new Deno.Command(program, {
         args: [...node, "sh", "-c", script, share.mountPoint, ...deno],

@@ -1,7 +1,4 @@
-"""Compares sparse targets with sleap-nn's on seeded cases, and with planted faults. Prints JSON.
-
-Argument: the number of groups of 100 cases
-"""
+"""Compares sparse targets with sleap-nn's on seeded cases, and with planted faults. Prints JSON."""
 
 import contextlib
 import io
@@ -9,7 +6,6 @@ import json
 import os
 import pickle
 import random
-import sys
 from unittest import mock
 
 import numpy as np
@@ -20,7 +16,7 @@ from sleap_rtc_worker.shortcuts import sparse_targets
 from sleap_rtc_worker.shortcuts.checked_calls import is_identical
 from sleap_rtc_worker.upstream.patching import undo_patches
 
-CASES = 100 * int(sys.argv[1])
+CASES = 1000
 ODDITIES = [np.nan, np.nan, np.inf, -np.inf, -0.0, 1e-30, 1e-42, -700, 5e3, 3e8, -1e19, 3e38]
 
 

@@ -3,11 +3,7 @@
 import { deepEqual } from "node:assert/strict";
 import { lacks } from "../../requirements.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
-import { sized } from "../../support/test_size.ts";
 import COMPARED_TARGETS from "./compared_targets.py" with { type: "text" };
-
-/** Each has 100 seeds. */
-const GROUPS = sized(2, 10);
 
 Deno.test("sleap-nn: sparse targets change no bit, and a fault turns them off", {
   ignore: lacks("sleap-nn"),
@@ -19,8 +15,8 @@ Deno.test("sleap-nn: sparse targets change no bit, and a fault turns them off", 
     is_used: false,
     log: `[shortcut_off] sparse_targets: ${name} differs from sleap-nn\n`,
   });
-  deepEqual(JSON.parse(await sleapPython(COMPARED_TARGETS, String(GROUPS))), {
-    groups: Array.from({ length: GROUPS }, () => same),
+  deepEqual(JSON.parse(await sleapPython(COMPARED_TARGETS)), {
+    groups: Array.from({ length: 10 }, () => same),
     off: { ...same, is_used: false },
     faulty_maps: caught("sparse_maps"),
     faulty_fields: caught("sparse_fields"),

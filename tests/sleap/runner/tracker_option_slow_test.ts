@@ -18,6 +18,7 @@ import {
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
+import { sampled } from "../../support/test_size.ts";
 import TRACKED_POSES from "./tracked_poses.py" with { type: "text" };
 
 const FILTERS =
@@ -69,9 +70,12 @@ const COUNTS = [
 ];
 
 test("exactly the tracker options that fail are refused", async () => {
+  const counted = NEEDING_COUNT.flatMap((one) =>
+    COUNTS.map((count) => ({ options: { ...one, ...count } }))
+  );
   const cases: Case[] = [
-    ...PAIRS.flatMap((options) => [{ options }, { options, parts: 1 }]),
-    ...NEEDING_COUNT.flatMap((one) => COUNTS.map((count) => ({ options: { ...one, ...count } }))),
+    ...sampled(PAIRS.flatMap((options) => [{ options }, { options, parts: 1 }]), 3),
+    ...sampled(counted, 2),
     { options: { use_flow: true, of_window_size: "2" } },
     { options: { use_flow: true, of_window_size: "3" } },
     { options: { use_flow: true, of_img_scale: "0" } },

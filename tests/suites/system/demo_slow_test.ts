@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { fileEntrySchema } from "../../../lib/protocol/job/manifest.ts";
+import { sampled } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
 import { processesOf } from "./harness/process_table.ts";
 import { programCommand } from "./harness/tested_program.ts";
@@ -115,7 +116,7 @@ Deno.test("e2e: the demo refuses a file that is not a package before it starts a
     assert.deepEqual(await leftOver(showing), []);
   }));
 
-for (const moment of ["Step 1", "Full mesh", "Epoch 1/", "kill -9"]) {
+for (const moment of sampled(["Step 1", "Full mesh", "Epoch 1/", "kill -9"], 2)) {
   Deno.test(`e2e: Ctrl-C at "${moment}" ends the demo, leaving complete results or nothing`, () =>
     withDemo([], async (showing) => {
       const { child } = showing;

@@ -8,6 +8,7 @@ import { readProvenance } from "../../../lib/remote/run/provenance.ts";
 import { JobCopy } from "../../../lib/keeper/job_copy.ts";
 import { TrainingLogParser } from "../../../lib/sleap/runner/training_log.ts";
 import { lacks } from "../../requirements.ts";
+import { IS_FULL } from "../../support/test_size.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -267,12 +268,15 @@ async function assertEachEpochOnce(log: string, length: number): Promise<void> {
   assert.deepEqual(epochs, [...Array(length).keys()]);
 }
 
-proof("demo: the demo trainer resumes", async (stage) => {
-  const args = [await stage.package(200), "--runner", "demo", "--epochs", "500"];
-  const { resumed } = await moved(stage, ["--runner", "demo"], args, 1);
-  await assertEachEpochOnce(join(stage.results, "training_log.csv"), 500);
-  return resumed;
-});
+// The trial under systemd resumes the demo trainer too.
+if (IS_FULL) {
+  proof("demo: the demo trainer resumes", async (stage) => {
+    const args = [await stage.package(200), "--runner", "demo", "--epochs", "500"];
+    const { resumed } = await moved(stage, ["--runner", "demo"], args, 1);
+    await assertEachEpochOnce(join(stage.results, "training_log.csv"), 500);
+    return resumed;
+  });
+}
 
 proof("sleap-nn: a top-down pair resumes in its second model", async (stage) => {
   const args = [await stage.package(12)];

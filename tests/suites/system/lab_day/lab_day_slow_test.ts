@@ -13,7 +13,7 @@ const DAYS_AT_ONCE = 3;
 Deno.test(needsRoot("lab day: no job gets stuck, and every result is right", "fuse"), async () => {
   // The last day is the longest.
   const verdicts = await pLimit(DAYS_AT_ONCE).map(
-    sampled(PINNED_SEEDS, 3).toReversed(),
+    sampled(PINNED_SEEDS, 7).toReversed(),
     (seed) => playDay(seed),
   );
   const failed = verdicts.filter(({ findings }) => findings.length);

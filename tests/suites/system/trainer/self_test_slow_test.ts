@@ -47,9 +47,9 @@ function selfTestAfter(change: string): Promise<string> {
   });
 }
 
-Deno.test(
-  "self-test: all patches fit the tested packages",
-  options,
+// In the short form, the next test checks this too, and the strict CUDA device does so in the sandbox.
+fullSizeTest(
+  { name: "self-test: all patches fit the tested packages", ...options },
   () =>
     withFolder(async (folder) => {
       deepEqual(await selfTest(folder, PYTHON, true), { state: "works", device: "cpu" });
