@@ -20,6 +20,7 @@ jobs:
       matrix:
         part:
           - gui
+          - installs
           - newcomer
           - root
           - other-user

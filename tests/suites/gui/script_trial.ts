@@ -208,20 +208,23 @@ trial("scripts: sleap-train trains the same weights into the same folder", async
   await scripts.compareModels("centered_instance");
 });
 
-trial(
-  "scripts: sleap-train names a model of SLEAP 1.4 as the real one does",
-  async (scripts) => {
-    await scripts.both("sleap-train profile.json one.slp");
-    for (const folder of scripts.paths("models")) {
-      const [name = "", ...others] = readdirSync(folder);
-      deepEqual(others, []);
-      // sleap-nn does not count the frame that the rounding of its split leaves out.
-      match(name, /^\d{6}_\d{6}\.single_instance\.n=1[45]$/);
-      await Deno.rename(join(folder, name), join(folder, "legacy"));
-    }
-    await scripts.compareModels("legacy");
-  },
-);
+// The test of the sandbox's stages trains with such a profile too.
+if (IS_FULL) {
+  trial(
+    "scripts: sleap-train names a model of SLEAP 1.4 as the real one does",
+    async (scripts) => {
+      await scripts.both("sleap-train profile.json one.slp");
+      for (const folder of scripts.paths("models")) {
+        const [name = "", ...others] = readdirSync(folder);
+        deepEqual(others, []);
+        // sleap-nn does not count the frame that the rounding of its split leaves out.
+        match(name, /^\d{6}_\d{6}\.single_instance\.n=1[45]$/);
+        await Deno.rename(join(folder, name), join(folder, "legacy"));
+      }
+      await scripts.compareModels("legacy");
+    },
+  );
+}
 
 trial("scripts: sleap-track writes the same poses and tracks", async (scripts, test) => {
   for (const head of HEADS) {

@@ -9,6 +9,7 @@ import { pathToFileURL } from "node:url";
 import { DENO_ENV_FILE } from "../../../lib/base/bundled.ts";
 import { type Line, Program } from "../../../lib/demo/lab/program.ts";
 import { fixture } from "../../fixtures/fixture.ts";
+import { sampled } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "../system/harness/condition.ts";
 import { checkNotices } from "./notices.ts";
 
@@ -16,14 +17,17 @@ const ROOT = join(import.meta.dirname ?? ".", "..", "..", "..");
 const GIT_URL = `git+${pathToFileURL(ROOT)}`;
 const PYTHON_URL = `${GIT_URL}#subdirectory=lib/python`;
 
-/** Shell commands that leave the program at `bin/sleap-rtc` in the current folder. */
+/**
+ * Shell commands that leave the program at `bin/sleap-rtc` in the current folder. The short form takes
+ * every second, which leaves one for each installer. The tests of a shared home install the tarball.
+ */
 const INSTALLS = {
   "npm from git": `npm install -g "${GIT_URL}"`,
   "npm from a tarball":
     `git clone -q "${ROOT}" clone && npm install -g "./clone/$(cd clone && npm pack --silent)"`,
-  "uv from git": `uv tool install "${PYTHON_URL}"`,
   "uv from a wheel": `git clone -q "${ROOT}" clone && uv build clone/lib/python --out-dir wheels &&
     uv tool install wheels/*.whl`,
+  "uv from git": `uv tool install "${PYTHON_URL}"`,
   "pip from git": `python3 -m venv . && bin/pip install "${PYTHON_URL}"`,
 };
 
@@ -43,7 +47,7 @@ async function shell(script: string, cwd: string, env: Record<string, string>) {
 /** The checksums of the first installation's bundle. Each is built in another folder. */
 let firstBundle: string | undefined;
 
-for (const [name, install] of Object.entries(INSTALLS)) {
+for (const [name, install] of sampled(Object.entries(INSTALLS), 2)) {
   Deno.test(name, async (t) => {
     await using cleanup = new AsyncDisposableStack();
     const folder = await Deno.makeTempDir({ prefix: "sleap-rtc install " });
