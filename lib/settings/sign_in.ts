@@ -3,7 +3,6 @@
  */
 
 import { join } from "node:path";
-import { base64urlnopad } from "@scure/base";
 import { z } from "zod";
 import { SECOND_MS } from "../base/time.ts";
 import { writeWhole } from "../os/disk/whole_file.ts";
@@ -75,7 +74,7 @@ export async function loadSignIns(folder: string): Promise<SavedSignIn[]> {
  * @throws {Error} If `folder` is not writable.
  */
 export async function saveSignIn(folder: string, server: string, idToken: string): Promise<void> {
-  const expires_at = tokenExpiry(idToken);
+  const expires_at = await tokenExpiry(idToken);
   if (expires_at === undefined) return;
   const others = (await loadSignIns(folder)).filter((signIn) => signIn.server !== server);
   const sign_ins = [...others, { server, id_token: idToken, expires_at }].slice(-SERVERS_MAX);
@@ -87,16 +86,14 @@ export async function saveSignIn(folder: string, server: string, idToken: string
 /**
  * Reads a token's `exp` claim in Unix seconds, without verifying it. `undefined` if it has none.
  */
-function tokenExpiry(idToken: string): number | undefined {
-  const [, body = ""] = idToken.split(".");
-  if (!/^[A-Za-z0-9_-]+$/.test(body)) return undefined;
-  let text: string;
+async function tokenExpiry(idToken: string): Promise<number | undefined> {
+  // Every command loads this file, and few save a sign-in.
+  const { decodeJwt, errors } = await import("jose");
   try {
-    text = new TextDecoder().decode(base64urlnopad.decode(body));
-  } catch {
-    // The decoder throws on truncated input, which is just another malformed token.
-    return undefined;
+    const claims = claimsSchema.safeParse(decodeJwt(idToken));
+    return claims.success ? Math.floor(claims.data.exp) : undefined;
+  } catch (error) {
+    if (error instanceof errors.JWTInvalid) return undefined;
+    throw error;
   }
-  const claims = decodeJson(text, claimsSchema);
-  return claims.ok ? Math.floor(claims.value.exp) : undefined;
 }

@@ -37,7 +37,7 @@ export function pathTranslator(names: readonly PathPair[]): (text: string) => st
   // Try longer paths first, so that a file's own mapping beats its folder's.
   const paths = [...replacements.keys()].toSorted((one, other) => other.length - one.length);
   const pattern = new RegExp(
-    `(?<!${PART_OF_NAME}|[/\\\\])(?:${paths.map(escapeRegExp).join("|")})(?!${PART_OF_NAME})`,
+    `(?<!${PART_OF_NAME}|[/\\\\])(?:${paths.map(RegExp.escape).join("|")})(?!${PART_OF_NAME})`,
     "gu",
   );
   return (text) => {
@@ -71,8 +71,4 @@ export function padPathFor(path: string, other: string): string {
   const missingBytes = utf8Length(other) / 2 - utf8Length(path);
   const padding = `/../${name}`;
   return folder + padding.repeat(Math.max(0, Math.ceil(missingBytes / utf8Length(padding)))) + file;
-}
-
-function escapeRegExp(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 }

@@ -20,6 +20,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["asciichart", "lib/cli/view/plot.ts"],
   ["chardet", "lib/os/disk/encoding_matches.cjs"],
   ["esbuild", "lib/web/page_files.ts"],
+  ["jose", "lib/settings/sign_in.ts"],
   ["jose", "signaling/identity/id_token.ts"],
   ["mediainfo.js", "lib/sleap/labels/videos/video_shape.ts"],
   ["node-datachannel", "lib/net/link/webrtc/native_library.ts"],

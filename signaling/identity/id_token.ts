@@ -1,4 +1,4 @@
-/** Signs and verifies ID tokens. This is the only importer of `jose`. */
+/** Signs and verifies ID tokens. */
 
 import {
   createLocalJWKSet,

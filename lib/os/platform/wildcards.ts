@@ -57,7 +57,7 @@ export function expandPath(typed: string, platform = PLATFORM, disk = SYSTEM_DIS
 function namesMatching(part: string, names: readonly string[] | undefined): string[] {
   if (names === undefined) return [];
   if (part === "." || part === "..") return [part];
-  const source = part.normalize().replace(/[\\^$.+()[\]{}|]/g, "\\$&")
+  const source = part.normalize().replace(/[^*?]+/g, RegExp.escape)
     .replaceAll("?", ".").replace(/\*+/g, ".*");
   const matcher = new RegExp(`^${part.startsWith(".") ? "" : "(?!\\.)"}${source}$`, "isu");
   return names.filter((name) => matcher.test(name.normalize()))
