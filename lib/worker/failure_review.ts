@@ -17,7 +17,7 @@ import type { MountTable } from "../files/mounts/mount_table.ts";
 import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
-import { type RunOrder, RUNS_MAX } from "../protocol/job/run.ts";
+import { orderLimits, type RunOrder } from "../protocol/job/run.ts";
 import {
   errorQuote,
   type MachineFault,
@@ -94,7 +94,7 @@ export async function reviewRun(
   const advised = isOutOfGpuMemory(reason) ? `${memoryAdvice(spec, reason)} ${reason}` : reason;
   if (fault === undefined) return failed(exitCode, advised);
   const final = failed(exitCode, `${advised} (for the worker's owner: ${fault.advice})`);
-  if (spec.run === undefined || spec.run.number >= (spec.run.terms?.runs_max ?? RUNS_MAX)) {
+  if (spec.run === undefined || spec.run.number >= orderLimits(spec.run).runs_max) {
     return final;
   }
   if (hasMoved(spec.run)) {
@@ -126,12 +126,12 @@ async function outageDuring(
 }
 
 function mayRepeat({ run }: JobSpec): boolean {
-  return (run?.number ?? Infinity) < Math.min(run?.terms?.runs_max ?? RUNS_MAX, FAULT_RUNS_MAX);
+  return run !== undefined && run.number < Math.min(orderLimits(run).runs_max, FAULT_RUNS_MAX);
 }
 
 /** A job that has only been evicted so far gets another run, however many it has had. */
 function mayRepeatKilled({ run }: JobSpec): boolean {
-  if (run === undefined || run.number >= (run.terms?.runs_max ?? RUNS_MAX)) return false;
+  if (run === undefined || run.number >= orderLimits(run).runs_max) return false;
   return run.number < KILLED_RUNS_MAX || !hasMoved(run);
 }
 

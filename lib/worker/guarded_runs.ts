@@ -9,6 +9,7 @@ import type { MandatedSpec } from "../keeper/task_order.ts";
 import type { BackgroundTasks } from "../os/background_tasks.ts";
 import { mayExistSync } from "../os/disk/existence.ts";
 import { outlastHiccup } from "../os/disk/hiccup.ts";
+import { orderLimits } from "../protocol/job/run.ts";
 import { claimLine, ENDED_CLAIMS } from "../protocol/job/run_claim.ts";
 import type { JobEffect } from "./core/jobs/job_effect.ts";
 import { GuardedRun } from "./guarded_run.ts";
@@ -106,7 +107,7 @@ export class GuardedRuns {
   /** Only earlier releases look for finished runs in the room state, and they know no batches. */
   #listed(): GuardedRun[] {
     const all = [...this.#runs.values()].reverse().filter(({ state, spec }) =>
-      state === "running" || state === "lost" || (spec.run.terms?.count ?? 1) === 1
+      state === "running" || state === "lost" || orderLimits(spec.run).count === 1
     );
     return [{ states: ["running"], max: Infinity }, ...ENDED_CLAIMS].flatMap(({ states, max }) =>
       all.filter(({ state }) => states.includes(state)).slice(0, max)

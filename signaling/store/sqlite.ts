@@ -51,13 +51,6 @@ const RENEW = `
     ttl_seconds = max(coalesce(ttl_seconds, 0), :ttl_seconds)
   WHERE room_id = :room_id AND expires_at > :now
 `;
-/** Created on first use and without a new schema version, so earlier releases can still open the file. */
-const CREATE_CONTACTS = `
-  CREATE TABLE IF NOT EXISTS contacts (
-    room_id TEXT PRIMARY KEY REFERENCES rooms ON DELETE CASCADE,
-    list    TEXT NOT NULL
-  ) STRICT
-`;
 const REPLACE_CONTACTS = `
   INSERT OR REPLACE INTO contacts
   SELECT room_id, :contacts FROM rooms LEFT JOIN contacts USING (room_id)
@@ -176,19 +169,13 @@ export class SqliteStore implements Store {
   }
 
   async readContacts(roomId: RoomId): Promise<string | undefined> {
-    const tables = await this.#database.query(
-      "SELECT 1 FROM sqlite_schema WHERE name = 'contacts'",
-    );
-    const source = tables.length === 0
-      ? "'' AS list FROM rooms"
-      : "coalesce(list, '') AS list FROM rooms LEFT JOIN contacts USING (room_id)";
-    const sql = `SELECT ${source} WHERE room_id = :room_id`;
+    const sql = `SELECT coalesce(list, '') AS list FROM rooms LEFT JOIN contacts USING (room_id)
+      WHERE room_id = :room_id`;
     const [row] = await this.#database.query(sql, { room_id: roomId });
     return row && String(row["list"]);
   }
 
   async replaceContacts(roomId: RoomId, contacts: string, before: string): Promise<boolean> {
-    await this.#database.query(CREATE_CONTACTS);
     return await this.#change(REPLACE_CONTACTS, { room_id: roomId, contacts, before }) === 1;
   }
 

@@ -13,7 +13,7 @@ import { SetupError } from "./setup_error.ts";
 import { resultCode, SQLITE, type SqliteConnection } from "./sqlite_connection.ts";
 
 /** The schema version, stored in the file's `user_version`. */
-const SCHEMA_VERSION = 5;
+const SCHEMA_VERSION = 6;
 /** How long opening blocks on another process's write. */
 const OPEN_MS_MAX = 1_000;
 /** More than SQLite needs for its index of the write-ahead log. */
@@ -50,11 +50,15 @@ const MIGRATIONS = [
   "ALTER TABLE rooms RENAME COLUMN token_hash TO token_key;",
   "ALTER TABLE rooms ADD COLUMN members TEXT NOT NULL DEFAULT '';",
   `ALTER TABLE rooms ADD COLUMN max_workers INTEGER NOT NULL DEFAULT ${WORKERS_DEFAULT};`,
-  // Only earlier releases read `is_unused`. They can still open the file.
+  // Nothing reads `is_unused` any more.
   `ALTER TABLE rooms ADD COLUMN ttl_seconds INTEGER;
    ALTER TABLE rooms ADD COLUMN is_unused INTEGER NOT NULL DEFAULT 0;
    CREATE TABLE heartbeat (
      id INTEGER PRIMARY KEY CHECK (id = 1), seen_at INTEGER NOT NULL, jumped_at INTEGER
+   ) STRICT;`,
+  // Release 0.7.0 created this table on first use.
+  `CREATE TABLE IF NOT EXISTS contacts (
+     room_id TEXT PRIMARY KEY REFERENCES rooms ON DELETE CASCADE, list TEXT NOT NULL
    ) STRICT;`,
 ];
 

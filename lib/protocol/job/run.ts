@@ -171,3 +171,10 @@ export function runNumberOf(runId: JobId): number {
 
 /** How to end a job: `cancel` discards its results, and `stop` keeps the model so far. */
 export type EndRequest = "cancel" | "stop";
+
+/** Returns the limits in an order's terms. An order from before tasks stands for one task. */
+export function orderLimits(
+  { terms }: Pick<RunOrder, "terms">,
+): Pick<TaskTerms, "count" | "runs_max"> {
+  return terms ?? { count: 1, runs_max: RUNS_MAX };
+}

@@ -67,7 +67,7 @@ Deno.test("store sqlite: a file of another version is left alone", async () => {
 });
 
 const DOWNGRADES = {
-  4: "DROP TABLE heartbeat; ALTER TABLE rooms DROP COLUMN ttl_seconds; " +
+  4: "DROP TABLE contacts; DROP TABLE heartbeat; ALTER TABLE rooms DROP COLUMN ttl_seconds; " +
     "ALTER TABLE rooms DROP COLUMN is_unused;",
   2: "ALTER TABLE rooms DROP COLUMN max_workers; ALTER TABLE rooms DROP COLUMN members;",
 };
@@ -85,6 +85,7 @@ for (const version of [4, 2]) {
       await Deno.utime(path, 150, 150);
       const store = await SqliteStore.open(folder);
       assert.deepEqual(await store.findRoom(ROOM.room_id, 100), ROOM);
+      assert.equal(await store.readContacts(ROOM.room_id), "");
       assert.deepEqual(await store.readHeartbeat(), { seen_at: 150, jumped_at: null });
       await store.close();
     }));
