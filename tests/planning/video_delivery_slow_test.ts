@@ -102,11 +102,24 @@ test("videos with the same name stay distinct", async (project) => {
 test("only the videos that a mount lacks are uploaded", async (project) => {
   const file = await project.labels("labels.slp", ["a.mp4", "b.mp4"]);
   for (const missing of [[], ["b.mp4"]]) {
-    const ask = () => Promise.resolve({ isAccepted: missing.length === 0, missing });
+    const ask = () =>
+      Promise.resolve({
+        isAccepted: missing.length === 0,
+        missing: missing.map((path) => ({ path, candidates: [] })),
+      });
     const { spec, uploads } = await project.deliver({ file }, PACKS, { support: "mounts", ask });
     deepEqual(uploads, missing);
     equal(spec.video_sources?.[0]?.content?.bytes, 8_000);
   }
+});
+
+test("a worker's guess for a video that this computer lacks needs the user", async (project) => {
+  const file = await project.labels("labels.slp", ["a.mp4", "b.mp4"]);
+  await Deno.remove(join(project.folder, "b.mp4"));
+  const map = { from: "b.mp4", to: "lab:b.mp4" };
+  const missing = [{ path: "a.mp4", candidates: [] }, { path: "b.mp4", candidates: [map.to], map }];
+  const ask = () => Promise.resolve({ isAccepted: false, missing });
+  await rejects(project.deliver({ file }, PACKS, { support: "mounts", ask }), { maps: [map] });
 });
 
 test("large videos are packed into temporary packages, for every labels file", async (project) => {

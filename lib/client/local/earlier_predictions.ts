@@ -52,12 +52,14 @@ export class EarlierPredictions implements AsyncDisposable {
    * only refers to the right video. Edited files and older results may allow no stronger check.
    *
    * @param lastJob The last job that this computer sent for that destination.
+   * @param askWorkers Returns the digest of the videos that only workers have, if any can tell.
    * @throws {UsageError} If the file was made from something else.
    */
   async verify(
     predictions: string,
     request: JobRequest,
     lastJob?: SavedRun,
+    askWorkers?: () => Promise<string | undefined>,
   ): Promise<string | undefined> {
     const job: OriginalJob = request.original ?? request;
     const input = packagePlace(request);
@@ -80,7 +82,22 @@ export class EarlierPredictions implements AsyncDisposable {
       if (difference !== undefined) {
         throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
       }
-      if (maker?.request_facts || isListed(record?.results)) return undefined;
+      const { worker_videos: [remote], worker_videos_digest: recorded } = info;
+      const current = askWorkers && recorded ? await askWorkers() : recorded;
+      if (current !== recorded) {
+        throw current === undefined
+          ? mismatch(
+            `was made from ${remote}, which no worker can read now to compare it`,
+            "Start a worker that has the video, or leave this file out.",
+          )
+          : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
+      }
+      if (maker?.request_facts || isListed(record?.results)) {
+        const isUnchecked = askWorkers && remote !== undefined && recorded === undefined;
+        return isUnchecked
+          ? `Keeping ${predictions}. Its record lacks the content of ${remote}, so that was not checked.`
+          : undefined;
+      }
     } else if (maker?.package !== undefined && maker.package !== input) {
       throw mismatch(`was made from ${maker.package}`);
     } else if (maker?.request_sha256 !== undefined && !job.videos?.length) {

@@ -149,7 +149,7 @@ async function scanFiles(
     }
   }
   requireTaskCount(videos.length - finished.length);
-  const counts = await checkFinished(finished, plan, { known: store.predictions, study, signal });
+  const counts = await checkFinished(finished, plan, { known: store.predictions, study, options });
   requireTaskCount(videos.length - counts.size);
   return videos.map((video) => ({ ...video, found: counts.get(video) }));
 }

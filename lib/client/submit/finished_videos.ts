@@ -3,13 +3,14 @@
 import { dirname, join, resolve } from "node:path";
 import { someNames } from "../../text/name_list.ts";
 import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
+import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
 import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { FOLDER_VIDEO } from "../../planning/folder_contents.ts";
-import type { PreparedJob } from "../../planning/input_option.ts";
+import type { PreparedJob, SentJob } from "../../planning/input_option.ts";
 import { type BatchPlan, buildRequest, prepareInput } from "../../planning/job_plan.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { EarlierPredictions } from "../local/earlier_predictions.ts";
@@ -20,6 +21,7 @@ import type { VideoPlace } from "../local/video_place.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { hasCurrentExports } from "./current_exports.ts";
 import { withScanProgress } from "./scan_progress.ts";
+import { askWorkerVideoDigest, isWorkerVideo } from "./worker_video_digest.ts";
 
 /** A video that has predictions. */
 export interface FinishedVideo {
@@ -45,10 +47,10 @@ interface CommonJob {
 export async function checkFinished(
   videos: readonly FinishedVideo[],
   plan: BatchPlan,
-  { known, study, signal }: {
+  { known, study, options }: {
     readonly known: KnownPredictions;
     readonly study: StudyState;
-    readonly signal: AbortSignal;
+    readonly options: LinkedOptions;
   },
 ): Promise<Map<FinishedVideo, PredictionCount>> {
   const counts = new Map<FinishedVideo, PredictionCount>();
@@ -63,7 +65,7 @@ export async function checkFinished(
     known.save();
   };
   const kept: { readonly predictions: string; readonly warning: string }[] = [];
-  for await (const [, video] of withScanProgress(videos, signal, report)) {
+  for await (const [, video] of withScanProgress(videos, options.signal, report)) {
     const { predictions } = video.place;
     if (video.place instanceof ExportPlace) {
       if (await hasCurrentExports(video.place, study, plan.tracking)) {
@@ -73,7 +75,12 @@ export async function checkFinished(
     }
     const { count } = known.get(predictions, fileStampSync(predictions));
     counts.set(video, count ?? await earlier.count(predictions));
-    const warning = await verify(video, plan, earlier, isPlain(video) ? common : undefined);
+    const warning = await verify(
+      video,
+      plan,
+      { earlier, options },
+      isPlain(video) ? common : undefined,
+    );
     if (warning !== undefined && plan.description.resume) kept.push({ predictions, warning });
   }
   if (kept.length > 1) plan.context.tell(keptText(kept.map(({ predictions }) => predictions)));
@@ -84,21 +91,30 @@ export async function checkFinished(
 }
 
 function keptText(files: readonly string[]): string {
-  return `Keeping ${files.length} files that were edited after their download, or have no provenance ` +
-    `record to check their model and options: ${someNames(files.map(shownPath))}`;
+  return `Keeping ${files.length} files that were edited after their download, or have no complete ` +
+    `provenance record to check their videos, model and options: ${
+      someNames(files.map(shownPath))
+    }`;
 }
 
 async function verify(
   { file, place: { predictions, folder: outputFolder }, run }: FinishedVideo,
   plan: BatchPlan,
-  earlier: EarlierPredictions,
+  { earlier, options }: { readonly earlier: EarlierPredictions; readonly options: LinkedOptions },
   common: CommonJob | undefined,
 ): Promise<string | undefined> {
-  const requestOf = (job: PreparedJob) =>
-    buildRequest(plan.description, job, { mounts: plan.context.mounts, outputFolder });
+  const requestOf = (job: PreparedJob, sent?: SentJob) =>
+    buildRequest(plan.description, job, { mounts: plan.context.mounts, outputFolder }, sent);
   if (common === undefined) {
     await using job = await prepareInput(plan, file);
-    return await earlier.verify(predictions, requestOf(job), run);
+    const askWorkers = () => askWorkerVideoDigest(job, (sent) => requestOf(job, sent), options);
+    const readsWorkerVideos = job.videos?.some(isWorkerVideo);
+    return await earlier.verify(
+      predictions,
+      requestOf(job),
+      run,
+      readsWorkerVideos ? askWorkers : undefined,
+    );
   }
   const stamps = [common.stamp, ...[file, provenancePathOf(predictions)].map(fileStampSync)];
   const basis = stamps.includes(undefined) ? undefined : [resolve(file), ...stamps].join();

@@ -36,6 +36,7 @@ import {
   keepingNote,
   measureBatch,
 } from "./batch_size.ts";
+import { askWorkerVideoDigest } from "./worker_video_digest.ts";
 
 /** A request, whose temporary files are removed when it is disposed of. */
 export interface PreparedRequest extends AsyncDisposable {
@@ -226,6 +227,8 @@ async function requestWithVideos(
   const { deliverVideos } = await import("../../planning/video_delivery.ts");
   const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
   const ask = (sent: SentJob) => room.ask(requestFor(sent));
+  const workerVideosDigest = await askWorkerVideoDigest(job, requestFor, options);
   const sent = await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });
-  return { request: requestFor(sent), [Symbol.asyncDispose]: () => sent[Symbol.asyncDispose]() };
+  const request = { ...requestFor(sent), original: { ...job, workerVideosDigest } };
+  return { request, [Symbol.asyncDispose]: () => sent[Symbol.asyncDispose]() };
 }

@@ -238,6 +238,8 @@ export const jobFromWorkerSchema = z.discriminatedUnion("type", [
     ...job,
     /** Bytes of the inputs that the worker already has. Earlier releases omit it. */
     had_bytes: z.int().min(0).exactOptional(),
+    /** For a prediction, identifies the content of the mounted videos that the client lacks. */
+    video_digest: z.string().max(64).exactOptional(),
   }),
   /** Confirms a subscription. The next event is number `after_sequence + 1`. */
   z.object({

@@ -41,6 +41,8 @@ export interface OriginalJob
   readonly models?: { readonly labelledFrames: number; readonly split?: SplitInfo | undefined };
   /** Set for a prediction on labelled frames. */
   readonly seenFrames?: SeenFrames | undefined;
+  /** A worker's digest of the videos that only workers have. */
+  readonly workerVideosDigest?: string | undefined;
   /** The video files on this computer that it reads. */
   readonly sources?: readonly string[];
   readonly videos?: readonly {

@@ -64,6 +64,7 @@ export async function describeRequest(
     ...(videos.length > 0 && { extracted_frames: request.spec["restore_source_videos"] === true }),
     worker_videos: (job.videos ?? []).filter(({ isNeeded, local }) => isNeeded && !local)
       .flatMap(({ files }) => files.slice(0, 1)).slice(0, LISTED_FILES_MAX),
+    ...(job.workerVideosDigest && { worker_videos_digest: job.workerVideosDigest }),
     options: optionsOf(job.spec),
     records_completion: true,
   };

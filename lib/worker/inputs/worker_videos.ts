@@ -3,6 +3,8 @@
 import { join } from "node:path";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
+import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { mapInGroups } from "../../os/in_groups.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { VideoShape, VideoSource } from "../../protocol/job/video_source.ts";
 import { MISSING_MAX } from "../../protocol/link/job_message.ts";
@@ -106,6 +108,16 @@ export class WorkerVideos {
       const match = paths && { ...upload, paths, names: paths };
       return { ...video, match, unconfirmed: [], rejected: [] };
     });
+  }
+
+  /** Identifies the content of the videos' files, or returns `undefined` if one was not found. */
+  async digest(videos: readonly Resolution[]): Promise<string | undefined> {
+    if (videos.some(({ match }) => match === undefined)) return undefined;
+    const fingerprints = await mapInGroups(
+      videos.flatMap(({ match }) => match?.paths ?? []),
+      (path) => cached(this.#fingerprints, [path], fingerprintFile),
+    );
+    return sha256OfBytes(new TextEncoder().encode(fingerprints.join()));
   }
 
   /** The refusal that lists the unresolved videos and their candidates, if there are any. */

@@ -80,6 +80,18 @@ export class JobExamination {
     }
   }
 
+  /** Returns the digest by which a resumed batch notices a changed video. Only inquiries get it. */
+  async videoDigest(client: PeerId, request: JobInquiry): Promise<string | undefined> {
+    const { preparation, tasks } = this.#parts;
+    if (request.type === "job_reserve") return undefined;
+    try {
+      return await preparation.videoDigest(client, request.spec);
+    } catch (error) {
+      tasks.warn("Cannot read the videos of a job", error, request.job_id);
+      return undefined;
+    }
+  }
+
   /** Returns the input bytes that need no upload. Only inquiries get it, to compare workers. */
   async hadBytes({ type, inputs, job_id }: JobInquiry): Promise<number | undefined> {
     const { places, tasks } = this.#parts;

@@ -21,6 +21,7 @@ import { removeIfPresent } from "../../os/file_removal.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { trySymlink } from "../../os/platform/links.ts";
 import { isWithin } from "../../os/platform/paths.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
@@ -46,6 +47,8 @@ import { RenderCheck } from "../trainer/render_check.ts";
 
 /** Timeout for the checks at reservation. It is shorter than the time that clients wait. */
 const CHECK_MS = 8 * SECOND_MS;
+/** Timeout for reading videos after those checks. The reading goes on, for the next inquiry. */
+const DIGEST_MS = 5 * SECOND_MS;
 /** Extensions of videos that SLEAP opens as HDF5. */
 const IS_HDF5_VIDEO = videoPattern("hdf5", "labels");
 /** Timeout for preparing the uploaded labels, when no client waits for an answer. */
@@ -197,6 +200,26 @@ export class JobPreparation {
       return { ...refusal, reason, isTemporary: true };
     };
     return await within(look(), CHECK_MS, TIMEOUT_MESSAGE);
+  }
+
+  /**
+   * Returns a digest of the mounted videos of a prediction, if the client has none of them.
+   *
+   * @throws {Error} If they cannot be read in time.
+   */
+  async videoDigest(client: PeerId, spec: JobSpec): Promise<string | undefined> {
+    const sources = spec.video_sources?.filter(({ from }) => from === "mount") ?? [];
+    const isWanted = sources.length > 0 && sources.every(({ content }) => content === undefined);
+    if (!isWanted || !kindTraits(spec.kind).predicts) return undefined;
+    const look = async () => {
+      await using reader = new ForeignLabels();
+      const videos = sources.map((source) => ({ ...source, source }));
+      const uploads = { folder: "", paths: [] };
+      return await this.#videos.digest(
+        await this.#resolve(videos, { client, spec, uploads, reader }),
+      );
+    };
+    return await within(look(), DIGEST_MS, TIMEOUT_MESSAGE);
   }
 
   /**

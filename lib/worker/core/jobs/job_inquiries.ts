@@ -64,9 +64,10 @@ export class JobInquiries {
     const refusal = refused ?? refusalFor(spec, inputs, offer, conditions);
     if (refusal !== undefined) return this.#refuse(client, request, refusal);
     if (request.type === "job_inquire") {
-      const { hadBytes } = conditions;
+      const { hadBytes, videoDigest } = conditions;
       const had = hadBytes === undefined ? {} : { had_bytes: hadBytes };
-      return clients.send(client, { type: "job_suitable", request_id, job_id, ...had });
+      const videos = videoDigest === undefined ? {} : { video_digest: videoDigest };
+      return clients.send(client, { type: "job_suitable", request_id, job_id, ...had, ...videos });
     }
     if (!isWanted) return;
     // `conditions` predate the freed slot, so the room's queue must be consulted again.

@@ -54,4 +54,6 @@ export interface JobConditions {
   readonly queueRefusals?: readonly (string | undefined)[] | undefined;
   /** Bytes of inputs that need no upload, if measured. */
   readonly hadBytes?: number | undefined;
+  /** Identifies the content of the videos that only the worker has, if measured. */
+  readonly videoDigest?: string | undefined;
 }
