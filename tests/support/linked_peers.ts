@@ -3,6 +3,7 @@
 import type { HelloSelf } from "../../lib/net/link/hello.ts";
 import { PeerLink } from "../../lib/net/link/peer_link.ts";
 import { systemTimers } from "../../lib/net/link/system_timers.ts";
+import type { CloseCode } from "../../lib/protocol/compat/sentences.ts";
 import { type LinkMessage, linkMessageSchema } from "../../lib/protocol/link/link_message.ts";
 import { decodeJson } from "../../lib/protocol/decoding/decode.ts";
 import { linkOf, selfOf } from "../net/link/hello_self.ts";
@@ -20,6 +21,7 @@ export class LinkEnd {
   readonly link: PeerLink;
   readonly heard: LinkMessage[] = [];
   closedBecause: string | undefined;
+  closeCode: CloseCode | undefined;
   onMessage: (message: LinkMessage) => void = () => {};
   onData: (index: number, offset: number, bytes: Uint8Array) => void = () => {};
   onClosed: () => void = () => {};
@@ -42,8 +44,9 @@ export class LinkEnd {
           this.onMessage(decoded.value);
         },
         data: (index, offset, bytes) => this.onData(index, offset, bytes),
-        closed: (reason) => {
+        closed: (reason, code) => {
           this.closedBecause = reason;
+          this.closeCode = code;
           this.onClosed();
         },
       },

@@ -7,6 +7,7 @@ import { freeBuffer } from "../../base/buffer.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
+import { type CloseCode, closeCodeOf } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import { decodeBye, encodeBye, FrameError, isBye } from "./framing.ts";
@@ -43,8 +44,9 @@ export interface PathHandlers {
    * The path has closed. Called exactly once.
    *
    * @param isDeliberate Whether either side sent a goodbye, rather than losing the connection.
+   * @param code The code of the peer's goodbye, if it has one.
    */
-  closed(reason: string, isDeliberate: boolean): void;
+  closed(reason: string, isDeliberate: boolean, code?: CloseCode): void;
 }
 
 /** Options for creating a path. */
@@ -71,6 +73,7 @@ export class Path {
   /** A reusable buffer for sealing. The transport copies each frame. */
   #sealed = new Uint8Array(0);
   #isDeliberate = false;
+  #closeCode: CloseCode | undefined;
   #cancelDeadline: () => void;
 
   constructor(backend: LinkBackend, options: PathOptions) {
@@ -265,6 +268,7 @@ export class Path {
 
   #onBye(bytes: Uint8Array): void {
     const reason = decodeBye(bytes);
+    this.#closeCode = closeCodeOf(reason);
     this.#phase = { name: "closed" };
     this.#isDeliberate = true;
     this.#link.close(`The peer closed the connection: ${JSON.stringify(reason)}`);
@@ -273,7 +277,7 @@ export class Path {
   #end(reason: string): void {
     this.#phase = { name: "closed" };
     this.#cancelDeadline();
-    this.#options.handlers.closed(reason, this.#isDeliberate);
+    this.#options.handlers.closed(reason, this.#isDeliberate, this.#closeCode);
   }
 
   #deadline(delayMs: number, what: string, overdue?: PathHandlers["overdue"]): () => void {

@@ -10,6 +10,7 @@
  */
 
 import { SECOND_MS } from "../../base/time.ts";
+import type { CloseCode } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import { decodeTurn, encodeTurn, FrameError } from "./framing.ts";
@@ -60,7 +61,7 @@ export interface PathSetHandlers {
   /** As in `PathHandlers`. */
   received(frame: Uint8Array): void;
   receiving?(bytes: number): void;
-  closed(reason: string): void;
+  closed(reason: string, code?: CloseCode): void;
   /** The link has switched to another transport, which {@linkcode PathSet.facts} now describes. */
   moved(): void;
   /**
@@ -103,6 +104,7 @@ export class PathSet {
   #hello: Hello | undefined;
   /** Our reason for closing, once `close` has been called. */
   #closeReason: string | undefined;
+  #closeCode: CloseCode | undefined;
   #isClosed = false;
   /** Byte counts of the closed paths. */
   #past = { sent: 0, received: 0 };
@@ -283,7 +285,10 @@ export class PathSet {
         received: (frame) => this.#receive(path, frame),
         receiving: (bytes) => this.#options.handlers.receiving?.(bytes),
         overdue: (reason) => this.#onOverdue(path, reason),
-        closed: (reason, isDeliberate) => this.#closed(path, reason, isDeliberate),
+        closed: (reason, isDeliberate, code) => {
+          this.#closeCode ??= code;
+          this.#closed(path, reason, isDeliberate);
+        },
       },
     });
     this.#paths.add(path);
@@ -436,6 +441,6 @@ export class PathSet {
     this.#search.end();
     this.#move?.abandon();
     for (const path of [...this.#paths]) path.leave();
-    this.#options.handlers.closed(reason);
+    this.#options.handlers.closed(reason, this.#closeCode);
   }
 }

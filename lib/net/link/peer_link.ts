@@ -4,7 +4,7 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { LinkId, PeerId } from "../../base/id.ts";
 import { LINK_MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import { SECOND_MS } from "../../base/time.ts";
-import { INVITE_REVOKED } from "../../protocol/compat/sentences.ts";
+import { type CloseCode, INVITE_REVOKED } from "../../protocol/compat/sentences.ts";
 import type { Hello } from "../../protocol/link/hello.ts";
 import type { LinkSignal } from "../../protocol/signal/link_signal.ts";
 import { dataBytesIn, encodeData, encodeMessage, FrameReader } from "./framing.ts";
@@ -42,8 +42,8 @@ export interface PeerLinkHandlers {
    * which no other frame shares.
    */
   data(stream: number, offset: number, bytes: Uint8Array): void;
-  /** The link has closed. Called exactly once. A reason from the peer is quoted. */
-  closed(reason: string): void;
+  /** The link has closed. Called exactly once. A reason from the peer is quoted, and may have a `code`. */
+  closed(reason: string, code?: CloseCode): void;
   /** The link has switched to another transport. */
   moved?(): void;
   /**
@@ -117,10 +117,10 @@ export class PeerLink {
           this.#partBytes += bytes;
           this.#reportPart();
         },
-        closed: (reason) => {
+        closed: (reason, code) => {
           this.#isClosed = true;
           this.#paced?.close();
-          handlers.closed(reason);
+          handlers.closed(reason, code);
         },
         moved: () => handlers.moved?.(),
         pathless: (attempts) => handlers.pathless?.(attempts) ?? false,

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { codedRefusal } from "../compat/sentences.ts";
 import { jobSpecSchema } from "../job/job_spec.ts";
 import { LIVE_MODELS_MAX, liveModelSchema, previewIdSchema } from "../job/live_folder.ts";
 import { FILES_MAX, manifestSchema, relativePathSchema } from "../job/manifest.ts";
@@ -228,9 +229,11 @@ export const jobFromWorkerSchema = z.discriminatedUnion("type", [
     retry_after_ms: z.number().min(0).optional(),
     /** Set if the cause may pass although `code` names a lasting one, such as a full disk. */
     is_temporary: z.literal(true).exactOptional(),
+    /** Set if the job is reserved, and has not started yet. */
+    is_early: z.literal(true).exactOptional(),
     /** Videos that the worker cannot find. */
     missing: z.array(missingFileSchema).max(MISSING_MAX).exactOptional(),
-  }),
+  }).overwrite(codedRefusal),
   /** The positive answer to `job_inquire`. The negative one is `job_refused`. */
   z.object({
     type: z.literal("job_suitable"),

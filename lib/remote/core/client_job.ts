@@ -19,7 +19,6 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RequestId } from "../../base/id.ts";
 import { addMs, type Instant, msBetween } from "../../base/time.ts";
 import { slowestLineMs } from "../../net/core/liveness_timing.ts";
-import { isNotStarted } from "../../protocol/compat/sentences.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import type { JobEvent, JobFromClient } from "../../protocol/link/job_message.ts";
 import type { ClientJobEffect, ClientJobEnd, JobProgressEvent } from "./client_effect.ts";
@@ -225,7 +224,7 @@ export class ClientJob {
       case "job_cancel":
       case "job_stop":
         // A keeper records a run, and so tells its followers, just before it starts it.
-        if (this.#options.aim.type === "follow" && isNotStarted(refusal)) {
+        if (this.#options.aim.type === "follow" && refusal.is_early) {
           return this.#wait({ name: "early", until: addMs(now, EARLY_FOLLOW_MS) });
         }
         if (this.#stage !== "starting") {

@@ -5,7 +5,6 @@
 import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import { formatDuration } from "../../base/time.ts";
-import { mayPass } from "../../protocol/compat/sentences.ts";
 import type { MissingFile } from "../../protocol/job/mount.ts";
 import type { JobRefusal } from "../../protocol/link/job_message.ts";
 import type { JobRefusedAnswer } from "../core/job_requests.ts";
@@ -83,7 +82,7 @@ export function refusalOfAll(failures: readonly Failure[]): Failure {
 }
 
 function isLastingRefusal(refusal: JobRefusedAnswer): boolean {
-  return LASTING_CODES.includes(refusal.code) && !mayPass(refusal);
+  return LASTING_CODES.includes(refusal.code) && refusal.is_temporary !== true;
 }
 
 function textOf(reasons: readonly WorkerRemark[]): string {

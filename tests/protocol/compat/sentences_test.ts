@@ -1,7 +1,8 @@
 /** Pins the sentences that released peers send, store and compare. Never reword one here. */
 
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, ok } from "node:assert/strict";
 import * as sentences from "../../../lib/protocol/compat/sentences.ts";
+import { readFromWorker } from "../../../lib/protocol/link/link_message.ts";
 
 Deno.test("the sentences that earlier releases compare are unchanged", () => {
   const { OFFLINE, UNKEPT, NOT_STARTED, INVITE_REVOKED, NOT_ADMITTED } = sentences;
@@ -14,27 +15,27 @@ Deno.test("the sentences that earlier releases compare are unchanged", () => {
   ]);
 });
 
-Deno.test("the sentences of earlier releases are classified", () => {
-  const { isPresumedEnd, isUnkept, isNotStarted, mayPass } = sentences;
-  const classes = { isPresumedEnd, isUnkept, isNotStarted, mayPass };
-  const expected = {
-    "its worker is offline": "isPresumedEnd",
-    "No worker can store it now. gpu1: its disk is full": "isUnkept",
-    "The job has not started: its inputs are still uploading": "isNotStarted",
-    "Not enough disk space for /jobs: 5 MB needed": "mayPass",
-    "sleap-nn has failed its self-test": "mayPass",
-    "sleap-nn 0.3.5 is no longer installed": "mayPass",
-    "This worker cannot search for the job's files": "mayPass",
-    "Expected 5.0 MB on the disk of /jobs, got 0 B; make room on it": "mayPass",
-    "The worker cannot look for the job's files now": "mayPass",
-    "The trainer exited with code 1": "",
-  };
-  for (const [reason, names] of Object.entries(expected)) {
-    const found = Object.entries(classes).filter(([, isOfClass]) => isOfClass({ reason }));
-    equal(found.map(([name]) => name).join(), names, reason);
-  }
-  const closed = `The peer closed the connection: "The room's owner has revoked this invite"`;
-  deepEqual([closed, "The client is done"].map(sentences.doubtsMembership), [true, false]);
+Deno.test("a presumed end and an unkept task are told from others", () => {
+  const reasons = [sentences.OFFLINE, `${sentences.UNKEPT}gpu1: its disk is full`, "It failed"];
+  deepEqual(reasons.map((reason) => sentences.isPresumedEnd({ reason })), [true, false, false]);
+  deepEqual(reasons.map((reason) => sentences.isUnkept({ reason })), [false, true, false]);
+});
+
+/** Decodes a worker's message about a job, and returns one of its fields. */
+function decodedField(fields: object, name: string): unknown {
+  const decoded = readFromWorker(JSON.stringify({ job_id: "job-aaaaaaaaaaaa", ...fields }));
+  ok(decoded.is === "message", JSON.stringify(decoded));
+  return Object.entries(decoded.message).find(([key]) => key === name)?.[1];
+}
+
+Deno.test("a refusal of 0.7.0 gets its code when it is decoded", () => {
+  const refusal = { type: "job_refused", request_id: "ask", code: "unsuitable" };
+  const found = [
+    { reason: "The job has not started: its inputs are still uploading" },
+    { reason: "Reworded", is_early: true },
+    { reason: "The job is not signed" },
+  ].map((fields) => decodedField({ ...refusal, ...fields }, "is_early"));
+  deepEqual(found, [true, true, undefined]);
 });
 
 Deno.test("a failure for lack of a dependency is told from others", () => {
@@ -54,8 +55,4 @@ Deno.test("a stop without any result is told from one that leaves a model", () =
     })
   );
   deepEqual(found, [true, true, false]);
-});
-
-Deno.test("a code outranks the sentence", () => {
-  equal(sentences.mayPass({ is_temporary: true, reason: "Reworded" }), true);
 });

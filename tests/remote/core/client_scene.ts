@@ -9,7 +9,6 @@ import { ClientJob } from "../../../lib/remote/core/client_job.ts";
 import type { JobOperation } from "../../../lib/remote/core/job_operation.ts";
 import type { WorkerJobMessage } from "../../../lib/remote/core/job_requests.ts";
 import { JobState } from "../../../lib/remote/core/job_state.ts";
-import { NOT_STARTED } from "../../../lib/protocol/compat/sentences.ts";
 import type { Manifest } from "../../../lib/protocol/job/manifest.ts";
 import type { JobRefusal } from "../../../lib/protocol/link/job_message.ts";
 import { peer } from "../../mesh/peers.ts";
@@ -115,7 +114,13 @@ export class ClientScene {
     if (said === "following") return { type: "job_following", ...stamp, after_sequence: sequence };
     if (has(ANSWERS, said)) return { ...ANSWERS[said], ...stamp };
     if (said === "not started") {
-      return { type: "job_refused", ...stamp, code: "unsuitable", reason: NOT_STARTED };
+      return {
+        type: "job_refused",
+        ...stamp,
+        code: "unsuitable",
+        reason: "Not yet",
+        is_early: true,
+      };
     }
     return { type: "job_refused", ...stamp, code: said, reason: "So" };
   }

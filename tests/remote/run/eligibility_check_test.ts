@@ -63,7 +63,6 @@ Deno.test("a refusal by all workers is lasting only if each one's is", async () 
   };
   equal(await isLasting({}), true);
   equal(await isLasting({ is_temporary: true }), false);
-  equal(await isLasting({ reason: "Not enough disk space on the worker: 2 GB" }), false);
 });
 
 Deno.test("a worker is asked again after a temporary refusal, and an absent one is named", async () => {

@@ -183,7 +183,7 @@ export class JobHistory {
     const leftover = this.#leftovers.get(jobId);
     if (leftover !== undefined) return { code: "unsuitable", reason: leftover };
     return isHere
-      ? { code: "unsuitable", reason: NOT_STARTED }
+      ? { code: "unsuitable", reason: NOT_STARTED, isEarly: true }
       : { code: "over", reason: "The job is no longer running" };
   }
 }
