@@ -9,7 +9,7 @@ import { localFiles } from "../remote/run/request_info.ts";
 import { FileSet } from "../os/disk/file_set.ts";
 import type { PathMap } from "../protocol/job/mount.ts";
 import { asUsageError, type PreparedJob } from "../planning/input_option.ts";
-import { mispackedModelWarnings } from "../planning/mispacked_model.ts";
+import { refuseMispackedModels } from "../planning/mispacked_model.ts";
 import { checkOptions } from "../planning/option_check.ts";
 import { predictLineSpelling, readPredictLine } from "../planning/predict_line.ts";
 import { translateTrackOptions } from "../planning/track_translation.ts";
@@ -99,8 +99,8 @@ async function prepareChecked(
   const { options, warnings } = await asUsageError(file, async () => {
     const models = await selectModels(flags.models, modelFilesOf(runner));
     const inputs = { files: [file], models, training: undefined };
-    const checked = await checkOptions(flags, inputs, spelling);
-    return { ...checked, warnings: [...checked.warnings, ...await mispackedModelWarnings(models)] };
+    await refuseMispackedModels(models);
+    return await checkOptions(flags, inputs, spelling);
   });
   const job = await prepareTracking({ ...flags, options }, settings);
   return { ...job, notes: [...job.notes, ...warnings.map(notice)] };

@@ -20,7 +20,7 @@ import { runnerCalled } from "../sleap/runner/registry.ts";
 import { trackerFault } from "../sleap/runner/tracker_fault.ts";
 import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts";
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
-import { mispackedModelWarnings } from "./mispacked_model.ts";
+import { refuseMispackedModels } from "./mispacked_model.ts";
 import {
   namedFiles,
   needsLookup,
@@ -219,7 +219,8 @@ async function planTracking(
   const { options, warnings } = readsVideos && (!isOne || isVisibleSync(file))
     ? await asUsageError(file, () => checkOptions(description, { files, models: found, training }))
     : { options: description.options, warnings: [] };
-  [...warnings, ...await mispackedModelWarnings(found)].forEach((warning) => context.tell(warning));
+  await refuseMispackedModels(found);
+  warnings.forEach((warning) => context.tell(warning));
   const tracking = { ...description, models, training, options };
   const centroid = await loneCentroidModel(found);
   if (centroid !== undefined && !description.options["centroid_only"]) {

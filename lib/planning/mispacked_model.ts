@@ -1,24 +1,27 @@
-/** Warns of a model that release 0.4.0 or earlier may have trained on wrongly extracted frames. */
+/** Refuses a model that release 0.4.0 or earlier may have trained on wrongly extracted frames. */
 
+import { badInput } from "../base/usage_error.ts";
 import { isVisibleSync } from "../os/disk/existence.ts";
 import { readModelProvenance } from "../remote/run/provenance.ts";
 import { trainedColour } from "../sleap/config/colour_config.ts";
 import { readModelConfig, type TrainedModelFolder } from "../sleap/labels/model_folder.ts";
 
-/** Returns one warning for each such model. Its record does not tell extraction from a mount. */
-export async function mispackedModelWarnings(
-  models: readonly TrainedModelFolder[],
-): Promise<string[]> {
-  const warnings: string[] = [];
+/**
+ * Such a model has learnt from other pixels than it is given. Its record does not tell extraction
+ * from a mount, so only its owner can clear it.
+ *
+ * @throws {UsageError} If one of the models may be such a model.
+ */
+export async function refuseMispackedModels(models: readonly TrainedModelFolder[]): Promise<void> {
   for (const model of models) {
     const damage = await damageTo(model);
     if (damage === undefined) continue;
-    warnings.push(
-      `Warning: ${model.folder} was trained by sleap-rtc 0.4.0 or earlier, which ${damage} when it ` +
-        "extracted frames. Train it again, unless the worker read them from a mount.",
+    throw badInput(
+      `${model.folder} was trained by sleap-rtc 0.4.0 or earlier, which ${damage} when it ` +
+        "extracted frames. Train it again. If the worker read the videos from a mount instead, add " +
+        '`"extracted_frames": false,` under "request" in the model\'s provenance.json.',
     );
   }
-  return warnings;
 }
 
 async function damageTo(model: TrainedModelFolder): Promise<string | undefined> {

@@ -1,9 +1,9 @@
-/** Tests which models of earlier releases get a warning about their extracted frames. */
+/** Tests which models of earlier releases are refused for their extracted frames. */
 
-import { deepEqual, equal, match } from "node:assert/strict";
+import { rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { File, ready } from "h5wasm/node";
-import { mispackedModelWarnings } from "../../lib/planning/mispacked_model.ts";
+import { refuseMispackedModels } from "../../lib/planning/mispacked_model.ts";
 import { withFolder } from "../support/condition.ts";
 
 interface Training {
@@ -13,10 +13,10 @@ interface Training {
   readonly extracted_frames?: boolean;
 }
 
-async function warningsFor(
+async function check(
   folder: string,
   { video, channels = 3, sha256, ...request }: Training,
-): Promise<string[]> {
+): Promise<void> {
   const file = { path: join(folder, video), bytes: 1, modified: null, fingerprint: "f" };
   const record = {
     format: 1,
@@ -37,12 +37,15 @@ async function warningsFor(
   const config = `model_config: { backbone_config: { unet: { in_channels: ${channels} } } }`;
   await Deno.writeTextFile(join(folder, "provenance.json"), JSON.stringify(record));
   await Deno.writeTextFile(join(folder, "training_config.yaml"), config);
-  return await mispackedModelWarnings([{ folder, names: ["best.ckpt", "training_config.yaml"] }]);
+  await refuseMispackedModels([{ folder, names: ["best.ckpt", "training_config.yaml"] }]);
 }
 
 Deno.test("mispacked models: only colour PNG pictures that were neither uploaded nor compared", () =>
   withFolder(async (folder) => {
-    match((await warningsFor(folder, { video: "0.PNG" })).join(), /exchanged red and blue/);
+    await rejects(
+      check(folder, { video: "0.PNG" }),
+      /exchanged red and blue.*"extracted_frames": false/,
+    );
     const harmless: Training[] = [
       { video: "0.png", channels: 1 },
       { video: "0.png", sha256: "uploaded" },
@@ -51,7 +54,7 @@ Deno.test("mispacked models: only colour PNG pictures that were neither uploaded
       { video: "0.jpg" },
       { video: "missing.h5" },
     ];
-    for (const training of harmless) deepEqual(await warningsFor(folder, training), []);
+    for (const training of harmless) await check(folder, training);
   }));
 
 Deno.test("mispacked models: only HDF5 recordings of floats or signed integers", () =>
@@ -63,7 +66,7 @@ Deno.test("mispacked models: only HDF5 recordings of floats or signed integers",
       file.create_dataset({ name: "frames", data: new Pixels(4), shape: [1, 2, 2, 1] });
       file.create_dataset({ name: "times", data: new Float64Array(1) });
       file.close();
-      const { length } = await warningsFor(folder, { video, channels: 1 });
-      equal(length, video.startsWith("Uint") ? 0 : 1, video);
+      const checking = check(folder, { video, channels: 1 });
+      await (video.startsWith("Uint") ? checking : rejects(checking, /to 8 bits/));
     }
   }));
