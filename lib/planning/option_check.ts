@@ -52,12 +52,13 @@ export async function checkOptions(
   }
   const misfit = detectionFault(options, facts.detections, flag);
   if (misfit !== undefined) throw new UsageError(misfit);
-  const warnings = ignoredOptionWarnings(all, facts, flag);
   if (options["tracking"] && options["scoring_method"] === "mask_iou" && !facts.mayHaveMasks) {
-    warnings.push(
-      `Warning: ${flag("scoring_method")} mask_iou cannot tell poses apart, only masks.`,
+    throw new UsageError(
+      `${flag("scoring_method")} mask_iou cannot tell poses apart, only masks. ` +
+        "Remove the option, or choose oks.",
     );
   }
+  const warnings = ignoredOptionWarnings(all, facts, flag);
   // Options that work only for one body part cannot be refused while the skeleton is unknown.
   const isUndecided = facts.detections.includes("poses") &&
     detectionFault(options, ["poses"]) && !detectionFault(options, ["points"]);

@@ -42,6 +42,7 @@ const REFUSED: [models: string[], given: Given, message: RegExp][] = [
     tracked({ features: "centroids", appearance_weight: 0.3 }),
     /the default score/,
   ],
+  [PAIR, tracked({ scoring_method: "mask_iou" }), /cannot tell poses apart/],
 ];
 for (const [models, given, message] of REFUSED) {
   Deno.test(`${JSON.stringify(given.options)} is refused with [${models}]`, () =>
@@ -71,7 +72,6 @@ const ACCEPTED: [models: string[], input: string, given: Given, warnings: RegExp
   ],
   [[], "predictions.slp", tracked({ max_instances: 2, post_connect_single_breaks: true }), /^$/],
   [["single_instance a b"], "flies.mp4", tracked({ max_instances: 2 }), /single-instance model\.$/],
-  [PAIR, "flies.mp4", tracked({ scoring_method: "mask_iou" }), /cannot tell poses apart/],
   [PAIR, "flies.mp4", { options: { n_points: "5" } }, /^--n-points .* a bottom-up model\.$/],
   [PAIR, "flies.mp4", { videoIndex: 0, frames: "0" }, /^--video-index has no effect on a video/],
   [PAIR, "flies.slp", { only: "suggested", frames: "0" }, /^--frames .* beside --only, unless/],
