@@ -11,6 +11,8 @@ from machines import ROOT, wait_for
 PROGRAMS = Path(__file__).parent / "programs"
 FIXTURES = ROOT / "tests/fixtures"
 INPUTS = LABELS, VIDEO, PREDICTIONS = "flies.pkg.slp", "flies.mp4", "predictions.slp"
+# A job fails unless it can patch these.
+PATCHED_NAMES = "class Video:\n    open = None\nclass Labels:\n    save = None\n"
 
 
 def write_program(path: Path, text: str) -> None:
@@ -33,6 +35,7 @@ class Trainer:
         shutil.copy(PROGRAMS / "trainer.py", packages / "sleap_nn/cli.py")
         shutil.copy(PROGRAMS / "opencv.py", packages / "cv2.py")
         shutil.copy(PROGRAMS / "video_reading.py", packages / "sleap_io/io")
+        (packages / "sleap_io/__init__.py").write_text(PATCHED_NAMES)
         shutil.copy(FIXTURES / PREDICTIONS, folder)
         (folder / "waiting").mkdir()
         write_program(self.program, f"#!{folder}/bin/python\nfrom sleap_nn.cli import cli\ncli()\n")

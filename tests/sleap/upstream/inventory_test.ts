@@ -49,7 +49,7 @@ function runWith(version: string, code: string): Promise<string> {
       "sleap_nn/tracking/tracker.py": "class Tracker: from_config = classmethod(lambda _, n: n)",
     });
     const program = `import sys
-from sleap_rtc_worker.upstream.availability import fits, is_on, require_names
+from sleap_rtc_worker.upstream.availability import fits, is_on, must_fit, require_names
 from sleap_rtc_worker.upstream.patching import intercept, undo_patches
 ${code}`;
     return await pythonOutput(python, "-Bc", program);
@@ -79,6 +79,12 @@ Deno.test(
     equal(await runWith("0.3.0", code), "");
   },
 );
+
+Deno.test("inventory: a missing name fails the job that needs its fix", options, async () => {
+  const code = "from sleap_rtc_worker.fixes.kept_labels import keep_in_track; keep_in_track('')";
+  await rejects(runWith("0.3.6", code), /labels that get no track .*`sleap-rtc trainer install`/);
+  equal(await runWith("0.3.6", "assert not must_fit('unreadable_video')"), "");
+});
 
 Deno.test(
   "inventory: a missing name refuses the option that needs it",

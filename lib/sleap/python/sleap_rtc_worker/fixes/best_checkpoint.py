@@ -8,12 +8,12 @@ last epoch, because a resumed training finds them by the names in its state.
 from pathlib import Path
 from typing import Any
 
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 from ..upstream.patching import Function, intercept
 
 
 def name_best_checkpoint() -> None:
-    if not fits("best_checkpoint"):
+    if not must_fit("best_checkpoint"):
         return
 
     @intercept("lightning.pytorch.callbacks:ModelCheckpoint.on_fit_end")

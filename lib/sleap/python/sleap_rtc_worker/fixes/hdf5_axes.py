@@ -6,13 +6,13 @@ predict. It would then take the channels for rows, and the rows for channels.
 
 from typing import Any
 
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 from ..upstream.patching import Function, intercept, once_per_program
 
 
 @once_per_program
 def keep_hdf5_axes() -> None:
-    if not fits("hdf5_axes"):
+    if not must_fit("hdf5_axes"):
         return
 
     @intercept("sleap_io:Video.open")

@@ -9,7 +9,7 @@ from typing import Any
 
 from ..hooks.tracking_hook import hook_tracking
 from ..stage.job_warnings import warn_beside
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 from ..upstream.patching import Function, intercept
 
 Labelled = dict[tuple[int, int], list[Any]]
@@ -61,9 +61,9 @@ def keep_in_track(output: str) -> None:
         restore_untracked(tracked, labelled, output)
         return tracked
 
-    if fits("kept_labels"):
+    if must_fit("kept_labels"):
         intercept("sleap_nn.legacy_predict:run_tracker")(track)
-    elif fits("kept_labels_of_old_track"):
+    elif must_fit("kept_labels_of_old_track"):
         intercept("sleap_nn.predict:run_tracker")(track)
     else:
         return

@@ -7,7 +7,7 @@ reads them back as list positions. A shuffled split would then be evaluated on t
 import re
 from typing import Any
 
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 from ..upstream.patching import Function, intercept
 
 
@@ -18,7 +18,7 @@ def packed_number(video: Any) -> int:
 
 
 def save_videos_in_order() -> None:
-    if not fits("ordered_videos"):
+    if not must_fit("ordered_videos"):
         return
 
     @intercept("sleap_io:Labels.save")

@@ -2,11 +2,11 @@
 
 import sys
 
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 
 
 def require_readable(path: str) -> None:
-    if not fits("unreadable_video"):
+    if not must_fit("unreadable_video"):
         return
     from sleap_io import load_video
     from sleap_io.io.video_reading import MediaVideo

@@ -1,7 +1,7 @@
 """Says which features of the inventory the installed packages allow.
 
-If a name is missing, a shortcut turns off (`is_on`), a fix or a hook is skipped with a notice
-(`fits`), and a program that cannot be right without it fails (`require_names`).
+If a name is missing, a shortcut turns off (`is_on`), a patch that changes no result is skipped with a
+notice (`fits`), and a program that cannot be right without it fails (`must_fit`, `require_names`).
 """
 
 import functools
@@ -77,15 +77,30 @@ def describe_lack(feature: str, name: str) -> str:
     return f"The installed packages lack {name}, so {FEATURES[feature].without}"
 
 
-def fits(feature: str) -> bool:
+def applies(feature: str) -> bool:
     # Without the whole package there is nothing to patch, and sleap-nn reports that if it matters.
-    if find_spec(module_of(feature)) is None or not has_version(feature):
+    return find_spec(module_of(feature)) is not None and has_version(feature)
+
+
+def fits(feature: str) -> bool:
+    if not applies(feature):
         return False
     if name := missing_name(feature):
         print(f"[patch_skipped] {describe_lack(feature, name)}", flush=True)
     return name is None
 
 
+def must_fit(feature: str) -> bool:
+    """Returns whether the installed versions need a fix, and fails if it cannot be made."""
+    if not applies(feature):
+        return False
+    require_names(feature)
+    return True
+
+
 def require_names(feature: str) -> None:
     if name := missing_name(feature):
-        raise AttributeError(describe_lack(feature, name))
+        raise AttributeError(
+            f"{describe_lack(feature, name)}. "
+            "Run `sleap-rtc trainer install` on the worker to get the tested packages."
+        )
