@@ -94,10 +94,10 @@ Deno.test("metadata does not show that a disk is mounted, but its recycle bin do
   withFolder(async (folder) => {
     await layOut(folder, [".DS_Store"]);
     const mounts = await MountTable.open([{ label: "lab", path: folder }]);
-    await rejects(requireMounted(join(folder, "results")), /not mounted/);
+    await rejects(requireMounted({ path: join(folder, "results") }), /not mounted/);
     match(await mounts.faultOf("lab") ?? "", /is empty/);
     await layOut(folder, ["#recycle/a.mp4"]);
-    await requireMounted(join(folder, "results"));
+    await requireMounted({ path: join(folder, "results") });
     equal(await mounts.faultOf("lab"), null);
     deepEqual(await mounts.search((name) => name === "a.mp4"), []);
   }));

@@ -8,6 +8,7 @@ import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
+import type { FolderMark } from "../../os/mount_point.ts";
 import type { Manifest } from "../../protocol/job/manifest.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import type { ExportPlace } from "../local/export_place.ts";
@@ -24,9 +25,9 @@ export class ExportFolder extends VideoFolder {
   constructor(
     place: ExportPlace,
     runId: JobId,
-    options: { known: KnownPredictions; hasExisted?: boolean },
+    options: { known: KnownPredictions; mark?: FolderMark | undefined },
   ) {
-    super(place, runId, options);
+    super(place, runId, options.mark);
     this.#place = place;
     this.#known = options.known;
   }

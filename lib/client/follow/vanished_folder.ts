@@ -5,6 +5,7 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { mayExistSync } from "../../os/disk/existence.ts";
+import { mountDoubt } from "../../os/mount_point.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -48,7 +49,9 @@ export async function checkVanishedFolders(
     await store.refusals.add(id, reason, log);
     throw new Failure("no_place", reason);
   }
-  for (const [folder] of gone.slice(0, 1)) {
+  for (const [folder, [task]] of gone.slice(0, 1)) {
+    // The download refuses such a folder, and says why.
+    if (await mountDoubt({ ...task?.destination, path: folder }) !== undefined) continue;
     log.write(
       "warning",
       `${

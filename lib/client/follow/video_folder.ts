@@ -3,13 +3,12 @@
 import { basename, dirname, join } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { removeIfEmpty } from "../../os/file_removal.ts";
 import { PROVENANCE_NAME } from "../../sleap/runner/result_files.ts";
 import { ResultFolder, type SavedResults } from "../../remote/run/result_folder.ts";
 import { hasFilesAt, moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { removeTree } from "../../os/folder_content.ts";
-import { requireMounted } from "../../os/mount_point.ts";
+import type { FolderMark } from "../../os/mount_point.ts";
 import { flushNames } from "../../os/platform/flushing.ts";
 import type { FileEntry, Manifest } from "../../protocol/job/manifest.ts";
 import { PREDICTIONS_NAME } from "../../sleap/runner/training_field.ts";
@@ -19,24 +18,15 @@ import type { VideoPlace } from "../local/video_place.ts";
 export class VideoFolder extends ResultFolder {
   readonly #place: VideoPlace;
   readonly #runId: JobId;
-  readonly #hasExisted: boolean;
 
-  /** @param hasExisted Whether the place's folder was created when the video was submitted. */
-  constructor(place: VideoPlace, runId: JobId, { hasExisted = false } = {}) {
-    super(place.folder, runId);
-    this.#hasExisted = hasExisted;
+  constructor(place: VideoPlace, runId: JobId, mark?: FolderMark) {
+    super(place.folder, runId, undefined, mark);
     this.#place = place;
     this.#runId = runId;
   }
 
   override get isShared(): boolean {
     return true;
-  }
-
-  override async tryLock(log: Log = SILENT_LOG): Promise<AsyncDisposable | undefined> {
-    if (this.#hasExisted) await requireMounted(this.parent);
-    await Deno.mkdir(this.parent, { recursive: true });
-    return await super.tryLock(log);
   }
 
   override async find(results: Manifest): Promise<SavedResults | undefined> {
@@ -50,6 +40,7 @@ export class VideoFolder extends ResultFolder {
   }
 
   override async complete(results: Manifest): Promise<SavedResults> {
+    await this.requireSameDisk();
     const placed = await this.#placeFiles(results, this.files);
     if (placed === undefined) {
       throw new Failure(

@@ -43,6 +43,8 @@ const summarySchema = z.object({
   tasks: z.int(),
   /** The folders of a batch's predictions. */
   folders: z.array(z.string()),
+  /** The folder of its first results, if that is a mount point. */
+  mountPoint: z.string().nullable(),
   /** The output folder of a prediction that is no batch. */
   singleFolder: z.string().nullable(),
   isResumed: z.boolean(),
@@ -174,6 +176,7 @@ export class LocalStore {
       const job = await this.#asSubmitted(id);
       const first = job?.tasks[0];
       const { trains, predicts } = kindTraits(first?.request_facts?.options["kind"]);
+      const { path, mount_point } = first?.destination ?? {};
       return job && {
         runName: job.run_name,
         submittedAtMs: job.submitted_at_ms,
@@ -182,6 +185,7 @@ export class LocalStore {
         isResumed: job.is_watched === true || resumedSchema.safeParse(job.description).success,
         exportedFolder: first?.is_export ? dirname(resolve(first.package)) : null,
         singleFolder: first && predicts && !job.is_batch ? resolve(first.output_folder) : null,
+        mountPoint: path !== undefined && path === mount_point ? path : null,
         folders: [
           ...new Set(job.tasks.flatMap(({ stem }) => stem === undefined ? [] : dirname(stem))),
         ],

@@ -36,6 +36,7 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
 import type { Delivery } from "../follow/delivery.ts";
+import { type FolderMark, markFolder, requireMounted } from "../../os/mount_point.ts";
 import { placeFields } from "../local/export_place.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { awaitHandOver, awaitKeeper } from "../tasks/hand_over.ts";
@@ -88,6 +89,8 @@ export class JobSubmitter {
   readonly #newTasks: number;
   readonly #rejected: SubmittedTask[] = [];
   readonly #isWatched: boolean;
+  /** The output folders so far. A share may be unmounted while a batch is submitted. */
+  readonly #outputs = new Map<string, FolderMark>();
   #numbers = 0;
   #header: SubmissionHeader | undefined;
   #workers: ChosenWorkers | undefined;
@@ -218,10 +221,15 @@ export class JobSubmitter {
   ): Promise<SignedTask> {
     const inputs = await reading.manifest;
     const id = taskIdIn(this.jobId, this.#numbers + 1);
-    await ResultFolder.prepare(dirname(place.stem), id, [{ from: "", to: "" }]);
+    const folder = dirname(place.stem);
+    const output = resolve(this.plan.description?.output ?? folder);
+    const used = this.#outputs.get(output);
+    if (used !== undefined) await requireMounted(used);
+    const { mark } = await ResultFolder.prepare(folder, id, [{ from: "", to: "" }]);
+    this.#outputs.set(output, mark?.path === output ? mark : await markFolder(output));
     const identity = { id, name: file, subfolder, count: this.#newTasks };
     const signed = await signTask(request, inputs, identity, context);
-    return { ...signed, entry: { ...signed.entry, ...placeFields(place) } };
+    return withEntry(signed, { ...placeFields(place), ...mark && { destination: mark } });
   }
 
   async #signWhole(
@@ -232,16 +240,16 @@ export class JobSubmitter {
     const { jobId: id, plan: { description } } = this;
     const candidates = this.#workers?.free ?? [];
     // Check the destination first, so that no GPU hours go into results that cannot be saved.
-    await ResultFolder.prepare(request.outputFolder, id, request.layout);
+    const { mark } = await ResultFolder.prepare(request.outputFolder, id, request.layout);
     const { workers } = context.keeper.list;
     const parts = description && await splitJob(description, request, { workers, candidates });
     const unsigned = { id, request, candidates: parts === undefined ? candidates : [], signal };
     this.#earlyBytes = await uploadWhileHashing(reading, context, unsigned);
     const inputs = await reading.manifest;
-    if (parts !== undefined) return await signParts({ id, whole: request, inputs }, parts, context);
-    return [
-      await signTask(request, inputs, { id, name: packagePlace(request), count: 1 }, context),
-    ];
+    const tasks = parts === undefined
+      ? [await signTask(request, inputs, { id, name: packagePlace(request), count: 1 }, context)]
+      : await signParts({ id, whole: request, inputs }, parts, context);
+    return tasks.map((task) => withEntry(task, { ...mark && { destination: mark } }));
   }
 
   /** A job of one task starts on a free worker if it can. All other tasks go to a keeper. */
@@ -385,4 +393,8 @@ async function requireKeeperForParts(
     "no_worker",
     `No worker can keep the parts of this job together: ${obstacle}. Add ${option}.`,
   );
+}
+
+function withEntry(task: SignedTask, fields: Partial<SubmittedTask>): SignedTask {
+  return { ...task, entry: { ...task.entry, ...fields } };
 }

@@ -1,6 +1,7 @@
 /** Defines the file format of a computer's submissions. */
 
 import { z } from "zod";
+import { folderMarkSchema } from "../../os/mount_point.ts";
 import { requestFactsSchema } from "../../remote/run/provenance.ts";
 import { resultLayoutSchema } from "../../remote/run/result_layout.ts";
 import { jobIdSchema, roomIdSchema, sha256Schema } from "../../protocol/name/name.ts";
@@ -27,6 +28,8 @@ export const submittedTaskSchema = z.object({
   package: z.string(),
   output_folder: z.string(),
   layout: resultLayoutSchema.exactOptional(),
+  /** The folder that its download is staged in. Earlier releases did not record it. */
+  destination: folderMarkSchema.exactOptional(),
   /** In a batch, the path that the names of its results begin with. */
   stem: z.string().exactOptional(),
   /** In a recursive batch, the folder of its results within any output folder. */

@@ -20,7 +20,7 @@ import { type Instant, SECOND_MS } from "../../base/time.ts";
 import { systemClock } from "../../os/clock.ts";
 import { withinOr } from "../../os/deadline.ts";
 import { HangGuard } from "../../os/disk/hang_guard.ts";
-import { requireMounted } from "../../os/mount_point.ts";
+import { type FolderMark, markFolder, requireMounted } from "../../os/mount_point.ts";
 import { pause } from "../../os/pause.ts";
 import { tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, isWithin, withSlashes } from "../../os/platform/paths.ts";
@@ -86,8 +86,10 @@ export class FolderWatch {
   readonly #saved = new SavedRecordings();
   /** Submitted videos whose results may be unsaved (invariant 5). */
   readonly #unsaved = new Set<string>();
-  /** The folders that results have gone into. One that vanishes may be on a share that is away. */
+  /** The folders that earlier commands have saved to. One that vanishes may be on a share that is away. */
   readonly #usedFolders = new Set<string>();
+  /** What is known about the output folders. An unmounted one may look like any empty folder. */
+  readonly #marks = new Map<string, FolderMark>();
   /** For each video, the first task that has failed because the workers lacked the model. */
   readonly #repeated = new Map<string, JobId>();
   /** The videos whose last batch has reported their failure, until they have been looked up again. */
@@ -151,8 +153,10 @@ export class FolderWatch {
       if (dirname(stem) === dirname(this.#stemOf(file))) this.#unsaved.add(file);
     }
     const store = new LocalStore(this.#room.jobsFolder);
-    for (const { folders } of (await store.summaries((note) => this.#note(note, note))).values()) {
+    const summaries = await store.summaries((note) => this.#note(note, note));
+    for (const { folders, mountPoint: path } of summaries.values()) {
       for (const folder of folders) this.#usedFolders.add(folder);
+      if (path !== null) this.#marks.set(path, { path, mount_point: path });
     }
   }
 
@@ -290,14 +294,15 @@ export class FolderWatch {
   /** Returns whether this watch has the lock of the folder for the file's results. */
   async #lock(file: string): Promise<boolean> {
     const folder = dirname(this.#stemOf(file));
-    if (this.#locks.has(folder)) return true;
-    if (this.#locks.size >= LOCKS_MAX) return false;
+    if (!this.#locks.has(folder) && this.#locks.size >= LOCKS_MAX) return false;
+    const root = resolve(this.#plan.description.output ?? folder);
     try {
       // A lock that comes after the deadline is kept too, so that it is released like any other.
       await this.#guard.run(folder, async () => {
-        await this.#requireMounted(folder);
+        await this.#requireMounted(root);
+        if (this.#locks.has(folder)) return;
         await Deno.mkdir(folder, { recursive: true });
-        this.#usedFolders.add(folder);
+        this.#marks.set(root, await markFolder(root));
         const lock = await tryLockFile(join(folder, LOCK_NAME), {
           // Colleagues who may write to the folder may watch it too.
           open: (path, options) => Deno.open(path, { ...options, mode: 0o666 }),
@@ -314,10 +319,10 @@ export class FolderWatch {
     }
   }
 
-  /** An `--output` folder that is still there may have been emptied, so only its absence counts. */
-  async #requireMounted(folder: string): Promise<void> {
-    const root = resolve(this.#plan.description.output ?? folder);
-    if (this.#usedFolders.values().some((used) => isWithin(root, used))) await requireMounted(root);
+  async #requireMounted(root: string): Promise<void> {
+    const isUsed = () => this.#usedFolders.values().some((used) => isWithin(root, used));
+    const mark = this.#marks.get(root) ?? (isUsed() ? { path: root } : undefined);
+    if (mark !== undefined) await requireMounted(mark);
   }
 
   #unlockIdleFolders(): void {

@@ -5,6 +5,9 @@
  * nothing behind. It is removed last, after the results and their records are in place, so it marks
  * a download that was interrupted at any step. The next client resumes from it. A lock serializes
  * clients that download the same job.
+ *
+ * A download makes the worker delete its copy in the end, so none may go below the mount point of a share
+ * that was unmounted. The destination is compared with its mark before the download, and with itself after.
  */
 
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
@@ -15,6 +18,8 @@ import { type Log, SILENT_LOG } from "../../base/log.ts";
 import { isVisibleSync, mayExistSync, pathExistsSync } from "../../os/disk/existence.ts";
 import { type DiskErrorContext, explainDiskError } from "../../os/disk_space.ts";
 import { removeTemporary } from "../../os/file_removal.ts";
+import { unlessMissing } from "../../os/folder_content.ts";
+import { type FolderMark, markFolder, requireMounted } from "../../os/mount_point.ts";
 import { type FileLock, tryLockFile } from "../../os/platform/file_lock.ts";
 import { commonFolder, withSlashes } from "../../os/platform/paths.ts";
 import { isSystemError } from "../../os/platform/platform.ts";
@@ -49,11 +54,15 @@ export class ResultFolder {
   readonly #jobId: JobId;
   readonly #layout: ResultLayout | undefined;
   readonly #lock: string;
+  #mark: FolderMark | undefined;
+  /** {@linkcode parent}, as it was when the lock was taken. */
+  #locked: Deno.FileInfo | undefined;
 
   /**
    * @param layout Maps each result to `folder/name/…`. Without it, `path` is the job's own folder.
+   * @param mark The {@linkcode parent} of the job's submission. It does not apply to another folder.
    */
-  constructor(path: string, jobId: JobId, layout?: ResultLayout) {
+  constructor(path: string, jobId: JobId, layout?: ResultLayout, mark?: FolderMark) {
     this.path = resolve(path);
     this.#jobId = jobId;
     this.#layout = layout;
@@ -63,20 +72,28 @@ export class ResultFolder {
       : join(this.path, `.${jobId}`);
     this.stagingFolder = `${beside}.incomplete`;
     this.#lock = `${beside}.lock`;
+    this.#mark = mark?.path === this.parent ? mark : undefined;
   }
 
   /**
    * Checks that the results of `jobId` can be saved at `path`. Keeps an earlier partial download.
    *
-   * @throws {Failure} If the folder is not empty or not writable.
+   * @throws {Failure} If the folder is not empty, not writable or not mounted.
    */
-  static async prepare(path: string, jobId: JobId, layout?: ResultLayout): Promise<ResultFolder> {
-    const folder = new ResultFolder(path, jobId, layout);
+  static async prepare(
+    path: string,
+    jobId: JobId,
+    layout?: ResultLayout,
+    mark?: FolderMark,
+  ): Promise<ResultFolder> {
+    const folder = new ResultFolder(path, jobId, layout, mark);
     try {
+      await folder.#requireMounted();
       const isMoved = pathExistsSync(folder.stagingFolder) && !pathExistsSync(folder.files);
       if (layout === undefined && !isMoved) await requireEmpty(folder.path);
       await Deno.mkdir(folder.parent, { recursive: true });
       await folder.#requireWritable();
+      folder.#mark = await markFolder(folder.parent);
     } catch (cause) {
       if (cause instanceof Failure) throw cause;
       const reason = errorMessage(cause);
@@ -87,6 +104,34 @@ export class ResultFolder {
       );
     }
     return folder;
+  }
+
+  /** Describes {@linkcode parent}, once it is prepared. */
+  get mark(): FolderMark | undefined {
+    return this.#mark;
+  }
+
+  async #requireMounted(): Promise<void> {
+    if (this.#mark !== undefined) await requireMounted(this.#mark, this.#retryAdvice);
+  }
+
+  get #retryAdvice(): string {
+    return `The results stay on the worker. Download them with \`sleap-rtc results ${this.#jobId}\`, ` +
+      "and add --output for another folder.";
+  }
+
+  /** @throws {Failure} If the destination is no longer the folder in which the download began. */
+  async requireSameDisk(): Promise<void> {
+    if (!await this.#hasChangedDisk()) return;
+    throw new Failure(
+      "no_place",
+      `${this.parent} was unmounted or replaced during the download. Mount it. ${this.#retryAdvice}`,
+    );
+  }
+
+  /** The open lock file keeps the folder's inode number from changing. */
+  async #hasChangedDisk(): Promise<boolean> {
+    return this.#locked !== undefined && !await isAt(this.#locked, this.parent);
   }
 
   /** Checks that the staging folder can be created. */
@@ -131,28 +176,35 @@ export class ResultFolder {
    * Takes the job's download lock until it is disposed of. Returns `undefined` if another client
    * holds it.
    *
-   * @throws {Failure} If the lock file cannot be written.
+   * @throws {Failure} If the destination is not mounted, or the lock file cannot be written.
    */
   async tryLock(log: Log = SILENT_LOG): Promise<AsyncDisposable | undefined> {
     const lock = await this.#tryLock();
     if (lock === undefined) return undefined;
     // The previous holder may have deleted the file after we opened it, which voids our lock.
-    if (!await isAt(lock.file, this.#lock)) {
+    const opened = await lock.file.stat();
+    if (!await isAt(opened, this.#lock)) {
       lock[Symbol.dispose]();
       return undefined;
     }
     return {
       [Symbol.asyncDispose]: async () => {
         using _held = lock;
-        if (await isAt(lock.file, this.#lock)) await removeTemporary(this.#lock, log);
+        if (await isAt(await lock.file.stat(), this.#lock)) await removeTemporary(this.#lock, log);
+        // A partial download would make the mount point look like a folder that is in use.
+        else if (await this.#hasChangedDisk()) await removeTemporary(this.stagingFolder, log);
       },
     };
   }
 
   async #tryLock(): Promise<FileLock | undefined> {
     try {
+      await this.#requireMounted();
+      await Deno.mkdir(this.parent, { recursive: true });
+      this.#locked = await Deno.stat(this.parent);
       return await tryLockFile(this.#lock, { isOptional: true });
     } catch (error) {
+      if (error instanceof Failure) throw error;
       throw await explainDiskError(error, this.path, this.diskErrorContext);
     }
   }
@@ -192,6 +244,7 @@ export class ResultFolder {
    * @throws {Failure} If a part cannot be moved. It then stays in the staging folder.
    */
   async complete(results: Manifest): Promise<SavedResults> {
+    await this.requireSameDisk();
     const places = new Map<Part, string>();
     try {
       for (const part of this.#partsOf(results)) {
@@ -280,14 +333,8 @@ function savedResultsOf(places: ReadonlyMap<Part, string>, root: string): SavedR
   return { folder, files };
 }
 
-/** Returns whether `path` still refers to the open `file`. */
-async function isAt(file: Deno.FsFile, path: string): Promise<boolean> {
-  try {
-    const opened = await file.stat();
-    const named = await Deno.stat(path);
-    return opened.dev === named.dev && opened.ino === named.ino;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
+/** Returns whether `path` still refers to that file or folder. */
+async function isAt({ dev, ino }: Deno.FileInfo, path: string): Promise<boolean> {
+  const named = await unlessMissing(Deno.stat(path));
+  return named?.dev === dev && named.ino === ino;
 }

@@ -70,17 +70,3 @@ test(
     ]);
   },
 );
-
-Deno.test("video folder: nothing is saved below an empty mount point", () =>
-  withFolder(async (folder) => {
-    const mount = join(folder, "nas");
-    const output = join(folder, "nas", "lab", "predictions");
-    const video = new VideoFolder(new VideoPlace(join(output, "a")), INFO.id, { hasExisted: true });
-    await Deno.mkdir(mount);
-    await assert.rejects(video.tryLock(), { kind: "no_place" });
-    assert.deepEqual(await namesIn(mount), []);
-    // A folder that was deleted from a mounted share is created again.
-    await Deno.mkdir(join(mount, "videos"));
-    await using lock = await video.tryLock();
-    assert.ok(lock);
-  }));
