@@ -3,6 +3,7 @@
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import { badInput } from "../../base/usage_error.ts";
 import type { JobId } from "../../base/id.ts";
 import { isSystemFile } from "../../base/system_file.ts";
 import { isVisibleSync } from "../../os/disk/existence.ts";
@@ -34,8 +35,13 @@ export class LocalModels {
     this.#warn = warn;
   }
 
-  /** Returns the models in a project, or else in all that have received a download, newest first. */
-  async list(project: string | undefined): Promise<LocalModel[]> {
+  /**
+   * Returns the models in a project, or else in all that have received a download, newest first.
+   *
+   * @param needsAll Whether a folder that cannot be read is an error. It may hold the newest model.
+   * @throws {UsageError} If it is.
+   */
+  async list(project: string | undefined, { needsAll = false } = {}): Promise<LocalModel[]> {
     const steps = new Map<string, ModelStep>();
     for (const root of await this.#roots(project && resolve(project))) {
       try {
@@ -43,6 +49,12 @@ export class LocalModels {
           steps.set(await Deno.realPath(step.folder), step);
         }
       } catch (error) {
+        if (needsAll) {
+          throw badInput(
+            `Cannot tell which model in ${root} is the newest: ${errorMessage(error)}. ` +
+              "Fix that, or name the model's folder.",
+          );
+        }
         this.#warn(`Skipped ${root}: ${errorMessage(error)}`);
       }
     }

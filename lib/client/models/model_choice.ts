@@ -238,7 +238,7 @@ async function lookUp(text: string, lookup: Lookup): Promise<Meaning> {
   let meaning: Meaning = { type: "unknown", notes: [] };
   for (const project of isLatest ? projects : [...projects, undefined]) {
     meaning = await confirmedMeaning(text, lookup, {
-      models: await local.list(project),
+      models: await local.list(project, { needsAll: isLatest }),
       trainings: await local.trainings(project),
       allowsHalf,
       isForResume,

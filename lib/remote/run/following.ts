@@ -83,7 +83,7 @@ export async function followToEnd(
           stageOutcomes,
           outcome,
         };
-        await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, log, save });
+        await saveProvenance({ ...run, ...home }, recordWriter.record, { isShared, save });
         await job.received?.({ home, results });
       },
     });

@@ -2,8 +2,9 @@
 
 import { basename, dirname, join, posix } from "node:path";
 import { z } from "zod";
+import { errorMessage } from "../../base/error_message.ts";
+import { Failure } from "../../base/failure.ts";
 import { isJobId, type JobId, type PeerId } from "../../base/id.ts";
-import type { Log } from "../../base/log.ts";
 import { readText, TextFileError } from "../../os/disk/text_file.ts";
 import type { FileEntry } from "../../protocol/job/manifest.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
@@ -146,7 +147,12 @@ export function workerInfoOf(id: PeerId, properties: Properties): WorkerInfo {
   return { id, ...Object.fromEntries(kept) };
 }
 
-/** Writes the records for downloaded results. A failure is logged, because the results are safe. */
+/**
+ * Writes the records for downloaded results.
+ *
+ * @throws {Failure} If one cannot be written. Later commands rely on it to tell which model made a
+ *   file, and whether a training is sound, so the download does not count without it.
+ */
 export async function saveProvenance(
   { jobId, worker, trainerVersion, device, exportRevision, stageOutcomes, outcome, folder, files }:
     {
@@ -162,10 +168,9 @@ export async function saveProvenance(
       readonly outcome?: TrainingOutcome | undefined;
     },
   known: { readonly request_facts?: RequestInfo; readonly worker_facts?: WorkerInfo },
-  { isShared, log, save }: {
+  { isShared, save }: {
     readonly isShared: boolean;
-    readonly log: Log;
-    /** Saves one record of all files, for a destination that depends on it. Its failure is thrown. */
+    /** Saves one record of all files, for a destination that depends on it. */
     readonly save?: ((record: Provenance) => Promise<void>) | undefined;
   },
 ): Promise<void> {
@@ -206,8 +211,15 @@ export async function saveProvenance(
         ...(reductions.length > 0 && { batch_size_reductions: reductions }),
         results,
       });
-    } catch (error) {
-      log.write("warning", `The results are saved, but ${wanted} cannot be written: ${error}`);
+    } catch (cause) {
+      throw new Failure(
+        "no_place",
+        `The results are saved, but their record ${wanted} cannot be written: ${
+          errorMessage(cause)
+        }. ` +
+          "Fix that, and download them again.",
+        { cause },
+      );
     }
   }
 }

@@ -38,7 +38,7 @@ async function predict(folder: string, number: number): Promise<ReadonlyMap<stri
   });
   const saved = { jobId, ...await results.complete({ files }) };
   const run = { ...saved, worker: peerIdSchema.parse("gpu-1") };
-  await saveProvenance(run, { request_facts: REQUEST }, { isShared: true, log: SILENT_LOG });
+  await saveProvenance(run, { request_facts: REQUEST }, { isShared: true });
   await results.finish();
   const line = "-i a.mp4 -m model --output_format analysis_h5 -o".split(" ");
   return await takeUsualNames(saved, await predictCall("predict", [...line, `${folder}/out.slp`]));

@@ -15,7 +15,6 @@ import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { localRow, publishedRows } from "../../../lib/api/model_rows.ts";
 import { Failure } from "../../../lib/base/failure.ts";
 import type { JobId } from "../../../lib/base/id.ts";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
 import type { NoteKind } from "../../../lib/base/note.ts";
 import { modelTableLines } from "../../../lib/cli/view/model_table.ts";
 import { NO_PROGRESS, type TrainingOutcome } from "../../../lib/remote/core/job_state.ts";
@@ -546,7 +545,7 @@ test("provenance says how each model's training ended", async (project) => {
     await saveProvenance(
       { jobId: jobIdSchema.parse(FIRST), worker: WORKER, outcome: "completed", folder, files },
       { request_facts },
-      { isShared: true, log: SILENT_LOG },
+      { isShared: true },
     );
     const records = await Promise.all(
       pair("a").map((name) => readModelProvenance(join(folder, name))),
@@ -621,6 +620,16 @@ test("a rerun of the failed model completes its pair", async (project) => {
   project.trainPair(`${THIRD}t2`, "completed", "c.centered_instance.n=22");
   project.train("job-eeeeeeeeeeee", "d.centroid.n=22");
   equal(await project.choose("latest"), "d.centroid.n=22 c.centered_instance.n=22");
+});
+
+test("latest is no older model while a newer one cannot be read", async (project) => {
+  project.train(FIRST, "a.bottomup.n=22");
+  project.train(SECOND, "b.bottomup.n=22");
+  const config = join(project.folder, "models", "b.bottomup.n=22", "training_config.yaml");
+  Deno.removeSync(config);
+  Deno.symlinkSync(config, config);
+  await rejects(project.choose("latest"), /Cannot tell which model in .*b\.bottomup/);
+  equal(await project.choose("a"), "a.bottomup.n=22");
 });
 
 test("a top-down sweep is not skipped for an older model", async (project) => {

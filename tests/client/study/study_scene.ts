@@ -253,7 +253,6 @@ export class Laptop {
     const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
     await saveProvenance(saved, { request_facts }, {
       isShared: true,
-      log: SILENT_LOG,
       save: folder.saveRecord,
     });
     await folder.finish();

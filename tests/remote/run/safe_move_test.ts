@@ -12,7 +12,6 @@ import {
 import { moveIfAbsent, saveWithoutOverwriting } from "../../../lib/remote/run/safe_move.ts";
 import { replaceText, withStagingFile } from "../../../lib/remote/run/staging_file.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
-import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { withFolder } from "../../support/condition.ts";
 
@@ -49,17 +48,25 @@ Deno.test("predictions get the record, whatever else a wrapper script leaves bes
     const sha256 = sha256Schema.parse("0".repeat(64));
     const files = ["arguments.json", "predictions.slp"].map((path) => ({ path, bytes: 1, sha256 }));
     const job = { jobId: jobIdSchema.parse("job-aaaaaaaaaaaa"), worker: peerIdSchema.parse("gpu") };
-    await saveProvenance({ ...job, folder, files }, { request_facts }, {
-      isShared: true,
-      log: SILENT_LOG,
-    });
+    await saveProvenance({ ...job, folder, files }, { request_facts }, { isShared: true });
     deepEqual(await namesIn(folder), ["predictions.slp.provenance.json"]);
+  }));
+
+Deno.test("a download fails if its record cannot be written", () =>
+  withFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, "file"), "");
+    const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
+    const job = { jobId: jobIdSchema.parse("job-aaaaaaaaaaaa"), worker: peerIdSchema.parse("gpu") };
+    const results = { ...job, folder: join(folder, "file"), files };
+    await rejects(saveProvenance(results, { request_facts }, { isShared: true }), {
+      kind: "no_place",
+      message: /a\.slp\.provenance\.json cannot be written/,
+    });
   }));
 
 Deno.test("the record of results that were moved away is kept next to the new one", () =>
   withFolder(async (folder) => {
     const files = [{ path: "a.slp", bytes: 1, sha256: sha256Schema.parse("0".repeat(64)) }];
-    const log = { write: (_level: string, text: string) => equal(text, undefined) };
     for (const id of ["job-aaaaaaaaaaaarun2xvxczt", "job-aaaaaaaaaaaa", "job-bbbbbbbb"]) {
       const results = {
         jobId: jobIdSchema.parse(id),
@@ -67,7 +74,7 @@ Deno.test("the record of results that were moved away is kept next to the new on
         folder,
         files,
       };
-      await saveProvenance(results, { request_facts }, { isShared: true, log });
+      await saveProvenance(results, { request_facts }, { isShared: true });
     }
     const makers = [];
     for (const name of (await namesIn(folder)).toSorted()) {
