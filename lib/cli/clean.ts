@@ -13,13 +13,13 @@ import { UsageError } from "../base/usage_error.ts";
 import {
   clientUsage,
   findWorkerFolders,
+  isRunOf,
   type UsageEntry,
   workerUsage,
 } from "../keeper/disk_usage.ts";
 import type { UsageKind } from "../keeper/retention_pass.ts";
 import { clockDoubt } from "../net/room/server_clock.ts";
 import { freeBytes } from "../os/disk_space.ts";
-import { jobOfRunId } from "../protocol/job/run.ts";
 import { cleanText, jsonText } from "../text/terminal_text.ts";
 import {
   type Config,
@@ -32,7 +32,6 @@ import { allocationRoots, withEndedAllocation } from "../worker/allocation_folde
 import { defineCommand } from "./command/command.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import type { Io } from "./terminal/io.ts";
-import { localTime } from "./terminal/local_time.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 import { tableLines } from "./view/table.ts";
 
@@ -148,7 +147,7 @@ function explainDiskError(cause: unknown): never {
 }
 
 function requireDiscardable(id: string, entries: readonly UsageEntry[]): void {
-  const runs = entries.filter(({ job }) => job && (job.id === id || jobOfRunId(job.id) === id));
+  const runs = entries.filter(({ runId }) => runId && isRunOf(runId, id));
   if (runs.length === 0) {
     throw new UsageError(
       `No worker on this computer has the job ${
@@ -179,17 +178,15 @@ interface FolderSummary {
   readonly free_bytes: number;
   readonly usage: readonly { kind: UsageKind; bytes: number; freed_bytes: number }[];
   /** The unfetched results that stay, largest first. */
-  readonly unfetched: readonly { job_id: string; bytes: number; expires_at_ms: number }[];
+  readonly unfetched: readonly { job_id: string; bytes: number; expires_at_ms: number | null }[];
 }
 
 async function summarize(folder: string, entries: readonly UsageEntry[]): Promise<FolderSummary> {
   const usage = [...Map.groupBy(entries, ({ kind }) => kind)]
     .map(([kind, group]) => ({ kind, ...totalBytes(group) }))
     .sort((one, other) => other.bytes - one.bytes);
-  const unfetched = entries.flatMap(({ kind, job, bytes, remove }) =>
-    kind === "unfetched" && job && !remove
-      ? { job_id: job.id, bytes, expires_at_ms: job.expiresAtMs }
-      : []
+  const unfetched = entries.flatMap(({ kind, runId, bytes, remove }) =>
+    kind === "unfetched" && runId && !remove ? { job_id: runId, bytes, expires_at_ms: null } : []
   ).sort((one, other) => other.bytes - one.bytes);
   return { folder, free_bytes: await freeBytes(folder), usage, unfetched };
 }
@@ -206,8 +203,8 @@ function folderLines(
     { ...size, head: "SIZE", cell: ({ bytes }) => formatBytes(bytes) },
     { ...size, head: isDryRun ? "CAN FREE" : "FREED", cell: (row) => formatBytes(row.freed_bytes) },
   ], io);
-  const kept = unfetched.slice(0, LISTED_MAX).map(({ job_id, bytes, expires_at_ms }) =>
-    `  ${job_id}  ${formatBytes(bytes)}, expires ${localTime(expires_at_ms, "day")}`
+  const kept = unfetched.slice(0, LISTED_MAX).map(({ job_id, bytes }) =>
+    `  ${job_id}  ${formatBytes(bytes)}`
   );
   if (kept.length > 0) kept.unshift("", "Kept until downloaded (remove with --discard JOB_ID):");
   if (unfetched.length > LISTED_MAX) {

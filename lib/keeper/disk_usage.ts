@@ -8,7 +8,9 @@ import { isCacheEntry, isSharedWithJob } from "../files/transfer/file_cache.ts";
 import { isVisibleSync, pathExistsSync } from "../os/disk/existence.ts";
 import { bytesIn, infoIfPresent, modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { jobOfRunId } from "../protocol/job/run.ts";
+import { parentJobId } from "../protocol/job/task.ts";
 import {
+  NOT_NEEDED,
   reviewClientFolder,
   type ReviewedItem,
   reviewWorkerFolder,
@@ -19,7 +21,8 @@ import {
 export interface UsageEntry {
   readonly kind: UsageKind;
   readonly bytes: number;
-  readonly job?: { readonly id: JobId; readonly expiresAtMs: number } | undefined;
+  /** Set if it is the folder of a run. */
+  readonly runId?: JobId | undefined;
   /** Removes it; absent if it must stay. */
   readonly remove?: (() => Promise<void>) | undefined;
 }
@@ -44,7 +47,7 @@ export interface CleaningTime {
   isConfirmed(): Promise<boolean>;
 }
 
-/** The data in a worker's folder. Unfetched results are removable only if expired or in `discarded`. */
+/** The data in a worker's folder. Unfetched results are removable only if they are in `discarded`. */
 export async function workerUsage(
   folder: string,
   discarded: readonly string[],
@@ -74,20 +77,27 @@ async function trustedMs(lastMs: number, { nowMs, isConfirmed }: CleaningTime): 
   return nowMs - lastMs <= GAP_MS_MIN || await isConfirmed() ? nowMs : lastMs;
 }
 
+/** Returns whether `id` names a run, its task or its job. */
+export function isRunOf(runId: JobId, id: string): boolean {
+  const taskId = jobOfRunId(runId);
+  return id === runId || id === taskId || id === parentJobId(taskId);
+}
+
 async function measure(
   items: readonly ReviewedItem[],
   discarded: readonly string[],
 ): Promise<UsageEntry[]> {
   const entries: UsageEntry[] = [];
-  for (const { kind, path, run, due, retention, remove } of items) {
-    const isDiscarded = run !== undefined && kind === "unfetched" &&
-      [run.id, jobOfRunId(run.id)].some((id) => discarded.includes(id));
+  for (const { kind, path, job, due, retention, remove } of items) {
+    const runId = job?.jobId;
+    const isDiscarded = runId !== undefined && kind === "unfetched" &&
+      discarded.some((id) => isRunOf(runId, id));
     const reason = isDiscarded
       ? "the worker's operator removed them with `sleap-rtc clean`"
-      : "they expired without being downloaded";
+      : NOT_NEEDED;
     const isFreed = isDiscarded || due !== undefined || retention === "spare";
     const bytes = await bytesIn(path);
-    entries.push({ kind, bytes, job: run, remove: isFreed ? () => remove(reason) : undefined });
+    entries.push({ kind, bytes, runId, remove: isFreed ? () => remove(reason) : undefined });
   }
   return entries;
 }

@@ -8,15 +8,17 @@ import { errorMessage } from "../base/error_message.ts";
 import { isJobId, type JobId } from "../base/id.ts";
 import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
-import { type ClockRecord, reprieveMs } from "../files/core/clock_gaps.ts";
-import { COUNT_MAX, expiryMs, type Retained } from "../files/core/retention.ts";
+import type { ClockRecord } from "../files/core/clock_gaps.ts";
+import { COUNT_MAX, type Retained, SPARE_DAYS } from "../files/core/retention.ts";
 import { isOwnEntry } from "../files/jobs/own_entries.ts";
-import { WorkerStorage } from "../files/jobs/worker_storage.ts";
+import type { JobFolder } from "../files/jobs/job_folder.ts";
+import { type StoredItem, WorkerStorage } from "../files/jobs/worker_storage.ts";
 import { CACHE_FOLDER } from "../files/stamped_cache.ts";
 import { systemClock } from "../os/clock.ts";
 import { mayExistSync } from "../os/disk/existence.ts";
 import { modifiedMs, namesIn, removeTree } from "../os/folder_content.ts";
 import { isPublicationId } from "../protocol/job/publication.ts";
+import { jobOfRunId } from "../protocol/job/run.ts";
 import { parentJobId, type Run } from "../protocol/job/task.ts";
 import { isUnfetched, JobRecords } from "../remote/run/job_records.ts";
 import {
@@ -60,7 +62,7 @@ export interface ReviewedItem extends Retained {
   readonly kind: UsageKind;
   readonly due?: DeletionCause | undefined;
   /** Set if it is the folder of a run. */
-  readonly run?: { readonly id: JobId; readonly expiresAtMs: number } | undefined;
+  readonly job?: JobFolder | undefined;
   /** The owner of unfetched results is told `reason` when they ask for them. */
   remove(reason: string): Promise<void>;
 }
@@ -74,9 +76,13 @@ export interface KeptTasks {
   forget?(jobId: JobId): Promise<void>;
 }
 
+/** Why an item that is due is removed. */
+export const NOT_NEEDED = "they are no longer needed";
+
 const KINDS = {
   live: "live",
   unfetched: "unfetched",
+  record: "unfetched",
   spare: "fetched",
   history: "records",
   temporary: "temporary",
@@ -94,8 +100,8 @@ export async function reviewWorkerFolder(
   running?: { readonly keepDays: number; readonly keeper: KeptTasks | undefined },
 ): Promise<ReviewedItem[]> {
   const storage = new WorkerStorage(folder);
-  const keepDays = running?.keepDays ?? await storage.keepDays();
-  const stored = await storage.items();
+  const keepDays = running?.keepDays ?? SPARE_DAYS;
+  const items = await storage.items();
   const files = await filesIn(folder, TASK_FOLDERS);
   const keeper = running?.keeper ?? await readTasks(folder);
   const index = indexTasks(keeper);
@@ -103,6 +109,11 @@ export async function reviewWorkerFolder(
   const isPooled = running === undefined && basename(dirname(folder)) === "workers";
   const pool = isPooled && indexTasks(await readTasks(dirname(dirname(folder))));
   const awaitedRuns = pool ? index.awaitedRuns.union(pool.awaitedRuns) : index.awaitedRuns;
+  const stored = items.map((item) =>
+    isSuperseded(item, index) || pool && isSuperseded(item, pool)
+      ? { ...item, retention: "spare" } as const
+      : item
+  );
   const removable = keeper.forget === undefined ? [] : files;
   const journals = removable.filter(({ type }) => type === "journal");
   const listing = { stored, journals, orphans: await orphansAmong(removable, index) };
@@ -110,14 +121,11 @@ export async function reviewWorkerFolder(
   const runs = stored.map((item): ReviewedItem => {
     const isAwaited = item.job !== undefined && awaitedRuns.has(item.job.jobId);
     const retention = isAwaited && item.retention === "spare" ? "live" : item.retention;
-    const usualMs = expiryMs(item, keepDays);
-    const expiresAtMs = usualMs + reprieveMs(clock, item.sinceMs, usualMs);
     return {
       ...item,
       retention,
       kind: KINDS[retention],
       due: due.get(item.path),
-      run: item.job && { id: item.job.jobId, expiresAtMs },
       remove: (reason) => storage.remove(item, reason),
     };
   });
@@ -128,6 +136,13 @@ export async function reviewWorkerFolder(
     return isForgotten ? { ...item, remove: async () => await keeper.forget?.(id) } : item;
   });
   return [...runs, ...tasks];
+}
+
+/** Returns whether a run has left only a checkpoint of a task that is downloaded or cancelled. */
+function isSuperseded({ job, hasOnlyCheckpoint }: StoredItem, { tasks }: TaskIndex): boolean {
+  const task = job && hasOnlyCheckpoint ? tasks.get(jobOfRunId(job.jobId)) : undefined;
+  if (task === undefined || !isClosedTask(task)) return false;
+  return taskState(task) === "succeeded" || taskState(task) === "cancelled";
 }
 
 /** A copy without a task is an unfinished upload, or is unreadable and may hold a checkpoint. */

@@ -100,7 +100,7 @@ export async function lowSpaceWarning(folder: string): Promise<readonly string[]
   if (free >= LOW_SPACE_BYTES) return [];
   return [
     `Only ${diskAmount(free)} of disk space is free for ${folder}. ` +
-    "Results that do not fit stay on the worker until they expire (see `sleap-rtc jobs`).",
+    "Results that do not fit stay on the worker until you download them.",
   ];
 }
 

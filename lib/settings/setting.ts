@@ -105,7 +105,7 @@ export interface Settings {
   readonly "worker.standby": boolean;
   /** Whether jobs may use the faster replacements for parts of sleap-nn and sleap-io. */
   readonly "worker.shortcuts": boolean;
-  /** Days to keep results that nobody has downloaded. */
+  /** Days to keep results after their download. */
   readonly "worker.keep_results_days": number;
   /** The lab's webhook, to which this worker posts when any job of the room ends. */
   readonly "worker.webhook": string;

@@ -7,10 +7,9 @@ import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import type { Log } from "../base/log.ts";
 import { DAY_MS } from "../base/time.ts";
-import { KEEP_DAYS_DEFAULT } from "../files/core/retention.ts";
+import { RECORD_DAYS } from "../files/core/retention.ts";
 import { readClock } from "../files/jobs/clock_file.ts";
 import { ownEntries, removeOwnEntries, type Subfolder } from "../files/jobs/own_entries.ts";
-import { WorkerStorage } from "../files/jobs/worker_storage.ts";
 import type { CleaningTime, UsageEntry } from "../keeper/disk_usage.ts";
 import { reviewWorkerFolder } from "../keeper/retention_pass.ts";
 import { removeIfEmpty } from "../os/file_removal.ts";
@@ -99,12 +98,13 @@ async function silenceMs(folder: string, nowMs: number): Promise<number> {
   return ms >= SILENT_MS && await isWorkerRunning(folder) ? 0 : ms;
 }
 
-/** The default period outlasts every job's deadline. Published models never expire. */
+/** The period outlasts every job's deadline. Published models and undownloaded results never expire. */
 async function hasExpired(folder: string, nowMs: number): Promise<boolean> {
-  const keepMs = Math.max(KEEP_DAYS_DEFAULT, await new WorkerStorage(folder).keepDays()) * DAY_MS;
+  const keepMs = RECORD_DAYS * DAY_MS;
   if (await silenceMs(folder, nowMs) < keepMs) return false;
   const items = await reviewWorkerFolder(folder, { seen_at_ms: nowMs, gaps: [] });
   return items.every(({ kind, retention, sinceMs }) =>
-    kind !== "models" && (retention === "history" || nowMs - sinceMs >= keepMs)
+    kind !== "models" && retention !== "unfetched" &&
+    (retention === "history" || nowMs - sinceMs >= keepMs)
   );
 }

@@ -1,6 +1,6 @@
 /** Builds the metadata of a worker's entry: its machine, its GPUs and what it can run. */
 
-import { KEEP_DAYS_DEFAULT } from "../files/core/retention.ts";
+import { KEEP_DAYS_MAX } from "../base/limits.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
 import type { BackendName } from "../net/link/lifecycle/link.ts";
 import { machineHash } from "../net/room/machine_hash.ts";
@@ -39,8 +39,6 @@ export interface WorkerInfo {
   readonly mounts: MountTable;
   /** If undefined, jobs run without a sandbox. */
   readonly sandbox: Sandbox | undefined;
-  /** Retention of unfetched results. */
-  readonly keepDays?: number | undefined;
   readonly manager?: WorkerManager;
 }
 
@@ -93,7 +91,8 @@ export function describeWorker(
       ...trainerProperties(trainers),
       ...(commands.length > 0 && { commands }),
       ...(mounts.labels.length > 0 && { mounts: mounts.labels }),
-      keep_results_days: info.keepDays ?? KEEP_DAYS_DEFAULT,
+      // Undownloaded results never expire, and this is the longest period that clients accept.
+      keep_results_days: KEEP_DAYS_MAX,
       is_sandboxed: sandbox !== undefined,
       rtc,
     }),

@@ -41,6 +41,8 @@ export interface WorkerOptions extends WorkerInfo {
   readonly cacheBytesMax?: number;
   /** Maximum upload size per job. By default, only the disk limits it. */
   readonly inputsBytesMax?: number | undefined;
+  /** How long downloaded results are kept. */
+  readonly keepDays?: number | undefined;
   /** What happens to running jobs at shutdown. */
   readonly leaving: ShutdownPolicy;
   /**

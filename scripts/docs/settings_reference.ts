@@ -34,7 +34,7 @@ const EXAMPLES: Readonly<Record<Setting, readonly [description: string, value: u
   "worker.pass_variables": ["Further variables that jobs inherit", ["MODULEPATH", "LMOD_*"]],
   "worker.standby": ["Whether an idle Linux worker keeps sleap-nn loaded", false],
   "worker.shortcuts": ["Whether jobs use faster replacements for parts of sleap-nn", false],
-  "worker.keep_results_days": ["How long to keep results that nobody has downloaded", 90],
+  "worker.keep_results_days": ["How long to keep results after their download", 7],
   "worker.webhook": [
     "The lab's webhook for all finished jobs; set it on one machine",
     "https://hooks.example.org/secret",

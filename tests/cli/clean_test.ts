@@ -7,7 +7,6 @@ import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
 import { recordClock } from "../../lib/files/jobs/clock_file.ts";
-import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { FileCache } from "../../lib/files/transfer/file_cache.ts";
 import { digestFile } from "../../lib/files/transfer/file_digest.ts";
 import type { Task } from "../../lib/keeper/core/task_record.ts";
@@ -29,11 +28,10 @@ Deno.test("clean frees caches and fetched jobs of running workers, and other res
     using worker = await holdWorkerFolder(join(home, "workers", "box"), 0);
     using pool = await holdWorkerFolder(join(home, "pools", "hpc"), 0);
     using seat = await holdWorkerFolder(join(pool.path, "workers", "1"), 0);
-    await new WorkerStorage(worker.path).saveKeepDays(365);
-    storeJob(seat.path, "job-expired0", { days: 100 });
+    storeJob(seat.path, "job-fetched1", { days: 100, fetched: 100 });
     storeJob(worker.path, "job-fetched0", { fetched: 0 });
     storeJob(worker.path, "job-running0", { end: null });
-    const file = join(storeJob(worker.path, "job-unfetched", { days: 100 }).output, "best.ckpt");
+    const file = join(storeJob(worker.path, "job-unfetched", { days: 4_000 }).output, "best.ckpt");
     const entry = { path: "input", ...await digestFile(file) };
     const cache = new FileCache(join(worker.path, "cache"), 1e6);
     const upload = join(home, "upload");
@@ -42,7 +40,7 @@ Deno.test("clean frees caches and fetched jobs of running workers, and other res
     match(await clean(0, "--dry-run"), /Would free 2\.\d kB/);
     await Deno.remove(upload);
 
-    match(await clean(0, "--dry-run"), /job-unfetched .* expires \d{4}-[^]*Would free 3\.\d kB/);
+    match(await clean(0, "--dry-run"), /job-unfetched +1\.\d kB\n[^]*Would free 3\.\d kB/);
     match(await clean(2, "--discard", "job-running0"), /still active/);
     match(await clean(2, "--discard", "job-unknown0"), /No worker on this computer/);
     match(await clean(2, "--folder", join(worker.path, "cache")), /not\sa\sworker's\sfolder/);
@@ -144,7 +142,8 @@ Deno.test("clean keeps a downloaded model until the predictions that wait for it
 Deno.test("clean does not count the days since a worker last ran, unless a server confirms them", () =>
   withFolder(async (home) => {
     using worker = await holdWorkerFolder(join(home, "workers", "box"), 0);
-    storeJob(worker.path, "job-unfetched", { days: 365 });
+    const { output } = storeJob(worker.path, "job-logonly0", { end: "job_failed", days: 365 });
+    await Deno.remove(join(output, "best.ckpt"));
     await recordClock(worker.path, Date.now() - 365 * DAY_MS, SILENT_LOG);
     let serverMs = Date.now() - 365 * DAY_MS;
     await using server = Deno.serve(
@@ -162,8 +161,8 @@ Deno.test("clean does not count the days since a worker last ran, unless a serve
       equal(await enter(["clean"], io), 0, io.errLines.join());
       return `${storedJobs(worker.path)}: ${io.errLines}`;
     };
-    match(await clean(), /^job-unfetched: .*because there is no room/);
-    match(await clean(room), /^job-unfetched: .*clock is .* ahead of the server's/);
+    match(await clean(), /^job-logonly0: .*because there is no room/);
+    match(await clean(room), /^job-logonly0: .*clock is .* ahead of the server's/);
     serverMs = Date.now();
     equal(await clean(room), ": ");
   }));

@@ -329,7 +329,6 @@ const row: Full<JobRow> = {
   trouble: "a",
   startedAtMs: 1,
   submittedAtMs: 1,
-  expiresAtMs: 1,
   epochs: 1,
   keepers: [worker],
   isDownloaded: false,

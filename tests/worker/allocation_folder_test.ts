@@ -6,7 +6,6 @@ import { dirname, join } from "node:path";
 import { SILENT_LOG } from "../../lib/base/log.ts";
 import { DAY_MS } from "../../lib/base/time.ts";
 import { recordClock } from "../../lib/files/jobs/clock_file.ts";
-import { WorkerStorage } from "../../lib/files/jobs/worker_storage.ts";
 import { dropScratch, withEndedAllocation } from "../../lib/worker/allocation_folder.ts";
 import { holdWorkerFolder } from "../../lib/worker/worker_folder.ts";
 import { withFolder } from "../support/condition.ts";
@@ -16,7 +15,7 @@ interface Situation {
   /** How long ago the worker last recorded the time. */
   readonly days: number;
   readonly name?: string;
-  readonly keepDays?: number;
+  readonly hasResult?: boolean;
   readonly isLocked?: boolean;
   readonly isConfirmed?: boolean;
 }
@@ -36,8 +35,7 @@ const situations: [string, Situation, left: string[]][] = [
   ["a worker whose lock only its own node sees", { days: 0.5 }, ALL],
   ["a worker that has ended", { days: 2 }, ["jobs"]],
   ["jobs that have expired", { days: 91 }, []],
-  ["a longer period", { days: 91, keepDays: 365 }, ["jobs"]],
-  ["a shorter period, which endings outlast", { days: 30, keepDays: 7 }, ["jobs"]],
+  ["a result that nobody has downloaded", { days: 4_000, hasResult: true }, ["jobs"]],
   ["a worker that holds its lock", { days: 91, isLocked: true }, ALL],
   ["a date that nobody confirms", { days: 91, isConfirmed: false }, ALL],
   ["a folder that is used again", { days: 91, name: "mine" }, ALL],
@@ -45,10 +43,10 @@ const situations: [string, Situation, left: string[]][] = [
 for (const [what, situation, left] of situations) {
   Deno.test(`an allocation's folder is cleaned with regard to ${what}`, () =>
     withFolder(async (home) => {
-      const { days, name = "4101", keepDays = 90, isLocked, isConfirmed = true } = situation;
+      const { days, name = "4101", hasResult, isLocked, isConfirmed = true } = situation;
       const folder = join(home, "slurm", name);
       const content = await killedWorker(folder);
-      await new WorkerStorage(folder).saveKeepDays(keepDays);
+      if (hasResult) storeJob(folder, "job-unfetched");
       using _lock = isLocked ? await holdWorkerFolder(folder, 0) : undefined;
       const time = {
         nowMs: Date.now() + days * DAY_MS,

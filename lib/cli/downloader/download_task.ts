@@ -5,8 +5,7 @@ import type { Room } from "../../api/room.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { Log, LogLevel } from "../../base/log.ts";
-import { MINUTE_MS, SECOND_MS } from "../../base/time.ts";
-import { expiryMs } from "../../files/core/retention.ts";
+import { DAY_MS, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import { jsonLine } from "../../os/logging.ts";
 import { pause } from "../../os/pause.ts";
 import { redactedFields, withoutInvites } from "../../os/redaction.ts";
@@ -24,6 +23,8 @@ import { doneNotification, failureNotification } from "../detach/notifier.ts";
 const POLL_MS = SECOND_MS / 2;
 const RETRY_MS_MIN = 2 * SECOND_MS;
 const RETRY_MS_MAX = MINUTE_MS;
+/** How long one process retries. The room may be gone for good, and `results` works at any time. */
+const PERSIST_MS = 90 * DAY_MS;
 /**
  * Failures to join the room that are retried here. After joining, the job's follower retries all
  * other transient failures itself.
@@ -47,7 +48,7 @@ export class DownloadTask {
     this.#pending = download;
     this.#downloads = downloads;
     this.#job = room.jobWithId(download.job_id);
-    this.#giveUpAtMs = expiryMs({ retention: "unfetched", sinceMs: download.created_at_ms });
+    this.#giveUpAtMs = Date.now() + PERSIST_MS;
     this.#milestone = { standing: "waiting", jobId: download.job_id };
     this.#io = { ...io, reached: (milestone) => this.#milestone = milestone };
   }

@@ -8,7 +8,6 @@ import { count } from "../../text/amount.ts";
 import { formatDuration } from "../../base/time.ts";
 import { namesAmong, shownOwner } from "../../protocol/name/peer_name.ts";
 import { cleanText, fitText } from "../../text/terminal_text.ts";
-import { localTime } from "../terminal/local_time.ts";
 import { missingJson } from "./job_report.ts";
 import { waitingText, waitReasonJson } from "./queue_text.ts";
 import { type Column, fitName, tableLines } from "./table.ts";
@@ -26,7 +25,7 @@ export function jobJson(job: JobRow, now: number): Readonly<Record<string, unkno
     run_name: runName ?? null,
     since_ms: ageOf(job, now) ?? null,
     epochs: epochs ?? null,
-    expires_at_ms: job.expiresAtMs ?? null,
+    expires_at_ms: null,
     workers: (queueStatus?.waitReasons ?? []).map(waitReasonJson),
     ...taskJson(job),
     download_error: job.downloadError ?? null,
@@ -96,7 +95,6 @@ export function jobLines(
       cell: ({ isOurs, isFromElsewhere, owner }) =>
         isOurs && !isFromElsewhere ? "you" : shownOwner(owner ?? "-"),
     },
-    ...ifUsed("EXPIRES", 7, ({ expiresAtMs: at }) => at === undefined ? at : localTime(at, "day")),
   ];
   // Reasons are sentences, so they go below the table where they are not truncated.
   const reasons = jobs.flatMap((job) => [...reasonLines(job, now, noun), ...refusalLines(job)]);

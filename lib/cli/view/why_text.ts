@@ -16,7 +16,6 @@ import { nextStepText } from "../../keeper/core/next_step_text.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
 import { cleanText } from "../../text/terminal_text.ts";
-import { localTime } from "../terminal/local_time.ts";
 import { taskJson } from "./job_table.ts";
 import { placeText, waitingJson, waitingText, waitReasonText } from "./queue_text.ts";
 
@@ -26,7 +25,7 @@ const NAMED_MAX = 4;
 /** Returns the explanation as text. */
 export function whyLines(explanation: Explanation, nowMs = Date.now()): string[] {
   const { jobId, job, failures } = explanation;
-  const { counts: tasks, missing, keepers, state, trouble, waitsFor, expiresAtMs } = job;
+  const { counts: tasks, missing, keepers, state, trouble, waitsFor } = job;
   const lines = placeLines(explanation);
   if (job.model) lines.push(`  Predicts on ${job.title ?? job.runName} with ${job.model}`);
   if (tasks !== undefined) lines.push(`  Tasks: ${countsText(tasks)}`, ...taskLines(job));
@@ -47,9 +46,6 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
     );
   }
   lines.push(...nextStepLines(job, nowMs));
-  if (expiresAtMs !== undefined) {
-    lines.push(`  Its files are kept until ${localTime(expiresAtMs, "day")}`);
-  }
   lines.push(...failures.flatMap((failure) => failureLines(failure, tasks !== undefined)));
   if (tasks !== undefined && tasks.failed > failures.length) {
     lines.push(`  To list all failed tasks: sleap-rtc jobs ${jobId} --state failed`);
@@ -201,7 +197,7 @@ export function whyJson(
     job_id: jobId,
     ...answerJson(answer),
     ...taskJson(job),
-    expires_at_ms: job.expiresAtMs ?? null,
+    expires_at_ms: null,
     tasks_ahead: tasksAhead,
     task_states: job.tasks.map((task) => ({
       job_id: task.jobId,

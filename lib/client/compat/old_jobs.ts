@@ -10,7 +10,6 @@ import { msBetween, SECOND_MS } from "../../base/time.ts";
 import type { ProgressWatcher } from "../../remote/run/event.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../remote/run/queue_status.ts";
 import { linkedEvent } from "../../remote/run/worker_session.ts";
-import { expiryMs, keepDaysOf } from "../../files/core/retention.ts";
 import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/core/task_record.ts";
 import { headerOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
@@ -19,7 +18,6 @@ import type { Run, TaskInfo } from "../../protocol/job/task.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
 import { currentPeerId } from "../../protocol/name/identity.ts";
 import { workerName } from "../../protocol/name/peer_name.ts";
-import { seatsOf } from "../../protocol/worker/pool.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
@@ -98,14 +96,7 @@ export function followedRuns(
 ): TaskView[] {
   return followed.filter(({ run }) => run.room_id === roomId).map((local) => {
     const { state, isLost, run: record } = local;
-    const isUnfetched = record.saved === undefined && state !== "cancelled";
     const worker = currentPeerId(record.worker, workers);
-    const days = keepDaysOf(
-      workers.find(({ peer_id }) => peer_id === worker) ??
-        workers.find((pool) => seatsOf(pool).includes(worker)),
-    );
-    // The worker counts from the run's end, which this computer may have missed.
-    const kept = { retention: "unfetched", sinceMs: record.started_at_ms } as const;
     return {
       jobId: record.job_id,
       // Only the room can tell whether a run is still going.
@@ -119,7 +110,6 @@ export function followedRuns(
       startedAtMs: record.started_at_ms,
       epochs: record.heard.epochs,
       queueStatus: undefined,
-      ...(days !== undefined && isUnfetched && { expiresAtMs: expiryMs(kept, days) }),
     };
   });
 }

@@ -67,7 +67,7 @@ export async function listJobRows(
     const tasks = keeper.tasksOf(id);
     // A damaged file, which is named after its job, is reported by every list.
     if (!stamp || !isSettledJob(tasks) || problems.some((one) => one.includes(id))) continue;
-    // The workers decide when other results expire, and whether a job of another room is listed.
+    // The workers decide whether other results are available, and whether a job of another room is listed.
     const isFinal = tasks.every((task) =>
       isClosedTask(task) && keeper.store.header(task.info.id)?.room_id === options.room.roomId
     );

@@ -2,7 +2,6 @@
 
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { keepDaysOf } from "../../files/core/retention.ts";
 import type { LocalKeeper } from "../../keeper/local_keeper.ts";
 import { settledJobs } from "../../keeper/settled_jobs.ts";
 import { withinOr } from "../../os/deadline.ts";
@@ -102,7 +101,7 @@ function isOnlyActive({ states = [] }: JobFilter): boolean {
 export function workersStamp({ list, scheduler }: LocalKeeper): string {
   return JSON.stringify(list.workers.map((worker) => [
     [worker.peer_id, worker.alive, scheduler.presence.isAlive(worker.peer_id)],
-    [keepDaysOf(worker), seatsOf(worker)],
+    seatsOf(worker),
   ]));
 }
 

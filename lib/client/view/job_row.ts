@@ -25,7 +25,6 @@ export const settledRowSchema = z.object({
   failure: text,
   startedAtMs: number,
   submittedAtMs: number,
-  expiresAtMs: number,
   epochs: number,
   keepers: z.array(peerIdSchema).optional(),
   isDownloaded: z.boolean().optional(),

@@ -64,8 +64,6 @@ export interface TaskView {
   readonly startedAtMs: number | undefined;
   /** The finished epochs, as far as this computer has followed them. */
   readonly epochs: number | undefined;
-  /** The earliest time at which its undownloaded results may be deleted. Absent if unknown. */
-  readonly expiresAtMs?: number;
   /** Why it waits in the queue. */
   readonly queueStatus: QueueStatus | undefined;
   readonly kind?: string;
@@ -156,10 +154,9 @@ export function isActive({ state }: Pick<TaskView, "state">): boolean {
 export function markMissingResults(view: TaskView, task: Task): TaskView {
   // Only the merge reads a shard's results, and it fails by itself if it lacks them.
   if (view.role === "shard" || !view.next || !areResultsMissing(task, view.next)) return view;
-  const { expiresAtMs: _, ...rest } = view;
   const failure = "It finished, but no worker has its results any more. " +
-    "They were lost or removed, have expired, or were downloaded to another computer.";
-  return { ...rest, state: "failed", detail: "lost", failure };
+    "They were lost or removed, or were downloaded to another computer.";
+  return { ...view, state: "failed", detail: "lost", failure };
 }
 
 /** Returns the view of a task that is addressed as a job of its own. */

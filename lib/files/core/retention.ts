@@ -3,7 +3,7 @@
  *
  * Invariants:
  * 1. Data of a live job is never removed.
- * 2. Unfetched data is removed only when it expires, never by count or for disk space.
+ * 2. Unfetched data is removed only by `clean --discard`: never for its age, by count or for space.
  */
 
 import { KEEP_DAYS_MAX } from "../../base/limits.ts";
@@ -11,14 +11,14 @@ import { DAY_MS } from "../../base/time.ts";
 import { propertyOf } from "../../protocol/worker/property.ts";
 import type { WorkerEntry } from "../../protocol/worker/worker.ts";
 
-/** How long unfetched results are kept by default. */
-export const KEEP_DAYS_DEFAULT = 90;
-/** How long spare data is kept. Higher: more disk; lower: less time to download results again. */
+/** How long spare data is kept by default. Higher: more disk; lower: less time to download again. */
 export const SPARE_DAYS = 7;
+/** How long records and logs without results are kept. Higher: slower listings. */
+export const RECORD_DAYS = 90;
 /** Spare items, and likewise history items, kept in one place. Higher: slower listings. */
 export const COUNT_MAX = 200;
 
-/** Returns for how many days a worker keeps undownloaded results, if it publishes that. */
+/** Returns for how many days a worker keeps undownloaded results. Only earlier releases limit that. */
 export function keepDaysOf(worker: Pick<WorkerEntry, "metadata"> | undefined): number | undefined {
   const days = worker && propertyOf(worker.metadata, "keep_results_days");
   return days !== undefined && days >= 1 && days <= KEEP_DAYS_MAX ? days : undefined;
@@ -30,6 +30,8 @@ export type RetentionClass =
   | "live"
   /** It may be the only copy of a result or checkpoint. */
   | "unfetched"
+  /** It has no results, but tells how a job has ended. */
+  | "record"
   /** It also exists elsewhere, or its job was cancelled. */
   | "spare"
   /** A small record of a closed job. */
@@ -44,12 +46,17 @@ export interface Retained {
   readonly sinceMs: number;
 }
 
-/** When an item expires; `Infinity` if age never removes it. */
-export function expiryMs({ retention, sinceMs }: Retained, keepDays = KEEP_DAYS_DEFAULT): number {
+/**
+ * Returns when an item expires, or `Infinity` if age never removes it.
+ *
+ * @param keepDays How long spare data is kept.
+ */
+export function expiryMs({ retention, sinceMs }: Retained, keepDays = SPARE_DAYS): number {
   const days = {
     live: Infinity,
-    unfetched: keepDays,
-    spare: Math.min(SPARE_DAYS, keepDays),
+    unfetched: Infinity,
+    record: RECORD_DAYS,
+    spare: keepDays,
     history: Infinity,
     temporary: 1,
   };

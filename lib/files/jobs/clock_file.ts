@@ -38,7 +38,7 @@ export async function recordClock(folder: string, nowMs: number, log: Log): Prom
       const message =
         `The worker last saw the clock at ${new Date(nowMs - stepMs).toISOString()}. ` +
         "It was off, or the clock has jumped, so the time since then does not count towards the " +
-        "expiry of results.";
+        "age of downloaded results and records.";
       log.write("info", message, { event: "clock_gap" });
     }
     const path = join(folder, FILE_NAME);

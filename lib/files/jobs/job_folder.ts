@@ -36,6 +36,7 @@ const MANIFEST_NAME = "inputs.json";
 const RECORD_NAMES = [OWNER_NAME, SPEC_NAME, MANIFEST_NAME];
 /** An empty file, written each time the owner has downloaded the results. */
 const FETCHED_NAME = "fetched";
+const OMITTED_NAME = "omitted";
 const ownerSchema = z.object({ client_id: peerIdSchema, pass: shownPassSchema.optional() });
 
 /** The submitter of a job, and the room that it was submitted in. Earlier releases stored no room. */
@@ -199,6 +200,15 @@ export class JobFolder {
   /** Records that the owner has downloaded the results. Losing the mark only keeps them longer. */
   async markFetched(): Promise<void> {
     await Deno.writeTextFile(join(this.path, FETCHED_NAME), "", { mode: 0o600 });
+  }
+
+  /** Records that no download includes some of the trainer's files, so that they never expire. */
+  async markOmitted(): Promise<void> {
+    await Deno.writeTextFile(join(this.path, OMITTED_NAME), "", { mode: 0o600 });
+  }
+
+  async hasOmitted(): Promise<boolean> {
+    return await modifiedMs(join(this.path, OMITTED_NAME)) !== undefined;
   }
 
   /** When its last event was written; `undefined` if it has none. The folder's own time does not change. */

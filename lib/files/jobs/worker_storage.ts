@@ -9,12 +9,10 @@ import { writeWhole } from "../../os/disk/whole_file.ts";
 import { datedEntries, namesIn, removeTree } from "../../os/folder_content.ts";
 import { readJsonFile } from "../../os/json_file.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import { KEEP_DAYS_DEFAULT, type Retained } from "../core/retention.ts";
+import type { Retained } from "../core/retention.ts";
 import { JobFolder, submitterSchema } from "./job_folder.ts";
 import { isOwnEntry } from "./own_entries.ts";
 
-const SETTINGS_NAME = "retention.json";
-const settingsSchema = z.object({ keep_days: z.int().min(1) });
 const noticeSchema = submitterSchema.extend({ reason: z.string() });
 /** Marks a job folder whose removal has begun. */
 const TRASH_SUFFIX = ".trash";
@@ -24,6 +22,8 @@ export interface StoredItem extends Retained {
   readonly path: string;
   /** Set if the item is a job's folder. */
   readonly job?: JobFolder;
+  /** Set for a lost run that is kept for its checkpoint. */
+  readonly hasOnlyCheckpoint?: true;
 }
 
 /** The stored job data of one worker. */
@@ -34,18 +34,9 @@ export class WorkerStorage {
     this.folder = folder;
   }
 
-  /** For how many days the worker that last used this folder keeps unfetched results. */
-  async keepDays(): Promise<number> {
-    const path = join(this.folder, SETTINGS_NAME);
-    const saved = await readJsonFile(path, settingsSchema, `retention settings in ${path}`);
-    return saved?.keep_days ?? KEEP_DAYS_DEFAULT;
-  }
-
-  /** Records the worker's setting, so that `clean` applies the same one. */
-  async saveKeepDays(days: number): Promise<void> {
-    // If `sudo sleap-rtc clean` made this folder, the worker could not read it.
+  /** Creates the folder for removal notices. If `sudo sleap-rtc clean` did, the worker could not read it. */
+  async prepare(): Promise<void> {
     await Deno.mkdir(join(this.folder, "removed"), { recursive: true, mode: 0o700 });
-    await writeWhole(join(this.folder, SETTINGS_NAME), JSON.stringify({ keep_days: days }));
   }
 
   /** Lists jobs, partial uploads and removal notices. */
@@ -87,8 +78,8 @@ export class WorkerStorage {
       throw error;
     }
     await removeTree(path + TRASH_SUFFIX);
-    if (retention !== "unfetched" || owner === undefined) return;
-    await Deno.mkdir(join(this.folder, "removed"), { recursive: true, mode: 0o700 });
+    if (retention !== "unfetched" && retention !== "record" || owner === undefined) return;
+    await this.prepare();
     const notice = { ...owner, reason };
     await writeWhole(this.#noticePath(job.jobId), JSON.stringify(notice));
   }
@@ -110,7 +101,7 @@ export class WorkerStorage {
   }
 }
 
-async function classify(job: JobFolder, sinceMs: number): Promise<Retained> {
+async function classify(job: JobFolder, sinceMs: number): Promise<Omit<StoredItem, "path">> {
   const verdict = await job.events.verdict();
   if (verdict === undefined || await job.run.leftover() !== undefined) {
     return { retention: "live", sinceMs };
@@ -118,9 +109,17 @@ async function classify(job: JobFolder, sinceMs: number): Promise<Retained> {
   if (verdict.type === "job_cancelled") return { retention: "spare", sinceMs };
   const fetchedMs = await job.fetchedMs();
   // Checkpoints are not part of a download, and a lost run resumes from them.
-  const hasCheckpoint = verdict.type === "job_lost" &&
-    [...await namesIn(job.shelf, 1), ...await namesIn(job.checkpoints, 1)].length > 0;
-  return fetchedMs === undefined || hasCheckpoint
-    ? { retention: "unfetched", sinceMs }
-    : { retention: "spare", sinceMs: fetchedMs };
+  const hasCheckpoint = verdict.type === "job_lost" && await hasFiles(job.shelf, job.checkpoints);
+  if (hasCheckpoint) return { retention: "unfetched", sinceMs, hasOnlyCheckpoint: true };
+  if (fetchedMs !== undefined && !await job.hasOmitted()) {
+    return { retention: "spare", sinceMs: fetchedMs };
+  }
+  const hasResults = verdict.type === "job_done" ||
+    await hasFiles(job.output, job.shelf, job.checkpoints);
+  return { retention: hasResults ? "unfetched" : "record", sinceMs };
+}
+
+async function hasFiles(...folders: readonly string[]): Promise<boolean> {
+  for (const folder of folders) if ((await namesIn(folder, 1)).length > 0) return true;
+  return false;
 }

@@ -10,7 +10,7 @@ import type { JobId } from "../../base/id.ts";
 import { type ClockRecord, hasExpired } from "../../files/core/clock_gaps.ts";
 import { expiryMs, type Retained, surplusOf } from "../../files/core/retention.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { lastEventMs, taskExpiryMs } from "./task_expiry.ts";
+import { awaitsDownload, lastEventMs, taskExpiryMs } from "./task_expiry.ts";
 import { needsDependencies, type Task } from "./task_record.ts";
 
 /** Why an item is to be removed now. A second clock must confirm that it has `expired`. */
@@ -81,14 +81,15 @@ export function dueOnLaptop(
   nowMs: number,
 ): Map<string, DeletionCause> {
   const isOld = (file: TaskFile) => isOldOnLaptop(file, nowMs);
-  const isOver = (task: Task) => !needsDependencies(task) && !index.awaited.has(task.info.id);
+  const isOver = (task: Task) =>
+    !needsDependencies(task) && !awaitsDownload(task) && !index.awaited.has(task.info.id);
   const ofOldJobs = [...Map.groupBy(taskFiles, jobOfFile)].flatMap(([jobId, files]) => {
     if (jobId === undefined || !files.every(isOld)) return [];
     // A journal without readable tasks stays, because a later release may have written it.
     const hasJournal = files.some(({ id, type }) => type === "journal" && id === jobId);
     return (index.jobs.get(jobId)?.every(isOver) ?? !hasJournal) ? files : [];
   });
-  // A run that may have succeeded stays until it is fetched: only its worker knows when it expires.
+  // A run that may have succeeded stays until it is fetched.
   const history = runRecords.filter((run) => !run.isUnfetched || (run.hasFailed && isOld(run)))
     .map((run) => ({ ...run, retention: "history" } as const));
   return causes([...ofOldJobs, ...caches.filter(isOld)], surplusOf(history));
@@ -110,9 +111,9 @@ export function idleRunRecords(
   return records.filter(({ id }) => id && !restartable.has(id) && !activeJobs.has(parentJobId(id)));
 }
 
-/** Returns whether a laptop's file is older than the results that workers keep by default. */
+/** Returns whether a laptop's file is old enough to be removed once its job is over. */
 export function isOldOnLaptop({ sinceMs }: TaskFile, nowMs: number): boolean {
-  return nowMs > expiryMs({ retention: "unfetched", sinceMs });
+  return nowMs > expiryMs({ retention: "record", sinceMs });
 }
 
 export function jobOfFile({ id }: TaskFile): JobId | undefined {

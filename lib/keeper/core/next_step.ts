@@ -3,15 +3,14 @@
  * deadline, so that they cannot disagree about whether a task is still worth waiting for.
  *
  * The answer is derived from the task's record, in which each worker writes what it has on its disk.
- * It is total: a task that has not ended always has somebody responsible for it. Only a run has no
- * deadline, because its worker reports its end.
+ * It is total: a task that has not ended always has somebody responsible for it. A run has no deadline,
+ * because its worker reports its end, and neither has a download, because results never expire.
  */
 
 import type { JobId, PeerId } from "../../base/id.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import type { Run } from "../../protocol/job/task.ts";
 import { workersWith } from "./run_copies.ts";
-import { resultExpiryMs } from "./task_expiry.ts";
 import {
   hasRunEnded,
   isClosedTask,
@@ -37,7 +36,7 @@ export interface RoomFacts {
   canResubmit(task: Task): boolean;
 }
 
-/** A wait that ends at a date, in ms since 1970. It is `Infinity` while an awaited job has its own. */
+/** A wait that ends at a date, in ms since 1970. It is `Infinity` for results, and while an awaited job has its own. */
 interface Wait {
   readonly untilMs: number;
   /** The tasks whose results are needed first, and that no online worker has. */
@@ -50,8 +49,8 @@ export type NextStep =
   | { readonly actor: "nobody" }
   /** A worker runs it. */
   | { readonly actor: "runner"; readonly worker: PeerId }
-  /** Its owner downloads its results, before they expire. */
-  | { readonly actor: "owner" } & Wait
+  /** Its owner downloads its results. */
+  | { readonly actor: "owner" }
   /** A worker that has its inputs starts the next run. */
   | { readonly actor: "keeper"; readonly worker: PeerId } & Wait
   /** The computer that submitted it hands it over or starts it. */
@@ -73,9 +72,8 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
   const live = openRuns(task).find(({ worker }) => room.isOnline(worker));
   if (live !== undefined && state !== "succeeded") return { actor: "runner", worker: live.worker };
   const results = state === "succeeded" ? validResults(task) : [];
-  const expiry = { untilMs: resultExpiryMs(task), waitsFor: [] };
   if (results.some((one) => isServed(one, room))) {
-    return areResultsDenied(task) ? { actor: "nobody" } : { actor: "owner", ...expiry };
+    return areResultsDenied(task) ? { actor: "nobody" } : { actor: "owner" };
   }
   if (live !== undefined) return { actor: "runner", worker: live.worker };
 
@@ -91,7 +89,7 @@ export function nextStep(task: Task, room: RoomFacts): NextStep {
   if (results.length > 0) {
     if (areResultsDenied(task)) return { actor: "nobody" };
     const workers = [...new Set(results.flatMap((one) => workersWith(one)))];
-    return { actor: "offline_workers", workers, have: "results", ...expiry };
+    return { actor: "offline_workers", workers, have: "results", untilMs: Infinity, waitsFor: [] };
   }
   if (run !== undefined && !hasRunEnded(run) && !room.isOnline(run.worker)) {
     return { actor: "offline_workers", workers: [run.worker], have: "run", ...wait };

@@ -12,7 +12,7 @@ import { lastEventMs } from "./task_expiry.ts";
 import { isFinished, startFault, type Task, taskState } from "./task_record.ts";
 import type { Dependencies } from "./task_results.ts";
 
-/** Lower: a holiday ends jobs. Higher: the results of their finished tasks expire first. */
+/** Lower: a holiday ends jobs. Higher: the inputs of a job that cannot run stay longer. */
 export const STALL_DAYS = 60;
 /**
  * The hourly checks in a row that must find a job stalled. They give a lab that was switched off, asleep

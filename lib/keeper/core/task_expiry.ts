@@ -1,14 +1,17 @@
 /** Decides for how long a keeper remembers a task. */
 
 import { DAY_MS } from "../../base/time.ts";
-import { expiryMs } from "../../files/core/retention.ts";
+import { expiryMs, SPARE_DAYS } from "../../files/core/retention.ts";
+import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
+import { workersWith } from "./run_copies.ts";
 import {
   isClosedTask,
   isEndingConfirmed,
   isFinished,
   type Task,
   taskState,
+  validResults,
 } from "./task_record.ts";
 
 /**
@@ -17,28 +20,33 @@ import {
  */
 export const ENDING_DAYS = 90;
 
-/** Returns when a finished task's results expire, or `Infinity` if it has not finished. */
-export function resultExpiryMs(task: Task, keepDays?: number): number {
-  if (!isFinished(taskState(task))) return Infinity;
-  return expiryMs({ retention: "unfetched", sinceMs: lastEventMs(task) }, keepDays);
+/**
+ * Returns whether a worker may have results of a task that its owner has not downloaded. A training
+ * that has failed may have left a model or a checkpoint.
+ */
+export function awaitsDownload(task: Task): boolean {
+  if (isClosedTask(task)) return false;
+  const salvageable = kindTraits(task.info.kind).trains ? task.record.runs : [];
+  const runs = taskState(task) === "succeeded" ? validResults(task) : salvageable;
+  return runs.some((run) => workersWith(run).length > 0);
 }
 
 /**
  * Returns when a keeper may forget a task. A closed task is remembered for longer while its laptop or a
  * holder has not heard of that, and could come back to run it again. A publication is never forgotten,
- * so that its name is never reused.
+ * so that its name is never reused, and neither is a task that awaits its download.
  */
 export function taskExpiryMs(task: Task, keepDays?: number): number {
-  if (isPublicationId(task.info.id)) return Infinity;
-  if (!isClosedTask(task)) return resultExpiryMs(task, keepDays);
+  const isOver = isFinished(taskState(task)) && !awaitsDownload(task);
+  if (isPublicationId(task.info.id) || !isOver) return Infinity;
   const sinceMs = lastEventMs(task);
   if (isEndingConfirmed(task)) return expiryMs({ retention: "spare", sinceMs }, keepDays);
   return sinceMs + Math.max(ENDING_DAYS, keepDays ?? 0) * DAY_MS;
 }
 
 /** Returns from when on a holder of any release may have forgotten a task. */
-export function earliestExpiryMs(task: Task, keepDays?: number): number {
-  return expiryMs({ retention: "spare", sinceMs: lastStartMs(task) }, keepDays);
+export function earliestExpiryMs(task: Task, keepDays = SPARE_DAYS): number {
+  return lastStartMs(task) + Math.min(SPARE_DAYS, keepDays) * DAY_MS;
 }
 
 /**

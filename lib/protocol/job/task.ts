@@ -83,7 +83,7 @@ const correctionSchema = z.object({
 });
 /** What has become of one worker's files of a run. */
 export type Correction = z.infer<typeof correctionSchema>;
-/** `removed` files were discarded or have expired. `lost` ones are gone for any other reason. */
+/** `removed` files were deleted on purpose. `lost` ones are gone for any other reason. */
 export type CopyState = Correction["state"];
 
 const runSchema = z.object({

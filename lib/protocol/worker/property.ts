@@ -24,7 +24,7 @@ const MACHINE = {
   sleap_rtc_version: ["version", "Its version of sleap-rtc"],
   capabilities: ["list", "The optional parts of the protocol that it supports"],
   mounts: ["list", "The labels of its shared folders"],
-  keep_results_days: ["number", "How long it keeps results that nobody has downloaded"],
+  keep_results_days: ["number", "How long it keeps undownloaded results; 36500 means for good"],
   has_webhook: ["boolean", "It has the lab's webhook"],
   rtc: ["text", "Its WebRTC library for links with clients"],
   direct_addresses: ["list", "The IP addresses of its TCP port"],

@@ -10,7 +10,7 @@ import { FAILED_REASON } from "./video_quality.ts";
 /** The part of a quality row that its results decide. */
 export type ResultQuality = Omit<QualityInput, "video" | "taskId">;
 
-/** Why a video whose results have expired has no figures. */
+/** Why a video whose results are gone has no figures. */
 export const RESULTS_GONE = "its results are neither on this computer nor on a worker";
 
 /** Describes a video without results. `state` is absent if the room does not know its task. */

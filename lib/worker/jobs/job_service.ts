@@ -9,7 +9,7 @@ import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { type Clock, type Instant, msBetween } from "../../base/time.ts";
 import type { JobOwner } from "../../files/core/job_record.ts";
-import { KEEP_DAYS_DEFAULT } from "../../files/core/retention.ts";
+import { SPARE_DAYS } from "../../files/core/retention.ts";
 import { JobArchive, type JobFinder } from "../../files/jobs/job_archive.ts";
 import { WorkerStorage } from "../../files/jobs/worker_storage.ts";
 import { MountTable } from "../../files/mounts/mount_table.ts";
@@ -78,7 +78,7 @@ export interface JobServiceOptions extends JobExaminationOptions {
   readonly cacheBytesMax?: number;
   /** Maximum upload size per job. By default, only the disk limits it. */
   readonly inputsBytesMax?: number | undefined;
-  /** Retention of unfetched results. */
+  /** How long downloaded results are kept. */
   readonly keepDays?: number | undefined;
   readonly shortcutsOff?: JobExecutorOptions["shortcutsOff"];
   readonly review?: JobExecutorOptions["review"];
@@ -141,7 +141,7 @@ export class JobService {
     const cleaner = new StorageCleaner({
       storage: new WorkerStorage(folder),
       cache,
-      keepDays: options.keepDays ?? KEEP_DAYS_DEFAULT,
+      keepDays: options.keepDays ?? SPARE_DAYS,
       busyJobs: () => this.#store.busyJobs,
       keeper: options.keeper,
       storedInputs: options.storedInputs,
@@ -424,8 +424,12 @@ export class JobService {
     this.#tasks.begin("Cannot search for a job's files", request.job_id, async () => {
       const bytes = request.inputs.files.reduce((sum, file) => sum + file.bytes, SPARE_BYTES);
       await this.#cleaner.measureIfBelow(bytes);
-      const refused = await this.#examination.refusalOf(client, request) ??
+      let refused = await this.#examination.refusalOf(client, request) ??
         (await this.#cleaner.isOverQuota() ? OVER_QUOTA : undefined);
+      // Inputs that are too large only for now lack disk space.
+      if (refused?.code === "too_large" && refused.isTemporary) {
+        refused = { ...refused, reason: refused.reason + await this.#cleaner.describeUnfetched() };
+      }
       const hadBytes = await this.#examination.hadBytes(request);
       // The link may have closed without a notification yet. A departed client must get no slot.
       if (link !== undefined && link.hello === undefined) this.leave(client, link);

@@ -25,6 +25,7 @@ import {
   type ClockCheck,
   confirmDue,
   type KeptTasks,
+  NOT_NEEDED,
   type ReviewedItem,
   reviewWorkerFolder,
 } from "../../keeper/retention_pass.ts";
@@ -34,6 +35,8 @@ import { removeLeftovers } from "../../files/transfer/file_destination.ts";
 import { diskAmount, exceedsQuota, freeBytes } from "../../os/disk_space.ts";
 import { bytesIn } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
+import { personOf } from "../../protocol/member/person.ts";
+import { type UnfetchedRun, unfetchedText } from "./unfetched_results.ts";
 
 /** Space kept free for running trainers. Higher: small disks keep no cache; lower: checkpoints may not fit. */
 const HEADROOM_BYTES = 2e9;
@@ -47,6 +50,7 @@ const RELIEF_MS = 2 * SECOND_MS;
 export interface StorageCleanerOptions {
   readonly storage: WorkerStorage;
   readonly cache: Pick<FileCache, "reclaimableBytes" | "makeRoom" | "refresh" | "clear">;
+  /** How long downloaded results are kept. */
   readonly keepDays: number;
   /** Jobs that hold a slot or are being downloaded. */
   readonly busyJobs: () => readonly JobId[];
@@ -67,6 +71,8 @@ export class StorageCleaner {
   #queue = Promise.resolve();
   /** The sweep that has last said why nothing expires. */
   #doubtedAt: Instant = FAR_PAST;
+
+  #unfetched = { text: "", at: FAR_PAST };
 
   /** Whether any write has exceeded a quota. */
   #hasQuota = false;
@@ -89,8 +95,8 @@ export class StorageCleaner {
 
   /** Cleans periodically until `signal` is aborted. */
   async watch(signal: AbortSignal): Promise<void> {
-    const { storage, keepDays, clock, busyJobs } = this.#options;
-    await this.#enqueue(() => storage.saveKeepDays(keepDays));
+    const { storage, clock, busyJobs } = this.#options;
+    await this.#enqueue(() => storage.prepare());
     let sweptAt = FAR_PAST;
     let probedAt = FAR_PAST;
     for (; !signal.aborted; await pause(DISK_CHECK_MS, signal)) {
@@ -114,8 +120,7 @@ export class StorageCleaner {
 
   /** Removes everything that is due. */
   sweep(): Promise<void> {
-    const { storage, keepDays, clock, checkClock, log } = this.#options;
-    const period = keepDays === 1 ? "1 day" : `${keepDays} days`;
+    const { storage, clock, checkClock, log } = this.#options;
     return this.#enqueue(async () => {
       const nowMs = clock.wallMs();
       const items = await this.#review(await recordClock(storage.folder, nowMs, log));
@@ -127,12 +132,7 @@ export class StorageCleaner {
         this.#doubtedAt = clock.now();
         log.write("warning", doubt, { event: "expiry_postponed" });
       }
-      for (const item of due) {
-        const reason = item.retention === "unfetched"
-          ? `they expired after ${period} without being downloaded`
-          : "they are no longer needed";
-        await this.#remove(item, reason);
-      }
+      for (const item of due) await this.#remove(item, NOT_NEEDED);
     });
   }
 
@@ -145,6 +145,12 @@ export class StorageCleaner {
       for (const { path } of evictionOrder(await this.#review())) total += await bytesIn(path);
       this.#spareBytes = total;
     });
+  }
+
+  /** Returns {@linkcode unfetchedText} for this worker. Each queued task asks, so it is reused briefly. */
+  async describeUnfetched(): Promise<string> {
+    await this.#enqueue(() => this.#measureUnfetched());
+    return this.#unfetched.text;
   }
 
   /** Drops cached inputs, then spare jobs, until `bytes` are free or neither is left. */
@@ -248,7 +254,10 @@ export class StorageCleaner {
         this.#justFreedBytes === 0 && msBetween(this.#warnedAt, clock.now()) >= SWEEP_MS
       ) {
         this.#warnedAt = clock.now();
-        this.#reportQuota(`and the worker needs all of its files; ${QUOTA_ADVICE}`);
+        await this.#measureUnfetched();
+        this.#reportQuota(
+          `and the worker needs all of its files; ${QUOTA_ADVICE}${this.#unfetched.text}`,
+        );
       }
     });
     return this.#relief !== earlier;
@@ -261,6 +270,19 @@ export class StorageCleaner {
       if (!await this.#evictInputs({ missingBytes: 0, takesAll: false })) return false;
     }
     return true;
+  }
+
+  async #measureUnfetched(): Promise<void> {
+    const { clock } = this.#options;
+    if (msBetween(this.#unfetched.at, clock.now()) < DISK_CHECK_MS) return;
+    const runs: UnfetchedRun[] = [];
+    for (const { kind, job, path } of await this.#review()) {
+      if (kind !== "unfetched" || job === undefined) continue;
+      // A damaged folder takes up space too.
+      const owner = await job.owner().catch(() => undefined);
+      runs.push({ id: job.jobId, person: owner && personOf(owner), bytes: await bytesIn(path) });
+    }
+    this.#unfetched = { text: unfetchedText(runs), at: clock.now() };
   }
 
   get #justFreedBytes(): number {
@@ -283,7 +305,7 @@ export class StorageCleaner {
   /** Returns whether the item was removed. */
   async #remove(item: ReviewedItem, reason: string): Promise<boolean> {
     const { busyJobs, log } = this.#options;
-    const job_id = item.run?.id;
+    const job_id = item.job?.jobId;
     if (job_id !== undefined && busyJobs().includes(job_id)) return false;
     try {
       await item.remove(reason);
@@ -292,9 +314,8 @@ export class StorageCleaner {
       return false;
     }
     if (job_id === undefined) return true;
-    const level = item.retention === "unfetched" ? "warning" : "info";
     const fields = { event: "job_removed", job_id };
-    log.write(level, `Removed the files of ${job_id}: ${reason}`, fields);
+    log.write("info", `Removed the files of ${job_id}: ${reason}`, fields);
     return true;
   }
 

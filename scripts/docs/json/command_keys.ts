@@ -13,7 +13,7 @@ const JOB_KEYS = {
     "text",
     "Its [state as `jobs` shows it](jobs.md#job-states), such as `waiting` or `done`",
   ],
-  expires_at_ms: ["number or null", "The earliest time at which workers may delete its results"],
+  expires_at_ms: ["number or null", "Always null, because results do not expire"],
 } as const satisfies Keys;
 
 /** The tables by their headings. */

@@ -94,7 +94,7 @@ export const OPERATION_OUTPUT = {
     keys: {
       job_id: ["text", "The job's ID"],
       bytes: ["number", "The size of its data"],
-      expires_at_ms: ["number", "When its results expire"],
+      expires_at_ms: ["number or null", "Always null, because results do not expire"],
     } satisfies KeysOf<CleanedFolder["unfetched"][number]>,
   },
   "Check": {

@@ -303,7 +303,6 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     jobId: LONG_JOB,
     owner: "everyone@desk",
     kind: "train",
-    expiresAtMs: 0,
   };
   const mixed = jobLines([shared, long], 90_000, { columns: 80, isColored: false });
   match(mixed[0] ?? "", /^JOB +STATE +WORKER +RUN +KIND +OWNER$/);

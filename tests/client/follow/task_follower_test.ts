@@ -216,12 +216,12 @@ const CASES: [string, Scene, RegExp][] = [
   [
     "results that the workers have forgotten",
     { record: { ...DONE, holders: held("nothing", A), is_acknowledged: true }, answer: UNKNOWN },
-    /^job_refused.*downloaded elsewhere, or have expired/,
+    /^job_refused.*downloaded elsewhere, or discarded/,
   ],
   [
     "the same, if the record never listed that worker as a holder",
     { record: DONE, answer: UNKNOWN },
-    /^job_refused.*downloaded elsewhere, or have expired/,
+    /^job_refused.*downloaded elsewhere, or discarded/,
   ],
   [
     "results that a worker has denied before it went offline",

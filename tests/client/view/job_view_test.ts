@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { filterJobs, type JobFilter } from "../../../lib/client/tasks/job_listing.ts";
 import { jobViews, type ViewSources } from "../../../lib/client/view/job_view.ts";
 import { type JobView, stateLabel } from "../../../lib/client/view/task_view.ts";
-import { DAY_MS } from "../../../lib/base/time.ts";
 import { nextStep } from "../../../lib/keeper/core/next_step.ts";
 import { acceptedOrigins, type Task } from "../../../lib/keeper/core/task_record.ts";
 import { taskIdIn, type TaskInfo, type TaskRecord } from "../../../lib/protocol/job/task.ts";
@@ -17,7 +16,7 @@ import { idOf } from "../../pool/core/members.ts";
 const A = idOf("a");
 const KEEPER = view("a", {
   peer_id: A,
-  metadata: { tags: [], properties: { keep_results_days: 9 } },
+  metadata: { tags: [], properties: {} },
 });
 const HELD: Partial<TaskRecord> = { holders: [{ worker: A, version: 1, rank: 0, has: "inputs" }] };
 
@@ -156,8 +155,7 @@ Deno.test("job view: a task waits for a result that only an offline worker has",
 });
 
 Deno.test("job view: results that no worker has are lost, unless nobody has to download them", () => {
-  const shown = (tasks: Task[]) =>
-    rows(tasks).map((job) => [stateLabel(job), job.state, job.expiresAtMs]);
+  const shown = (tasks: Task[]) => rows(tasks).map((job) => [stateLabel(job), job.state]);
   const denied = {
     ...DONE,
     holders: [{ worker: A, version: 2, rank: 0, has: "nothing" } as const],
@@ -166,22 +164,13 @@ Deno.test("job view: results that no worker has are lost, unless nobody has to d
     runs: [run(1, "succeeded", { corrections: [{ worker: A, version: 1, state: "removed" }] })],
   };
   for (const record of [denied, discarded]) {
-    assert.deepEqual(shown([task(record)]), [["lost", "failed", undefined]]);
+    assert.deepEqual(shown([task(record)]), [["lost", "failed"]]);
     assert.match(rows([task(record)])[0]?.failure ?? "", /no worker has its results/);
   }
-  assert.deepEqual(shown(batch(2, [DONE, denied])), [["failed", "failed", 9 * DAY_MS]]);
+  assert.deepEqual(shown(batch(2, [DONE, denied])), [["failed", "failed"]]);
   const fetched = task({ ...denied, runs: [run(1, "succeeded", { is_fetched: true })] });
   const shard = task(denied, { part: { role: "shard", job_name: "cage" } });
   for (const one of [fetched, shard]) assert.equal(rows([one])[0]?.state, "succeeded");
-});
-
-Deno.test("job view: only results that were not downloaded expire", () => {
-  const fetched = { runs: [run(1, "succeeded", { is_fetched: true })] };
-  assert.deepEqual([DONE, fetched, HELD].map((record) => rows([task(record)])[0]?.expiresAtMs), [
-    9 * DAY_MS,
-    undefined,
-    undefined,
-  ]);
 });
 
 Deno.test("job view: a job is ours on every computer with full access to it", () => {

@@ -124,7 +124,7 @@ Deno.test("endings: a denied run renews the deadline only if its own worker deni
   }
 });
 
-Deno.test("endings: after the deadline, a laptop waits for a result on offline workers until it expires", () => {
+Deno.test("endings: after the deadline, a laptop waits for a result on offline workers without a limit", () => {
   const done = task({ holders: held("record", A), runs: [run(1, "succeeded")] });
   assert.equal(restarts(new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS - 1 })), true);
   const late = new SchedulerBench(undefined, [done], [B], { day: STALL_DAYS });
@@ -133,7 +133,7 @@ Deno.test("endings: after the deadline, a laptop waits for a result on offline w
     actor: "offline_workers",
     workers: [A.peer_id],
     have: "results",
-    untilMs: 90 * DAY_MS,
+    untilMs: Infinity,
     waitsFor: [],
   });
 });
@@ -155,6 +155,24 @@ Deno.test("endings: workers remember one until the laptop and every keeper have 
     daysOf({ ...confirmed, runs: [run(1, "lost", { worker: B.peer_id })] }),
     ENDING_DAYS,
   );
+});
+
+Deno.test("endings: a task is remembered for as long as a worker has something to download", () => {
+  const removed = { corrections: [{ worker: A.peer_id, version: 1, state: "removed" } as const] };
+  const rows: [Partial<TaskRecord>, kind: string, days: number][] = [
+    [{ runs: [run(1, "succeeded")] }, "track", Infinity],
+    [{ runs: [run(1, "succeeded")], request: "cancel" }, "track", Infinity],
+    [{ runs: [run(1, "succeeded", removed)] }, "track", ENDING_DAYS],
+    [{ runs: [run(1, "succeeded", { is_fetched: true })] }, "track", ENDING_DAYS],
+    [{ runs: [run(1, "failed")] }, "train", Infinity],
+    [{ runs: [run(1, "lost")], failure: "stalled" }, "train", Infinity],
+    [{ runs: [run(1, "failed")] }, "track", ENDING_DAYS],
+    [{ failure: "stalled" }, "train", ENDING_DAYS],
+  ];
+  for (const [record, kind, days] of rows) {
+    const expiryMs = taskExpiryMs(task(record, { kind }));
+    assert.equal(Math.floor(expiryMs / DAY_MS), days, JSON.stringify(record));
+  }
 });
 
 Deno.test("endings: an offer is saved before it is sent, and counts until it is answered", () => {

@@ -32,8 +32,8 @@ const CASES: Case[] = [
     "offline_workers run, day 60",
     { runs_max: 1 },
   ],
-  ["finished", DONE, [A], "owner, day 90"],
-  ["finished on an offline worker", DONE, [B], "offline_workers results, day 90"],
+  ["finished", DONE, [A], "owner"],
+  ["finished on an offline worker", DONE, [B], "offline_workers results, day Infinity"],
   ["the same, with a keeper that can repeat it", { ...ON_B, ...DONE }, [B], "keeper, day 60"],
   ["downloaded", { runs: [run(1, "succeeded", { is_fetched: true })] }, [], "nobody"],
   ["failed", { failure: "It has no model" }, [], "nobody"],
@@ -55,6 +55,6 @@ Deno.test("next step: a result on a worker that has left is called that, with th
   assert.equal(
     nextStepText(INFO.id, nextStep(own, roomFacts([], [own])), 10 * DAY_MS),
     "Its results are on a, which has left the room. Start that worker again with the same --name " +
-      "and --folder. The wait ends in 80d at the latest.",
+      "and --folder.",
   );
 });

@@ -7,7 +7,7 @@ import { type FollowedLocalTask, LocalTasks } from "../../../lib/client/local/lo
 import { stateLabel } from "../../../lib/client/view/task_view.ts";
 import { isJobId, isPeerId, isRoomId } from "../../../lib/base/id.ts";
 import type { LogLevel } from "../../../lib/base/log.ts";
-import { DAY_MS, instant } from "../../../lib/base/time.ts";
+import { instant } from "../../../lib/base/time.ts";
 import { JobState, NO_PROGRESS } from "../../../lib/remote/core/job_state.ts";
 import { EarlierResults } from "../../../lib/remote/run/earlier_results.ts";
 import { type JobRecord, JobRecords } from "../../../lib/remote/run/job_records.ts";
@@ -256,14 +256,4 @@ Deno.test("a job is looked for on its current worker first, and never on offline
     }),
   ], ONE);
   deepEqual(places, ["gpu-d-dddddddddddddddddddd", "gpu-a-aaaaaaaaaaaaaaaaaaaa"]);
-});
-
-Deno.test("job list: unfetched results show the expiry that their worker is set to", async () => {
-  const expiry = async (job: JobRecord, properties = {}) => {
-    const workers = [worker(job.worker, { metadata: { tags: [], properties } })];
-    return followedRuns(await followed([job]), ROOM, list(workers, []))[0]?.expiresAtMs;
-  };
-  equal(await expiry(record(), { keep_results_days: 30 }), 1_000 + 30 * DAY_MS);
-  equal(await expiry(record({ home: { files: [] } }), { keep_results_days: 30 }), undefined);
-  equal(await expiry(record()), undefined);
 });

@@ -99,7 +99,7 @@ Deno.test("e2e: jobs are listed, read, explained and run again", () =>
       [`${id}t2`, "failed", false],
       [`${id}t3`, "done", false],
     ]);
-    assert.ok(tasks.every(({ expires_at_ms }) => Number(expires_at_ms) > Date.now()));
+    assert.ok(tasks.every(({ expires_at_ms }) => expires_at_ms === null));
     assert.match(why.stdout, /2\/3 done, 1 failed[^]*broken\.mp4\) failed: [^]*\| Cannot read the/);
     assert.match(elsewhere.stderr, /it was not submitted from this computer/);
 

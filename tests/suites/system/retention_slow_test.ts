@@ -1,12 +1,10 @@
 /**
- * Tests the retention of an undownloaded model: its expiry date, `clean`, and a record from
- * protocol 1.
+ * Tests the retention of an undownloaded model: `clean`, and a record from protocol 1.
  */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DAY_MS } from "../../../lib/base/time.ts";
 import { eventually } from "../../support/condition.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -37,10 +35,9 @@ Deno.test("e2e: a model is kept until it is fetched, also under a short worker i
     await Deno.writeTextFile(path, JSON.stringify({ ...record, worker: peerId.slice(0, -10) }));
 
     const { jobs: [listed] } = JSON.parse(await run("jobs", "--json"));
-    deepEqual([listed.worker, listed.expires_at_ms], [peerId, record.started_at_ms + 30 * DAY_MS]);
-    match(await run("jobs"), /EXPIRES\n.*\d{4}-\d\d-\d\d\n/);
+    deepEqual([listed.worker, listed.expires_at_ms], [peerId, null]);
     const { folders: [{ unfetched: [kept] }] } = JSON.parse(await run("clean", "--json"));
-    equal(Math.floor((kept.expires_at_ms - listed.expires_at_ms) / DAY_MS), 0);
+    equal(kept.job_id, id);
 
     await run("results", id, "--output", "again");
     const model = (folder: string) => Deno.readTextFile(join(folder, "best_model.json"));

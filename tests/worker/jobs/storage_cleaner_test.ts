@@ -1,6 +1,7 @@
 /** Tests which files a worker removes from its folder, and which it keeps. */
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { JobId } from "../../../lib/base/id.ts";
 import { DAY_MS, instant } from "../../../lib/base/time.ts";
@@ -34,7 +35,7 @@ function cleanerIn(
     {
       storage: new WorkerStorage(folder),
       cache,
-      keepDays: 90,
+      keepDays: 7,
       busyJobs: () => busy,
       clock: systemClock,
       checkClock: () => Promise.resolve(undefined),
@@ -63,10 +64,9 @@ Deno.test("storage cleaner: jobs and partial uploads expire by their state", () 
     storeJob(folder, "job-running0", { end: null, days: 400 });
     backdate(storeJob(folder, "job-longrun0", { days: 89 }).path, 120);
     storeJob(folder, "job-failed00", { end: "job_failed", days: 89 });
-    storeJob(folder, "job-damaged0", { end: "nonsense", days: 30 });
+    storeJob(folder, "job-damaged0", { end: "nonsense", days: 400 });
     storeJob(folder, "job-fetched6", { days: 80, fetched: 6 });
     const kept = storedJobs(folder);
-    storeJob(folder, "job-expired0", { days: 91 });
     storeJob(folder, "job-fetched8", { days: 8, fetched: 8 });
     storeJob(folder, "job-cancel00", { end: "job_cancelled", days: 8 });
     await Deno.mkdir(join(folder, "jobs", "job-crashed0.trash"));
@@ -123,27 +123,74 @@ Deno.test("storage cleaner: nothing expires while the server disagrees, but a su
 
 Deno.test("storage cleaner: a jump of the clock expires nothing, even if the server shares it", () =>
   withFolder(async (folder) => {
-    storeJob(folder, "job-amodel00", { days: 80 });
+    storeJob(folder, "job-amodel00", { days: 3, fetched: 3 });
     await sweepAt(folder, 0);
     match(await sweepAt(folder, 365), /the clock has jumped/);
     equal(await sweepAt(folder, 365), "");
-    // The clock is corrected, and the job gets its ten remaining days.
-    for (let day = 0.5; day < 10; day += 0.9) await sweepAt(folder, day);
+    // The clock is corrected, and the job gets its four remaining days.
+    for (let day = 0.5; day < 4; day += 0.9) await sweepAt(folder, day);
     deepEqual(storedJobs(folder), ["job-amodel00"]);
-    for (const day of [10.3, 11]) await sweepAt(folder, day);
+    for (const day of [4.1, 5]) await sweepAt(folder, day);
     deepEqual(storedJobs(folder), []);
   }));
 
 Deno.test("storage cleaner: results that a slow clock has dated outlive its correction", () =>
   withFolder(async (folder) => {
-    storeJob(folder, "job-amodel00", { days: 9_000 });
+    storeJob(folder, "job-amodel00", { days: 9_000, fetched: 9_000 });
     await sweepAt(folder, -9_000);
     await sweepAt(folder, 0);
     deepEqual(storedJobs(folder), ["job-amodel00"]);
   }));
 
+Deno.test("storage cleaner: only a download lets results and checkpoints expire", () =>
+  withFolder(async (folder) => {
+    const days = 4_000;
+    storeJob(folder, "job-amodel00", { days });
+    storeJob(folder, "job-failed00", { days, end: "job_failed" });
+    storeJob(folder, "job-fetched0", { days, fetched: days });
+    await storeJob(folder, "job-inpart00", { days, fetched: days }).markOmitted();
+    const lost = storeJob(folder, "job-lost0000", { days, end: "job_lost", fetched: days });
+    await Deno.rename(lost.output, lost.shelf);
+    for (const [id, age] of [["job-oldlog00", 91], ["job-newlog00", 89]] as const) {
+      const { output } = storeJob(folder, id, { days: age, end: "job_failed" });
+      await Deno.remove(join(output, "best.ckpt"));
+    }
+    await sweepAt(folder, 0);
+    deepEqual(storedJobs(folder), [
+      "job-amodel00",
+      "job-failed00",
+      "job-inpart00",
+      "job-lost0000",
+      "job-newlog00",
+    ]);
+  }));
+
+Deno.test("storage cleaner: says whose results fill the disk, and what to type", () =>
+  withFolder(async (folder) => {
+    storeJob(folder, "job-fetched0", { fetched: 0 });
+    equal(await cleanerIn(folder, []).describeUnfetched(), "");
+    for (
+      const [id, client_id, bytes] of [
+        ["job-aaaaaaaaaaaa", "desk", 1e6],
+        ["job-bbbbbbbbbbbb", "laptop", 2e6],
+        ["job-cccccccccccc", "laptop", 5e6],
+      ] as const
+    ) {
+      const { path, output } = storeJob(folder, id);
+      await Deno.writeTextFile(join(path, "job.json"), JSON.stringify({ client_id }));
+      await Deno.writeFile(join(output, "best.ckpt"), new Uint8Array(bytes));
+    }
+    equal(
+      await cleanerIn(folder, []).describeUnfetched(),
+      ". It keeps results that nobody has downloaded: " +
+        "7.0 MB of @laptop (job-cccccccccccc and 1 other job), 1.0 MB of @desk (job-aaaaaaaaaaaa). " +
+        "Their owners can download them with `sleap-rtc results JOB`, " +
+        "or run `sleap-rtc clean --discard JOB` on the worker to delete them",
+    );
+  }));
+
 jobServiceTests("storage cleaner")(
-  "a download is recorded, and expiry is explained",
+  "a download is recorded, and other results are served after years",
   WRITES,
   async (lab) => {
     const client = await lab.client();
@@ -152,18 +199,13 @@ jobServiceTests("storage cleaner")(
       await client.next("job_done", job);
     }
     await client.fetch(TWO, join(lab.folder, "home"));
-    await lab.nextLife(() =>
-      Promise.resolve(backdate(join(lab.jobFolder(ONE), "events.jsonl"), 91))
-    );
-    ok(await new JobFolder(join(lab.folder, "worker", "jobs"), TWO).fetchedMs());
-    await eventually(
-      "the expiry in the log",
-      () => lab.warnings.find((line) => line.includes(ONE)),
-    );
-    const later = await lab.client();
-    later.end.say({ type: "job_fetch", job_id: ONE });
-    match((await later.next("transfer_failed")).reason, /expired after 90 days/);
-    later.follow(ONE, 0);
-    equal((await later.next("job_refused")).code, "unknown_job");
+    await lab.nextLife(async () => {
+      ok(await new JobFolder(join(lab.folder, "worker", "jobs"), TWO).fetchedMs());
+      for (const job of [ONE, TWO]) backdate(join(lab.jobFolder(job), "events.jsonl"), 4_000);
+      backdate(join(lab.jobFolder(TWO), "fetched"), 4_000);
+    });
+    await eventually("the sweep", () => !existsSync(lab.jobFolder(TWO)) || undefined);
+    await (await lab.client()).fetch(ONE, join(lab.folder, "later"));
+    deepEqual(readdirSync(join(lab.folder, "later")), readdirSync(join(lab.folder, "home")));
   },
 );

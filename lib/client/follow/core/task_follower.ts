@@ -692,7 +692,7 @@ function deletedResults(
   // A worker that has removed them has said why.
   if (cause && validResults(task).some((run) => removersOf(run).length > 0)) return cause;
   const problem = "are no longer on any worker that is online. " +
-    "They may have been downloaded elsewhere, or have expired.";
+    "They may have been downloaded elsewhere, or discarded.";
   return new Failure("job_refused", `${results} ${problem} ${advice}`, { cause });
 }
 

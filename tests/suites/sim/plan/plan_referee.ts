@@ -18,7 +18,7 @@
  *     knew that it has failed, or had its result, either before the keeper returned or for 15 seconds.
  *     A worker that has forgotten a closed task still counts toward the keepers that it knew of, and
  *     toward a laptop that knew of it. So does a worker that was replaced in an orderly way.
- *  5. No keeper deletes a result that was neither downloaded nor cancelled before the day shown.
+ *  5. No keeper deletes a result that was neither downloaded nor cancelled, however old it is.
  *  6. A free GPU goes to a person who has no more GPUs than any other who waits for it, and in a calm
  *     room the pool's demand covers every task that could start.
  *  7. Workers that are replaced in an orderly way lose no published model, no waiting task and no
@@ -51,9 +51,8 @@
 
 import type { JobId, PeerId, Sha256 } from "../../../../lib/base/id.ts";
 import { DAY_MS, SECOND_MS } from "../../../../lib/base/time.ts";
-import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
+import { SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
 import type { TaskScheduler } from "../../../../lib/keeper/core/scheduler.ts";
-import { resultExpiryMs } from "../../../../lib/keeper/core/task_expiry.ts";
 import {
   acceptedOrigins,
   fetchedRun,
@@ -125,8 +124,6 @@ export interface History {
   readonly evictions: (readonly SimHost[])[];
   /** Whether its inputs have changed on some host. */
   isSpoiled: boolean;
-  /** The latest expiry that a personal computer could have shown. */
-  shownExpiryMs: number;
 }
 
 /** The referee of one simulation. Its checks throw a `Violation`. */
@@ -171,7 +168,6 @@ export class PlanReferee {
       isCancelled: false,
       evictions: [],
       isSpoiled: false,
-      shownExpiryMs: 0,
     };
     this.#histories.set(info.id, history);
     return history;
@@ -213,7 +209,6 @@ export class PlanReferee {
       else history.witnesses.delete(host);
       return;
     }
-    if (taskState(task) === "succeeded") history.shownExpiryMs = resultExpiryMs(task);
     if (host.role !== "laptop") return;
     const keepers = this.#lastingKeepers(task);
     for (const keeper of keepers) history.keepers.add(keeper);
@@ -427,7 +422,7 @@ export class PlanReferee {
 
   forgetting(host: SimHost, task: Task): void {
     const history = this.of(task.info);
-    const { downloads, isCancelled, shownExpiryMs, witnesses, forgotten, keepers } = history;
+    const { downloads, isCancelled, witnesses, forgotten, keepers } = history;
     this.expired(host, task.info);
     if (witnesses.delete(host) && isClosedTask(task)) {
       const { hosts } = this.#room;
@@ -439,12 +434,9 @@ export class PlanReferee {
       forgotten.set(host, hosts.filter((one) => isOnlyLaptopOld || isHolder(task, one)));
     }
     if (downloads.size > 0 || isCancelled) return;
-    for (const { info, end } of host.copies) {
-      if (info.id !== task.info.id || end?.state !== "succeeded") continue;
-      const expiryMs = Math.max(shownExpiryMs, end.at_ms + KEEP_DAYS_DEFAULT * DAY_MS);
-      const isDue = Math.floor(this.#room.wallMs / DAY_MS) >= Math.floor(expiryMs / DAY_MS);
-      check(isDue, 5, task, `is deleted by ${host.name} before its result expires`);
-    }
+    const hasResult = host.copies.values()
+      .some(({ info, end }) => info.id === task.info.id && end?.state === "succeeded");
+    check(!hasResult, 5, task, `is deleted by ${host.name} before its download`);
   }
 
   granted(request: SimRequest, rivals: readonly SimRequest[], worker: SimHost): void {

@@ -7,7 +7,7 @@
 import type { JobId } from "../../../../lib/base/id.ts";
 import { pick } from "../../../../lib/base/random.ts";
 import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../../lib/base/time.ts";
-import { KEEP_DAYS_DEFAULT, SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
+import { SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
 import { ENDING_DAYS } from "../../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../../lib/keeper/core/task_record.ts";
 import { OFFLINE } from "../../../../lib/protocol/compat/sentences.ts";
@@ -31,6 +31,8 @@ const TROUBLE_S = 240;
  * minutes.
  */
 const CALM_S_MAX = 2_400;
+/** A long absence. Every record of a closed task expires within it, and no result may. */
+const LEAVE_DAYS = 200;
 /** A run that starts or ends renews its job's deadline, but a room without faults needs few runs. */
 const DEADLINES_MAX = 3;
 const FAULTS = [
@@ -101,7 +103,7 @@ class PlanWorld implements ReplacedWorld {
   /** When each pending seat starts. */
   readonly #pending = new Map<SimHost, SimTime>();
   readonly #busyAt = new Map<SimHost, SimTime>();
-  /** The tasks whose results the owner leaves to expire. */
+  /** The tasks whose results the owner never downloads. */
   readonly #neglected = new Set<JobId>();
   readonly #hasInputFaults: boolean;
   readonly #isReplaced: boolean;
@@ -157,13 +159,13 @@ class PlanWorld implements ReplacedWorld {
     if (room.oneIn(3)) this.#loseFinishedWork();
     if (this.#isReplaced) replaceWorkers(this);
     this.#await(() => referee.unfinished());
-    if (room.oneIn(4)) this.#skipDays(room.between(1, KEEP_DAYS_DEFAULT / 2 - 1));
+    if (room.oneIn(4)) this.#skipDays(room.between(1, ENDING_DAYS / 2 - 1));
 
     this.#phase("the second computer downloads");
     this.#wantsResults = true;
     this.#startAll(({ role }) => role === "desktop");
     this.#await(() => this.#undelivered("desktop"));
-    if (room.oneIn(2)) this.#skipDays(room.between(SPARE_DAYS + 1, KEEP_DAYS_DEFAULT / 2 - 1));
+    if (room.oneIn(2)) this.#skipDays(room.between(SPARE_DAYS + 1, ENDING_DAYS / 2 - 1));
 
     this.#phase("the laptops return");
     const isFound = !room.oneIn(3);
@@ -191,8 +193,8 @@ class PlanWorld implements ReplacedWorld {
       if (!isRenewed || round === DEADLINES_MAX) throw new Violation(reason);
     }
 
-    this.#phase("everything expires");
-    this.#skipDays(Math.max(KEEP_DAYS_DEFAULT, ENDING_DAYS) + 1);
+    this.#phase("the records expire");
+    this.#skipDays(LEAVE_DAYS);
     if (this.#remembered() === undefined) return;
     // A worker that has found an old run in its folder records its end first, and forgets it afterwards.
     for (let second = 0; second < 60; second++) this.tick();
@@ -201,10 +203,13 @@ class PlanWorld implements ReplacedWorld {
     if (remembered !== undefined) throw new Violation(remembered);
   }
 
-  /** Describes the first task that a worker still has, if any. */
+  /** Describes the first task that a worker still has, although no download needs it. */
   #remembered(): string | undefined {
     for (const host of this.#hosts(({ state, isClient }) => state === "on" && !isClient)) {
-      const task = host.journal.values().find(({ info }) => info.model === undefined);
+      const tasks = [...host.journal.values()];
+      const open = tasks.filter((task) => !isClosedTask(task) && task.record.runs.length > 0);
+      const needed = new Set(open.flatMap(({ info }) => [info.id, ...info.after]));
+      const task = tasks.find(({ info }) => info.model === undefined && !needed.has(info.id));
       if (task !== undefined) return `${host.name} never forgets ${task.info.id}`;
     }
     return undefined;

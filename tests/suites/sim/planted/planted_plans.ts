@@ -47,10 +47,10 @@ export const PLANTED_IN_PLANS: Record<number, Planted[]> = {
     "true",
   ]],
   5: [[
-    "results count as spare",
+    "undownloaded results expire",
     "keeper/core/task_expiry.ts",
-    "return resultExpiryMs(task, keepDays)",
-    "return earliestExpiryMs(task, keepDays)",
+    " && !awaitsDownload(task)",
+    "",
   ]],
   6: [["pools ignore the queue", "pool/core/demand.ts", "(needs.backlog ?? 0)", "-1"]],
   7: [
