@@ -36,7 +36,6 @@ import { runnerJobOf } from "../../sleap/runner/registry.ts";
 import { GPU_UNNEEDED, type RunnerJob } from "../../sleap/runner/runner.ts";
 import { type Executables, gpuCount, type RunnerPaths } from "../../sleap/runner/runner_command.ts";
 import { stagesCommand, stagesOf, takeoverCommand } from "../../sleap/runner/stage_command.ts";
-import { pinnedVersion } from "../../sleap/runner/trainer_choice.ts";
 import { digestVariables } from "../../sleap/runner/warm_command.ts";
 import {
   failed,
@@ -429,11 +428,11 @@ export class JobRun {
     const change = judged.type === "cancelled"
       ? undefined
       : await this.#options.trainerChanges?.check(spec);
-    if (change !== undefined && request === undefined) {
-      // The change may have caused a failure. A finished training is too costly to discard.
-      const isPinnedPrediction = kindTraits(spec.kind).predicts &&
-        pinnedVersion(spec) !== undefined;
-      if (judged.type === "failed" || isPinnedPrediction) return this.#lost(change);
+    // The run may have mixed both versions. A training resumes from its checkpoint, unless it was stopped.
+    if (change !== undefined && judged.type !== "lost") {
+      return request === undefined
+        ? this.#lost(change)
+        : failed(null, `${change} during the job. Restart the worker, and submit the job again`);
     }
     try {
       const fault = judged.type !== "cancelled" && await changedInputsFault(this.#folder);
@@ -445,9 +444,6 @@ export class JobRun {
     }
     if (judged.type !== "finished") {
       return kindTraits(spec.kind).predicts ? markSmallestBatch(judged, outcomes) : judged;
-    }
-    if (change !== undefined) {
-      await this.#warnInResults(`${change}, so parts of this job may have run on either version`);
     }
     // A model is useful with any paths, but SLEAP cannot open predictions without their video.
     if (crash !== undefined && kindTraits(spec.kind).predicts && request === undefined) {
@@ -482,7 +478,6 @@ export class JobRun {
         ...(device && { device }),
         ...(exportRevision && { exportRevision }),
         ...(outcomes.length > 0 && { outcomes }),
-        ...(change && { isTrainerChanged: true }),
       };
     } catch (error) {
       if (this.#stopRequest === "cancel") return { type: "cancelled" };
@@ -498,6 +493,7 @@ export class JobRun {
     const results = await describeFolder(this.#folder.output, (path, why) => {
       leftOut.push(`${JSON.stringify(path.slice(0, LEFT_OUT_NAME_MAX))} (${why})`);
     }, () => this.#requireWanted());
+    if (leftOut.length > 0) await this.#folder.markOmitted();
     this.#reportOmitted(leftOut);
     return results;
   }

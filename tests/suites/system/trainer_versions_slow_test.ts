@@ -222,15 +222,17 @@ Deno.test("e2e: no job names a version of sleap-nn that was replaced under its w
     const train = (output: string, ...args: string[]) =>
       onLaptop(stage, "train", ...job, "--output", path(output), ...args);
 
-    await test.step("a training that was running keeps its model, with a warning", async () => {
+    await test.step("a training that was running runs again on a worker with one version", async () => {
       const release = await holdTrainings({ folder: path("busy/bin") });
       const running = train("during", "--worker", "busy");
       await said(running, "epoch");
       await upgrade("busy");
       await release();
       const { stdout, stderr } = await endsWith(running, 0, HANG_MS);
-      assert.match(stdout + stderr, /changed from 0\.3\.4 to 0\.3\.5, so parts of this job/);
-      assert.equal(await recordedVersion(path("during")), "0.3.4+changed");
+      assert.match(stdout + stderr, /changed from 0\.3\.4 to 0\.3\.5, so this run does not count/);
+      const { worker } = await readProvenance(path("during/provenance.json")) ?? {};
+      assert.match(worker?.id ?? "", /^(idle|spare)/);
+      assert.equal(await recordedVersion(path("during")), "0.3.4");
     });
     await test.step("a job right after the change runs elsewhere", async () => {
       await upgrade("idle");

@@ -2,6 +2,7 @@
 
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
+import { JobFolder } from "../../../lib/files/jobs/job_folder.ts";
 import { until } from "../../support/condition.ts";
 import { isAlive } from "../trainer/trainer_scene.ts";
 import { AGAIN, jobServiceTests, ONE, TWO, WRITES } from "./job_service_scene.ts";
@@ -105,6 +106,7 @@ test(
       (await client.next("job_log")).text,
       /^\[1 of the trainer's files cannot be downloaded .*: "viz epoch 1: val.png" \(it has one of </,
     );
+    ok(await new JobFolder(join(lab.folder, "worker", "jobs"), ONE).hasOmitted());
     const { results } = await client.next("job_done");
     deepEqual(results.files.map(({ path }) => path), ["best.ckpt"]);
   },

@@ -25,8 +25,6 @@ export type Verdict =
     readonly device?: string;
     readonly exportRevision?: number;
     readonly outcomes?: StageOutcome[];
-    /** Set if its trainer's installation changed during the run. */
-    readonly isTrainerChanged?: true;
   }
   /** `reason` describes any problem that the cancellation left behind. */
   | { readonly type: "cancelled"; readonly reason?: string }

@@ -42,16 +42,12 @@ type Unstamped<Event> = Event extends Ending
 export function verdictFields(verdict: Verdict, version?: string): Unstamped<Ending> {
   switch (verdict.type) {
     case "done": {
-      const { results, isStoppedEarly: stopped_early, device, isTrainerChanged } = verdict;
-      // Without any version, a client would record the one in the worker's entry.
-      const trainer_version = version && isTrainerChanged
-        ? `${version.split("+")[0]}+changed`
-        : version;
+      const { results, isStoppedEarly: stopped_early, device } = verdict;
       return {
         type: "job_done",
         results,
         stopped_early,
-        ...(trainer_version && { trainer_version }),
+        ...(version && { trainer_version: version }),
         ...(device && { device }),
         ...(verdict.exportRevision && { export_revision: verdict.exportRevision }),
         ...(verdict.outcomes && { stage_outcomes: verdict.outcomes }),
