@@ -301,7 +301,8 @@ class Bench {
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
     traits.push(hasAnimals ? "animals found" : "no animals found");
     // Predicting in one run after all gives the right result, but hides what the shards did.
-    if (output.includes(ONE_RUN_NOTICE)) got.push(ONE_RUN_NOTICE);
+    const mayUseOneRun = traits.includes("damaged frames");
+    if (output.includes(ONE_RUN_NOTICE) && !mayUseOneRun) got.push(ONE_RUN_NOTICE);
     return { ...info, ...judge(wanted, got, output) };
   }
 

@@ -13,6 +13,7 @@ Every deliberate difference from sleap-nn that this relies on is named in `Job.d
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -41,6 +42,10 @@ CODECS = {
     "mpeg4.avi": ("mpeg4", {"g": "10", "qmax": "3"}),
     "av1.mp4": ("libsvtav1", AV1),
 }
+# Their index gives the place of every frame, whatever is damaged.
+INDEXED = ["h264.mp4", "h264.mov", "mpeg4.avi"]
+# One seed in so many has damaged videos. The draws of the others do not depend on that.
+DAMAGED_EVERY = 5
 TIMINGS = ["even"] * 3 + ["dropped frames"] * 3 + ["sound", "varying rate"]
 PRESENCES = ["both stay"] * 3 + ["both leave", "one leaves", "empty stretch", "empty arena"]
 STEMS = ["trial"] * 3 + ["cage 2.top", "果蝇 é"]
@@ -100,6 +105,19 @@ def write_video(path: Path, images: list[Any], kind: str, timing: str) -> list[f
     return times
 
 
+def damage(path: Path, chance: random.Random) -> tuple[bytes, list[int]]:
+    """Returns the file with zeros for all that lies between two key frames, and those frames."""
+    data = bytearray(path.read_bytes())
+    with av.open(str(path)) as file:
+        packets: list[Any] = [one for one in file.demux(video=0) if one.size > 0]
+    keys = [at for at, one in enumerate(packets) if one.is_keyframe] + [len(packets)]
+    key, end = chance.choice([pair for pair in itertools.pairwise(keys) if pair[1] > pair[0] + 1])
+    for packet in packets[key + 1 : end]:
+        start = data.index(bytes(packet), packet.pos)
+        data[start : start + packet.size] = bytes(packet.size)
+    return bytes(data), list(range(key + 1, end))
+
+
 def write_model_inputs(head: str) -> None:
     animals = [0] if head == "single_instance" else [0, 1]
     poses = [
@@ -146,6 +164,8 @@ class Recording:
     path: str
     length: int
     is_even: bool
+    # The frames that are damaged in the laptop's copy.
+    lost: list[int]
 
 
 @dataclass
@@ -153,6 +173,9 @@ class Job:
     """A project's job. Paths are relative to `reference/` and `laptop/`."""
 
     chance: random.Random
+    has_damage: bool = False
+    # The laptop's videos that differ from those which sleap-nn gets, by their paths.
+    damaged: dict[str, bytes] = field(default_factory=dict)
     traits: set[str] = field(default_factory=set)
     differences: set[str] = field(default_factory=set)
     # Each run of sleap-nn: its arguments without the model, and how frames are read.
@@ -160,6 +183,8 @@ class Job:
     remote: list[str] = field(default_factory=list)
     # For `arrange`: the predictions of each run, with their exports and the place for warnings.
     outputs: list[dict[str, Any]] = field(default_factory=list)
+    # The files that must warn of damaged frames.
+    warnings: list[str] = field(default_factory=list)
     # The times of each video's frames, by its path.
     times: dict[str, list[float]] = field(default_factory=dict)
 
@@ -169,7 +194,8 @@ class Job:
         return choice
 
     def record(self, stem: str) -> Recording:
-        kind, timing, presence = self.pick(list(CODECS)), self.pick(TIMINGS), self.pick(PRESENCES)
+        kind = self.pick(INDEXED if self.has_damage else list(CODECS))
+        timing, presence = self.pick(TIMINGS), self.pick(PRESENCES)
         length, phase = self.chance.randint(45, 60), self.chance.uniform(0, 6)
 
         def animals(frame: int) -> range:
@@ -185,7 +211,11 @@ class Job:
         images = [draw([pose(one, phase + 0.09 * n) for one in animals(n)]) for n in range(length)]
         path = stem + Path(kind).suffix
         self.times[path] = write_video(Path("reference", path), images, kind, timing)
-        return Recording(path, length, timing == "even")
+        lost: list[int] = []
+        if self.has_damage:
+            self.traits.add("damaged frames")
+            self.damaged[path], lost = damage(Path("reference", path), self.chance)
+        return Recording(path, length, timing == "even", lost)
 
     def options(self) -> list[str]:
         batch = self.chance.choice(["", "--batch_size 3", "--batch_size 16"])
@@ -221,6 +251,12 @@ class Job:
                 self.differences.add("Video length")
             if claimed > video.length:
                 frames = [one for one in frames or range(claimed) if one < video.length]
+        if video is not None and set(video.lost) & set(frames or video.lost):
+            self.differences.add("Frame numbers")
+            frames = [one for one in frames or range(video.length) if one not in video.lost]
+            output = args[args.index("-o") + 1]
+            is_drop_in = self.remote[:1] == ["sleap-nn"]
+            self.warnings.append(f"{output}.{WARNINGS}" if is_drop_in else self.outputs[-1]["warnings"])
         self.direct.append({"args": ["predict", *args, *frame_args(frames)], "reading": reading})
 
     def track(self, source: str, output: str, args: list[str], exports: list[str]) -> list[str]:
@@ -328,6 +364,11 @@ class Job:
     def finish(self) -> dict[str, Any]:
         """Makes the laptop's copy, and returns the project for the comparison."""
         shutil.copytree("reference", "laptop")
+        for path, data in self.damaged.items():
+            Path("laptop", path).write_bytes(data)
+        for warning in (Path("reference", path) for path in self.warnings):
+            warning.parent.mkdir(parents=True, exist_ok=True)
+            warning.write_text("A warning")
         for index in range(len(self.direct)):
             Path("reference/direct", str(index)).mkdir(parents=True)
         Path("outputs.json").write_text(json.dumps(self.outputs))
@@ -351,9 +392,9 @@ def frame_args(frames: list[int] | None) -> list[str]:
 
 
 def generate(seed: int) -> dict[str, Any]:
-    job = Job(random.Random(seed))
+    job = Job(random.Random(seed), has_damage=seed % DAMAGED_EVERY == 0)
     kinds = {"one video": job.one_video, "batch": job.batch, "labels": job.labels}
-    kinds[job.pick(["one video", "one video", "batch", "labels"])]()
+    kinds[job.pick(["one video", "one video", "batch", *["labels"] * (not job.has_damage)])]()
     return job.finish()
 
 
