@@ -97,3 +97,35 @@ print(json.dumps([
       );
     }),
 });
+
+Deno.test({
+  name: "frame embedding: colour after a black first frame is packed, and a damaged part is not",
+  ignore: !hasSleapPython,
+  fn: () =>
+    withFolder(async (folder) => {
+      const printed = await generate(
+        folder,
+        `import av, json, numpy as np, pathlib, sleap_io as sio, subprocess
+from sources import label
+pictures = np.zeros((60, 32, 32, 3), np.uint8)
+pictures[1:, :, :, 2] = 200
+sio.save_video(pictures, "tank.mp4", output_params=["-g", "20", "-bf", "0"])
+label([sio.load_video("tank.mp4")], [50]).save("tank.slp")
+def pack():
+    args = [sys.executable, sys.argv[3], "tank.slp", "tank.slp", "tank.pkg.slp", "user"]
+    return subprocess.run(args).returncode
+codes = [pack()]
+packed = sio.load_slp("tank.pkg.slp").videos[0]
+channels = packed.shape[-1]
+packed.grayscale = False
+blue = bool(packed[50][..., 2].min() > 190)
+packed.close()
+data = bytearray(pathlib.Path("tank.mp4").read_bytes())
+lost = list(av.open("tank.mp4").demux(video=0))[25]
+data[lost.pos : lost.pos + lost.size] = bytes(lost.size)
+pathlib.Path("tank.mp4").write_bytes(data)
+print(json.dumps({"codes": [*codes, pack()], "channels": channels, "blue": blue}))`,
+      );
+      deepEqual(JSON.parse(printed), { codes: [0, 4], channels: 1, blue: true });
+    }),
+});

@@ -7,7 +7,7 @@ import { PictureIndex } from "../../sleap/labels/data_set/core/picture_index.ts"
 import { withPictures } from "../../sleap/labels/data_set/frame_pictures.ts";
 import { labelledFrames } from "../../sleap/labels/data_set/labelled_frames.ts";
 import { MOVES, type ReviewCandidate } from "../../sleap/labels/review/core/frame_choice.ts";
-import { seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
+import { isNearDamage, seekNumbers } from "../../sleap/labels/review/seek_numbers.ts";
 import type { ReviewSource } from "../../sleap/labels/review/review_source.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
@@ -54,13 +54,15 @@ export async function reviewableFrames(
       const timeline = isCounted && isVisibleSync(local) ? await readTimeline(local) : undefined;
       const translation = timeline && seekNumbers(timeline);
       const numberOf = timeline?.hasErraticSeeks ? undefined : translation;
-      const { figures } = source.rows.find(({ videoIndex }) => videoIndex === index) ?? {};
+      const { figures, flags = [] } = source.rows.find(({ videoIndex }) => videoIndex === index) ??
+        {};
       if (numberOf !== undefined) uneven.renumbered.push(video.path);
       else if (translation !== undefined) uneven.unchecked.push(video.path);
       if (isCounted && !timeline && figures && figures.framesRead < figures.framesExpected) {
         uneven.unchecked.push(video.path);
       }
-      for (const one of own) {
+      const damaged = flags.flatMap(({ kind, ranges }) => kind === "truncated" ? ranges : []);
+      for (const one of own.filter(({ frame }) => !isNearDamage(frame, damaged))) {
         const frame = numberOf === undefined ? one.frame : numberOf(one.frame);
         // The quality table counts only jumps of a whole, tracked animal, and must not be contradicted.
         const reason = one.reason === MOVES.jump && figures?.jumps === 0

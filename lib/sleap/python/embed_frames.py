@@ -17,10 +17,15 @@ from typing import Any, NamedTuple
 try:
     import sleap_io as sio
     from sleap_io.io import slp
+    from sleap_io.io.video_reading import MediaVideo, VideoBackend
 except ImportError:
     sys.exit(3)
 
 INEXACT = 4
+# `cv2.CAP_PROP_POS_FRAMES`.
+OPENCV_POSITION = 1
+# As in `lost_colour.py`.
+ROUNDING_LEVELS = 3
 # A video's position in the labels, and a frame of it.
 Place = tuple[int, int]
 
@@ -31,6 +36,7 @@ class Picture(NamedTuple):
     # sleap-nn builds the network for the size and channels that the video states.
     stated_shape: tuple[int, ...]
     digest: str
+    is_misplaced: bool
 
 
 def load(source: str, frames: str) -> Any:
@@ -75,6 +81,35 @@ def describe_every_video() -> None:
     slp.video_to_dict = describe
 
 
+def keep_colour() -> None:
+    """sleap-io would pack only the red channel of a video whose first frame is grey.
+
+    The package still calls the video grey, and a worker gives its colour to models that take it.
+    """
+    plain = VideoBackend.get_frame
+    starts_grey: dict[str, bool] = {}
+
+    def get_frame(backend: Any, frame: int) -> Any:
+        if not (isinstance(backend, MediaVideo) and backend.has_frame(frame) and backend.grayscale):
+            return plain(backend, frame)
+        if backend.filename not in starts_grey:
+            first = MediaVideo(backend.filename, plugin=backend.plugin)
+            starts_grey[backend.filename] = first.detect_grayscale()
+        picture = backend._read_frame(frame)
+        few = picture[::4, ::4].astype("int16")
+        has_colour = abs(few[..., 1:] - few[..., :1]).max() > ROUNDING_LEVELS
+        return picture if has_colour and starts_grey[backend.filename] else picture[..., [0]]
+
+    VideoBackend.get_frame = get_frame
+
+
+def has_fallen_short(backend: Any, frame: int) -> bool:
+    """OpenCV ends a seek at a damaged frame, and returns the picture that it has reached."""
+    reader = getattr(backend, "inner", backend)
+    is_opencv = isinstance(reader, MediaVideo) and reader.plugin == "opencv" and reader.keep_open
+    return bool(is_opencv and reader.reader.get(OPENCV_POSITION) <= frame)
+
+
 def needed_places(labels: Any, frames: str) -> list[Place]:
     labelled = {"all": labels, "suggestions": []}.get(frames, labels.user_labeled_frames)
     suggested = [] if frames == "user" else labels.suggestions
@@ -88,12 +123,17 @@ def read_pictures(videos: list[Any], places: list[Place]) -> list[Picture]:
         video = videos[position]
         stated = tuple(int(side) for side in video.shape[1:])
         image = video[frame]
+        # A video that is stated to be grey shows only its red channel.
+        image = image[..., :1] if stated[-1] == 1 else image
         digest = hashlib.sha256(image.tobytes()).hexdigest()
-        pictures.append(Picture(image.dtype.name, image.shape, stated, digest))
+        is_misplaced = has_fallen_short(video.backend, frame)
+        pictures.append(Picture(image.dtype.name, image.shape, stated, digest, is_misplaced))
     return pictures
 
 
 def difference(wanted: Picture, packed: Picture) -> str:
+    if wanted.is_misplaced:
+        return "the video is damaged there"
     if wanted.pixel_type != packed.pixel_type:
         return f"its {wanted.pixel_type} pixels would become {packed.pixel_type}"
     if (wanted.shape, wanted.stated_shape) != (packed.shape, packed.stated_shape):
@@ -105,6 +145,7 @@ def main(source: str, relinked: str, target: str, frames: str) -> None:
     labels = load(source, frames)
     open_videos(labels, relinked)
     describe_every_video()
+    keep_colour()
     places = needed_places(labels, frames)
     names = [video.filename for video in labels.videos]
     # A copy of the labels would open the videos again, without those settings.

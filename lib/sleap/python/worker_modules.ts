@@ -10,6 +10,7 @@ import TRACK_CONFLICTS from "./sleap_rtc_worker/exports/track_conflicts.py" with
 import FIXES_INIT from "./sleap_rtc_worker/fixes/__init__.py" with { type: "text" };
 import BEST_CHECKPOINT from "./sleap_rtc_worker/fixes/best_checkpoint.py" with { type: "text" };
 import CONTAINER_DAMAGE from "./sleap_rtc_worker/fixes/container_damage.py" with { type: "text" };
+import DAMAGED_SEEKS from "./sleap_rtc_worker/fixes/damaged_seeks.py" with { type: "text" };
 import EXACT_FRAMES from "./sleap_rtc_worker/fixes/exact_frames.py" with { type: "text" };
 import HDF5_AXES from "./sleap_rtc_worker/fixes/hdf5_axes.py" with { type: "text" };
 import HEAP_TRIMMING from "./sleap_rtc_worker/fixes/heap_trimming.py" with { type: "text" };
@@ -146,6 +147,7 @@ export const WORKER_FILES = {
   "fixes/__init__.py": FIXES_INIT,
   "fixes/best_checkpoint.py": BEST_CHECKPOINT,
   "fixes/container_damage.py": CONTAINER_DAMAGE,
+  "fixes/damaged_seeks.py": DAMAGED_SEEKS,
   "fixes/exact_frames.py": EXACT_FRAMES,
   "fixes/hdf5_axes.py": HDF5_AXES,
   "fixes/heap_trimming.py": HEAP_TRIMMING,

@@ -37,6 +37,8 @@ const CASES: [line: string, shown: number[], notes: RegExp][] = [
   // These are the pictures that SLEAP's window shows for frames 80 to 82.
   ["labels.slp --video_index 0 --frames 80-82 --gui", [70, 71, 72], /^$/],
   ["labels.slp --video_index 0 --frames 80-82 --only_suggested_frames", [70, 71, 72], /^$/],
+  ["damaged.slp --frames 10,90 --only_suggested_frames", [10, 90], /^$/],
+  ["open.slp --frames 57,79,101 --only_suggested_frames", [57, 79, 101], /^$/],
 ];
 
 /** The input and options, the first and last frame that is predicted, and those without a pose. */
@@ -75,6 +77,8 @@ const REFUSED: [line: string, error: RegExp][] = [
   ["key_reordered.avi", UNKNOWN_PLACE],
   ["two_fragments.mp4", UNKNOWN_PLACE],
   ["dropped.mkv --frames 130-140", /--frames starts at 130, but the last frame is 119/],
+  // sleap-io would give the picture of frame 46.
+  ["damaged.slp --frames 70 --only_suggested_frames", /reference.mp4 is damaged near frame 70/],
   ["all.mp4 --frames 5-50", /All requested frames of all.mp4 are damaged/],
 ];
 

@@ -21,7 +21,7 @@ import av
 import imageio_ffmpeg
 import numpy as np
 import sleap_io as sio
-from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, open_exactly
+from sleap_rtc_worker.fixes.exact_frames import LAST_FRAME, UnknownPlace, open_exactly
 from sleap_rtc_worker.fixes.video_decoders import OpenCvDecoder
 from sleap_rtc_worker.fixes.video_packets import list_packets
 from sleap_rtc_worker.programs import measure_quality
@@ -230,6 +230,8 @@ def predict(line):
         except SystemExit as end:
             shown.clear()
             print(end.code, file=sys.stderr)
+        except UnknownPlace as error:
+            print(error, file=sys.stderr)
     undo_patches()
     warnings = Path(WARNINGS_NAME)
     warnings.touch()
@@ -262,6 +264,8 @@ hide_end("plain.mp4", "hidden_end.mp4", 6)
 write("two_keys.mp4", "libx264", {"g": "80", "sc_threshold": "0"}, "")
 decoded = count_decoded("two_keys.mp4", [20, 45, 70, 115])
 sio.Labels(videos=[sio.load_video("dropped.mp4")]).save("labels.slp")
+sio.Labels(videos=[sio.load_video("reference.mp4")]).save("damaged.slp")
+sio.Labels(videos=[sio.load_video("open.mp4")]).save("open.slp")
 misread = {name: misread_after_jumps(name) for name in VIDEOS}
 Path("unreadable.mp4").write_bytes(Path("plain.mp4").read_bytes()[:1000])
 with mock.patch("sleap_nn.__version__", "0.3.3"):

@@ -55,6 +55,16 @@ export function seekNumbers(
   };
 }
 
+/** Returns whether a seek to the frame may stop at damaged frames, and then show another picture. */
+export function isNearDamage(
+  frame: number,
+  damaged: readonly (readonly [first: number, last: number])[],
+): boolean {
+  return damaged.some(([first, last]) =>
+    frame >= first - MARGIN_FRAMES && frame <= last + LEAD_FRAMES + MARGIN_FRAMES
+  );
+}
+
 /** Returns the index of the last item whose ascending value is at most `limit`, or -1. */
 function lastIndexUpTo<T>(
   items: readonly T[],

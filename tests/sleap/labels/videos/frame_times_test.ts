@@ -3,6 +3,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isNearDamage } from "../../../../lib/sleap/labels/review/seek_numbers.ts";
 import { readFrameTimes } from "../../../../lib/sleap/labels/videos/frame_timeline.ts";
 import { frameStartingAt, seekTime } from "../../../../lib/web/page/frame_times.ts";
 import { fixture } from "../../../fixtures/fixture.ts";
@@ -49,3 +50,8 @@ Deno.test("an index cannot claim more frames than its file has bytes", () =>
       equal(await readFrameTimes(path) === undefined, frames > bytes.length);
     }
   }));
+
+// With packet 45 zeroed and a key frame at 60, OpenCV shows the picture of frame 46 up to frame 75.
+Deno.test("a seek cannot reach the frames just after damaged ones", () => {
+  deepEqual([40, 44, 60, 75, 80].filter((frame) => isNearDamage(frame, [[45, 59]])), [44, 60, 75]);
+});

@@ -256,7 +256,9 @@ class Job:
             frames = [one for one in frames or range(video.length) if one not in video.lost]
             output = args[args.index("-o") + 1]
             is_drop_in = self.remote[:1] == ["sleap-nn"]
-            self.warnings.append(f"{output}.{WARNINGS}" if is_drop_in else self.outputs[-1]["warnings"])
+            self.warnings.append(
+                f"{output}.{WARNINGS}" if is_drop_in else self.outputs[-1]["warnings"]
+            )
         self.direct.append({"args": ["predict", *args, *frame_args(frames)], "reading": reading})
 
     def track(self, source: str, output: str, args: list[str], exports: list[str]) -> list[str]:

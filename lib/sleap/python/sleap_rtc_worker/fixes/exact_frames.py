@@ -376,6 +376,11 @@ def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | N
     return None
 
 
+def read_frames_with(read: Function) -> None:
+    """`read` gets the function that it replaces, a `MediaVideo` and a frame's number."""
+    intercept("sleap_io.io.video_reading:MediaVideo._read_frame")(read)
+
+
 def replace_reader(video: ExactVideo, compares: bool) -> None:
     """Makes sleap-io read through `video`. With `compares`, a note says if that changes a frame."""
     import numpy as np
@@ -424,7 +429,7 @@ def replace_reader(video: ExactVideo, compares: bool) -> None:
             lambda backend: video.stop if is_ours(backend.filename) else plain.fget(backend)
         )
 
-    patch("sleap_io.io.video_reading:MediaVideo._read_frame", lambda _plain: read_frame)
+    read_frames_with(lambda _plain, backend, frame: read_frame(backend, frame))
     intercept("sleap_io.io.video_reading:MediaVideo._read_frames")(read_frames)
     if video.stop > video.claimed:
         patch("sleap_io.io.video_reading:MediaVideo.num_frames", count_frames)

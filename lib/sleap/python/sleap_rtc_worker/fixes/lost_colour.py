@@ -57,6 +57,9 @@ class ColourKeeper:
         """Returns whether only its first frame makes a video grey. Otherwise the user chose that."""
         if not (self.is_on and backend.grayscale):
             return False
+        # A package lacks the first frame, and stores colour only if that is what made it grey.
+        if getattr(getattr(backend, "inner", backend), "has_embedded_images", False):
+            return True
         name = backend.filename[0] if isinstance(backend.filename, list) else backend.filename
         if (key := (name, getattr(backend, "dataset", None))) not in self._starts_grey:
             first = backend.read_test_frame()

@@ -48,13 +48,35 @@ def last_c_error_line() -> "ctypes.Array[ctypes.c_char]":
     return line
 
 
+class Complaints:
+    """Tells one reader of the errors that FFmpeg logs for any. Some are harmless."""
+
+    _total = 0
+
+    def __init__(self) -> None:
+        self._taken = self._count()
+
+    def take(self) -> bool:
+        """Returns whether there were some since the last call, or since this was created."""
+        before, self._taken = self._taken, self._count()
+        return self._taken > before
+
+    @classmethod
+    def _count(cls) -> int:
+        line = last_c_error_line()
+        if (at := line.raw.find(b" @ 0x")) >= 0:
+            cls._total += 1
+            line[at + 1] = b"-"
+        return cls._total
+
+
 class OpenCvDecoder:
     """Times are in milliseconds since the start of the stream, here and in `PyAvDecoder`."""
 
     def __init__(self, path: str, by_index: bool = False) -> None:
         import cv2
 
-        self._cv2, self._path, self._line = cv2, path, last_c_error_line()
+        self._cv2, self._path, self._complaints = cv2, path, Complaints()
         self._has_failed = False
         if by_index:
             os.environ[OPENCV_OPTIONS] = f"fflags;{format_flags(by_index)}"
@@ -92,10 +114,7 @@ class OpenCvDecoder:
         return has_failed
 
     def take_complaint(self) -> bool:
-        """Returns whether FFmpeg has logged an error since the last call. Some are harmless."""
-        if (at := self._line.raw.find(b" @ 0x")) >= 0:
-            self._line[at + 1] = b"-"
-        return at >= 0
+        return self._complaints.take()
 
     def _advance(self, capture: Any, packets_left: int) -> bool:
         for failures in range(DAMAGED_MAX + packets_left):

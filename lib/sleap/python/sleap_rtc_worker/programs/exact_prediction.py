@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from ..fixes.damaged_seeks import refuse_damaged_seeks
 from ..fixes.exact_frames import (
     LAST_FRAME,
     ExactVideo,
@@ -103,6 +104,7 @@ def predict_exactly(
         video = opened or open_exactly(path, int(value_of(args, "--video_index") or 0))
     if video is None:
         require_readable(path)
+        refuse_damaged_seeks()
         with using_shortcuts(args):
             run_sleap_nn(args)
         return

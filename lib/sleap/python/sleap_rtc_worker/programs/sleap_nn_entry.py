@@ -5,7 +5,9 @@ import os
 import sys
 
 from ..fixes.best_checkpoint import name_best_checkpoint
+from ..fixes.damaged_seeks import refuse_damaged_seeks
 from ..fixes.hdf5_axes import keep_hdf5_axes
+from ..fixes.lost_colour import keep_colour_in_training
 from ..fixes.negative_centroids import keep_negative_frames
 from ..fixes.ordered_videos import save_videos_in_order
 from ..fixes.video_description import describe_every_video
@@ -31,6 +33,8 @@ def train(args: list[str], has_ranks: bool = False) -> None:
     save_videos_in_order()
     describe_every_video()
     keep_hdf5_axes()
+    keep_colour_in_training()
+    refuse_damaged_seeks()
     keep_negative_frames()
     count_named_animals()
     use_sparse_targets()

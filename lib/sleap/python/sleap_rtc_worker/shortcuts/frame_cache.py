@@ -10,6 +10,7 @@ import os
 import sys
 from typing import Any
 
+from ..fixes.lost_colour import colour_keeper
 from ..upstream.availability import fits
 from ..upstream.patching import Function, intercept
 
@@ -18,16 +19,22 @@ from ..upstream.patching import Function, intercept
 CACHE_VARIABLE = "SLEAP_RTC_FRAME_CACHE"
 
 
+def shape_of(frame: Any) -> Any:
+    """A video that starts grey may give colour pictures later."""
+    stated = frame.video.shape[1:]
+    return frame.image.shape if colour_keeper().doubts(frame.video.backend) else stated
+
+
 def cache_bytes(trainer: Any) -> float:
     """Estimates the memory of one GPU's cache, with the copies that its data loaders make."""
     from omegaconf import OmegaConf
 
     total = 0
     for labels in [*trainer.train_labels, *trainer.val_labels]:
-        used = {id(frame.video): frame.video for frame in labels}
-        shapes = {key: video.shape for key, video in used.items()}
+        used = {id(frame.video): frame for frame in labels}
+        shapes = {key: shape_of(frame) for key, frame in used.items()}
         for frame in labels:
-            _, height, width, channels = shapes[id(frame.video)]
+            height, width, channels = shapes[id(frame.video)]
             total += height * width * channels
     loaders = max(
         OmegaConf.select(trainer.config, f"trainer_config.{name}.num_workers", default=0)
