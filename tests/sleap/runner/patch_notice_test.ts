@@ -10,7 +10,6 @@ Deno.test("the programs mark each skipped patch, and no other line", () => {
   deepEqual(
     notices.map((notice) => notice.split(/[:.]/)[0]).sort(),
     [
-      "Leaving the frames to sleap-nn",
       "Not caching the frames, because their size is unknown",
       "The job keeps its GPU while it tracks",
       "Tracking in blocks has failed",

@@ -369,10 +369,11 @@ def open_exactly(path: str, video_index: "int | None" = None) -> "ExactVideo | N
         pyav = PyAvDecoder(path)
         if (time := pyav.grab()) is not None:
             return ExactVideo(path, pyav, time, MediaVideo(path, plugin="pyav").num_frames)
-    except Exception as error:  # noqa: BLE001 - each reader has its own errors
-        # A whole package may be absent, but a name that has moved within one must be noticed.
-        if not isinstance(error, ModuleNotFoundError) or "." in (error.name or ""):
-            print(f"[patch_skipped] Leaving the frames to sleap-nn: {error!r}", file=sys.stderr)
+    except Exception as error:
+        # A whole package may be absent. If a name has moved within one, sleap-nn would miscount.
+        is_absent = isinstance(error, ModuleNotFoundError) and "." not in (error.name or "")
+        if isinstance(error, (ImportError, AttributeError, TypeError)) and not is_absent:
+            raise
     return None
 
 

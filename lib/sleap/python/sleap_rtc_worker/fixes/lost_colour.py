@@ -5,6 +5,7 @@ remember that. Here each picture decides for itself, so grey ones stay as small 
 """
 
 import json
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,10 @@ from ..upstream.patching import Function, intercept, once_per_program
 
 # Decoders round the channels of a grey picture differently, by up to so many levels.
 ROUNDING_LEVELS = 3
+# One in so many rows is examined. Codecs spread a colour further. Lower: grey video is slower.
+ROW_STEP = 4
+# A saved configuration has only the backbone that it uses.
+THREE_CHANNELS = re.compile(rb'\bin_channels"?\s*:\s*3\b')
 
 
 def has_colour(picture: Picture) -> bool:
@@ -25,24 +30,20 @@ def has_colour(picture: Picture) -> bool:
         return False
     if picture.dtype != "uint8":
         return bool((picture[..., 1:] != picture[..., :1]).any())
-    # OpenCV's pictures are reversed views, which are slow to copy. Two rows share their colour.
-    first, *others = cv2.split(picture[::2, :, :: -1 if picture.strides[-1] < 0 else 1])
+    # OpenCV's pictures are reversed views, which are slow to copy.
+    first, *others = cv2.split(picture[::ROW_STEP, :, :: -1 if picture.strides[-1] < 0 else 1])
     return any(cv2.norm(first, other, cv2.NORM_INF) > ROUNDING_LEVELS for other in others)
 
 
 def takes_colour(model: Path) -> bool:
     """`model` is a model's folder, or a file in it."""
-    import yaml
-
     folder = model if model.is_dir() else model.parent
     if (path := folder / "training_config.yaml").exists():
-        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-        network = yaml.load(path.read_bytes(), loader).get("model_config", {})
-        backbones = network.get("backbone_config", {})
-        return any(one and one.get("in_channels") == 3 for one in backbones.values())
+        return THREE_CHANNELS.search(path.read_bytes()) is not None
     # SLEAP 1.4 does not record the channels of its network. sleap-nn gives it those that it takes.
     if (path := folder / "training_config.json").exists():
-        return not json.loads(path.read_bytes())["data"]["preprocessing"].get("ensure_grayscale")
+        data = json.loads(path.read_bytes()).get("data", {})
+        return not data.get("preprocessing", {}).get("ensure_grayscale")
     return False
 
 
@@ -98,9 +99,7 @@ def keep_colour_for(args: Sequence[str]) -> None:
     """Applies the fix if a prediction with these arguments has a model that takes colour."""
     keeper = colour_keeper()
     models = [Path(path) for option, path in zip(args, args[1:]) if option == "--model_paths"]
-    if keeper.is_on or "--ensure_grayscale" in args or not (models and fits("lost_colour")):
-        return
-    if not any(map(takes_colour, models)):
+    if keeper.is_on or "--ensure_grayscale" in args or not any(map(takes_colour, models)):
         return
     keeper.start()
     keeper.can_mix = args[0] != "track" and fits("batch_reader")

@@ -39,8 +39,10 @@ def measure_coverage(
     end = LAST_FRAME if end is None else end
     if exact is not None:
         exact.limit(end + 1)
+    # Only the prediction has decoded every frame, so only it knows about damaged ones.
+    lost = [frame for first, last in damaged for frame in range(first, last + 1)]
     frames = listed
-    expected = len(listed)
+    expected = len(np.union1d(listed, lost))
     if order.range is not None:
         claimed, readable = (len(video),) * 2 if exact is None else (exact.claimed, exact.stop)
         if exact is not None and readable < min(end + 1, claimed):
@@ -48,8 +50,6 @@ def measure_coverage(
         expected = max(0, min(end + 1, claimed) - start)
         if not order.keeps_empty_frames or len(listed) == 0:
             frames = np.union1d(listed, np.arange(start, min(end + 1, readable)))
-    # Only the prediction has decoded every frame, so only it knows about damaged ones.
-    lost = [frame for first, last in damaged for frame in range(first, last + 1)]
     frames = np.setdiff1d(frames, lost) if lost else frames
     measures: CoverageMeasures = {
         "frames_expected": int(expected),
