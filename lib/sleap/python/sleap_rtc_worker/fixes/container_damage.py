@@ -32,10 +32,15 @@ class Element(NamedTuple):
 class Structure(NamedTuple):
     # The offset of the first element that is damaged or incomplete.
     break_at: "int | None" = None
-    # Whether the file is shorter than it says, or breaks off among its frames.
-    is_cut: bool = False
+    # Whether the file is shorter than it says.
+    is_short: bool = False
+    is_among_frames: bool = False
     # Whether an MP4 file has further fragments after the break, which FFmpeg may not even list.
     has_later_fragments: bool = False
+
+    @property
+    def is_cut(self) -> bool:
+        return self.is_short or self.is_among_frames
 
 
 def parse_chunk(head: bytes) -> "Element | None":
@@ -70,26 +75,26 @@ def parse_ebml(head: bytes) -> "Element | None":
 
 def walk(file: BinaryIO, parse: Callable[[bytes], "Element | None"], until: int) -> Structure:
     length = os.fstat(file.fileno()).st_size
-    at, is_cut = 0, False
+    at, is_short = 0, False
     ends: list[int] = []
     while at < min(until, length):
         while ends and at >= ends[-1]:
             ends.pop()
         file.seek(at)
         if (element := parse(file.read(HEAD_BYTES).ljust(HEAD_BYTES, b"\0"))) is None:
-            return Structure(at, is_cut or len(ends) > 1)
+            return Structure(at, is_short, len(ends) > 1)
         end = None if element.size is None else at + element.size
-        is_cut |= element.name in HOLDERS and (end or 0) > length
+        is_short |= element.name in HOLDERS and (end or 0) > length
         if element.entry is not None:
             ends += [] if end is None else [end]
             at += element.entry
         elif end is None or end > min(length, ends[-1] + 1 if ends else length):
             # The last box of an MP4 file may leave its size open.
             is_open = end is None and element.name == b"mdat"
-            return Structure(None if is_open else at, is_cut or len(ends) > 1)
+            return Structure(None if is_open else at, is_short, len(ends) > 1)
         else:
             at = end
-    return Structure(length if is_cut and at >= length else None, is_cut)
+    return Structure(length if is_short and at >= length else None, is_short)
 
 
 def contains(file: BinaryIO, start: int, marker: bytes) -> bool:

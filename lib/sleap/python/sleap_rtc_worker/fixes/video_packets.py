@@ -131,8 +131,10 @@ class Packets:
             self.keys += [len(self.times)] * is_key
             self.times.append(time)
         self.structure = check_structure(self.path, None)
-        is_broken = self.structure.break_at is not None and not self.structure.is_cut
-        if is_broken and len(self.times) != decoder.claimed_frames():
+        if self.structure.is_short and len(self.times) < count:
+            self._find_end(is_partial=False)
+        is_broken = self.structure.break_at is not None and not self.structure.is_short
+        if is_broken and len(self.times) not in (count, decoder.claimed_frames()):
             self.gap_at = 0
 
     def _add_damaged(self, index: int, data: bytes, before: bytes) -> None:
