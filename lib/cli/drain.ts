@@ -26,7 +26,7 @@ import { serviceFolders } from "./service/this_host.ts";
 import { EXIT } from "./terminal/exit_code.ts";
 import { jsonOption, toggle } from "./terminal/toggle.ts";
 
-/** How long to wait for a worker's first report. Workers of earlier releases write none. */
+/** How long to wait for a worker's first report. */
 const ANSWER_MS = 10 * SECOND_MS;
 /** How long to wait for its copies. The worker continues afterwards. */
 const COPYING_MS = 30 * SECOND_MS;

@@ -70,7 +70,7 @@ export class ProbeLink implements AsyncDisposable {
     return measureSpeed(this.#worker, this.#options.sendingMs);
   }
 
-  /** Returns the worker's disk report, or `undefined` if it sends none, as earlier releases do. */
+  /** Returns the worker's disk report, or `undefined` if it sends none in time. */
   disks(): Promise<DiskReport | undefined> {
     return this.#worker.ask({ type: "disk_query" }, "disk_report", DISKS_MS).catch(() => undefined);
   }

@@ -77,7 +77,7 @@ export class LossMessages {
     const { epoch, train_loss, val_loss } = event.epoch;
     const messages = this.#begin(epoch);
     const loss = train_loss ?? val_loss;
-    // Only a batch rescales the axes, and older workers report none.
+    // Only a batch rescales the axes, and some trainers report none.
     if (!this.#hasBatch && loss !== null) messages.push(this.#batchEnd(0, loss));
     // SLEAP 1.5 reads only the first two names.
     const logs = {

@@ -104,7 +104,7 @@ export class GuardedRuns {
     return true;
   }
 
-  /** Only earlier releases look for finished runs in the room state, and they know no batches. */
+  /** The finished runs of a batch are left out, because they would displace all others. */
   #listed(): GuardedRun[] {
     const all = [...this.#runs.values()].reverse().filter(({ state, spec }) =>
       state === "running" || state === "lost" || orderLimits(spec.run).count === 1

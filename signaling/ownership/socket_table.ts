@@ -71,7 +71,7 @@ export class SocketTable {
   }
 
   /**
-   * Asks the next batch of peers to move. Older versions are told to reconnect in `retryAfterMs`.
+   * Asks the next batch of peers to move. Those that cannot move are told to reconnect in `retryAfterMs`.
    */
   askToMove(retryAfterMs: number): void {
     const rows = this.#rows.entries()

@@ -21,7 +21,7 @@ export interface TopView {
   /** Why no worker is being watched at the moment, if so. */
   readonly trouble: string | undefined;
   readonly links: readonly LinkRates[];
-  /** The server's version. Old servers do not report it. */
+  /** The server's version, once it is known. */
   readonly serverVersion: string | undefined;
   /** The progress of jobs submitted from this computer, which `--json` lists. */
   readonly progress: ReadonlyMap<JobId, TopProgress>;

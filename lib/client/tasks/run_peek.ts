@@ -32,7 +32,7 @@ export interface RunOverview {
 
 /**
  * Reads the authoritative run of one job or task. Each method throws a `Failure` if no worker
- * answers. Its kind is `protocol` if the worker is too old, or has sent invalid data.
+ * answers. Its kind is `protocol` if the worker has sent invalid data.
  */
 export class RunPeek {
   readonly #id: JobId;

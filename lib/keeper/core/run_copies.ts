@@ -1,7 +1,7 @@
 /**
  * Answers who has the files of a run. Handovers, dependent tasks, downloads and views all ask here.
  *
- * A run's `copies` only grow, because earlier releases merge them by union. A worker that no longer has
+ * A run's `copies` only grow, because records merge them by union. A worker that no longer has
  * the files therefore gets a versioned entry in the run's `corrections`. Anybody who hears its denial
  * may write one, and the worker has the last word, because it compares the entry with its disk.
  */

@@ -191,10 +191,7 @@ function freeFor(worker: WorkerEntry, needs: GpuNeeds): readonly number[] {
     .filter((slot) => slots[slot]?.status === "available");
 }
 
-/**
- * Whether a worker holds or has leased enough slots for the request. An earlier release may hold
- * too few.
- */
+/** Whether a worker holds or has leased enough slots for the request. */
 function serves(worker: WorkerEntry, request: QueuedRequest): boolean {
   return jobsOf(worker).some((job) =>
     isJobOfRequest(job, request) && job.gpus >= (request.needs.gpus ?? 1)

@@ -45,7 +45,7 @@ export interface QueuedRequest extends Waiting {
 export interface QueueInfo {
   readonly rows: QueueRows;
   readonly entries: ReadonlyMap<PeerId, WorkerEntry>;
-  /** Per-person usage. Without it, as on an earlier release, tickets alone decide. */
+  /** Per-person usage. Without it, tickets alone decide. */
   readonly shares?: Shares | undefined;
   /** Whether an author is alive. The clients of a dead author count as absent. */
   isLiving(author: PeerId): boolean;

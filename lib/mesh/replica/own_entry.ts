@@ -96,8 +96,7 @@ export class OwnEntry {
       const shown: SlotWork = job === undefined ? work : { status: "reserved", current_job: job };
       return { ...shown, properties: gpus?.[slot] ?? {} };
     });
-    // Clients of earlier releases do not read slots, and learn of their turn only from
-    // `current_job`.
+    // The entry's own status and job summarize its slots, and a held slot comes first.
     const { status, current_job } = slots.find((_, slot) => held.has(slot)) ??
       slots.reduce((one, other) => rankOf(other) < rankOf(one) ? other : one);
     return {

@@ -25,8 +25,8 @@ import type { LinkStalls } from "./stall_history.ts";
 const OPEN_TIMEOUT_MS = 10 * SECOND_MS;
 
 /**
- * The largest frame of a message, and of data for a peer that does not report its arrival. WebRTC and
- * earlier releases notice only whole frames, and the slowest line delivers this one in two seconds.
+ * The largest frame of a message. WebRTC notices only whole frames, and the slowest line delivers this
+ * one in two seconds.
  */
 const PROMPT_FRAME_BYTES = 8 * 1024;
 

@@ -53,7 +53,7 @@ export type TrialAction = "try_relay" | "leave_relay";
 
 type TrialState =
   | { readonly name: "direct" }
-  /** The relay was requested. An old worker or a full server leaves the link in this state. */
+  /** The relay was requested. A full server leaves the link in this state. */
   | { readonly name: "requested"; readonly directRate: number }
   | { readonly name: "relayed"; readonly directRate: number; readonly slowWindows: number }
   | { readonly name: "rejected" };

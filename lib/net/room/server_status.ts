@@ -12,7 +12,7 @@ export class ServerStatus {
   /** `undefined` before the first registration, and once the room is closed. */
   #info: ServerReport | undefined;
   #admin: PeerId | null = null;
-  /** `undefined` if the server is too old to say. */
+  /** `undefined` until the server has said. */
   #hasStandalone: boolean | undefined;
 
   constructor(isRegistered: () => boolean, view: () => Pick<MeshView, "self" | "liveness">) {

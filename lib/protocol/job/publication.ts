@@ -40,7 +40,7 @@ export const publicationSchema = z.object({
   types: z.array(z.string().max(64)).min(1).max(PUBLISHED_STEPS_MAX),
   trainer_version: trainerVersionSchema.optional(),
   labelled_frames: z.int().min(0).optional(),
-  /** Absent if it may be too good, because earlier releases would show it without a warning. */
+  /** Absent if it may be too good. */
   error_median_px: z.number().min(0).optional(),
   /** The frames that it was measured on. */
   validation_frames: z.int().min(0).optional(),

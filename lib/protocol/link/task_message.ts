@@ -62,11 +62,11 @@ export const taskMessageSchema = z.discriminatedUnion("type", [
     query: z.int().min(0).exactOptional(),
     /** From a worker. */
     tasks: z.array(z.tuple([jobIdSchema, proofSchema])).max(TASKS_PER_MESSAGE).exactOptional(),
-    /** From a client. Only `models` yields publications, which earlier releases would take for jobs. */
+    /** From a client. Only `models` yields publications. */
     jobs: z.array(jobIdSchema).max(TASKS_MAX).or(z.enum(["all", "models"])).exactOptional(),
     /** From a client: jobs whose tasks it knows already, so that their records are enough. */
     known: z.array(jobIdSchema).max(KNOWN_JOBS_MAX).exactOptional(),
-    /** From a client: jobs whose settled tasks need not be sent. Earlier releases send them anyway. */
+    /** From a client: jobs whose settled tasks need not be sent. */
     settled: z.array(jobIdSchema).max(TASKS_MAX).exactOptional(),
   }),
   z.object({

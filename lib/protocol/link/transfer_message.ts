@@ -94,7 +94,7 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     type: z.literal("transfer_want"),
     ...transfer,
     runs: z.array(blockRunSchema).max(WANTED_RUNS_MAX),
-    /** Set if the receiver's credits have `arrived_bytes`, and follow each arrival promptly. */
+    /** Always set. Without it, a sender of 0.7.0 does not pace itself. */
     reports_arrival: z.boolean().optional(),
   }),
   /**
@@ -132,7 +132,7 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     type: z.literal("transfer_failed"),
     ...transfer,
     reason: z.string().max(1_000),
-    /** Whether the receiver's disk is the cause. Some builds up to 0.2.0 omit it. */
+    /** From the receiver: whether its disk is the cause. */
     is_disk_fault: z.boolean().exactOptional(),
   }),
 ]);

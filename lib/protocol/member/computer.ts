@@ -25,7 +25,7 @@ export interface ConnectedPeer {
 
 /** A member list with its connected peers. */
 export type PresentMembers = MemberList & { readonly present: readonly ConnectedPeer[] };
-/** All that is known about a room's members. An earlier release's server has no contacts. */
+/** All that is known about a room's members. */
 export type MemberRoster = PresentMembers & { readonly contacts: readonly Contact[] };
 
 /** One data folder with access to the room. Nodes that share a home are therefore one computer. */

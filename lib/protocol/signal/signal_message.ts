@@ -116,7 +116,7 @@ export const toServerSchema = z.discriminatedUnion("type", [
     request_id: requestIdSchema,
     to_peer_id: peerIdSchema,
     list: workerListSchema,
-    /** Seconds since 1970 by the admin's clock. Earlier versions omit it. */
+    /** Seconds since 1970 by the admin's clock. */
     timestamp: z.int().min(0).optional(),
   }),
   z.object({
@@ -126,7 +126,7 @@ export const toServerSchema = z.discriminatedUnion("type", [
     /** How long the previous admin had been silent at the election, for metrics. */
     admin_silent_ms: z.int().min(0).optional(),
   }),
-  /** The admin steps down for this term. Some builds up to 0.2.0 do so without a majority. */
+  /** The admin steps down for this term. */
   z.object({ type: z.literal("resign_admin"), term: z.int().min(1) }),
   z.object({ type: z.literal("offer"), ...asked, ...legacyDescriptionShape }),
   z.object({ type: z.literal("answer"), ...asked, ...legacyDescriptionShape }),
@@ -171,7 +171,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
     peer_metadata: z.record(z.string(), metadataSchema),
     /** When the room expires if empty, in seconds since 1970. Null for never. */
     expires_at: z.int().nullable(),
-    /** Maximum simultaneous workers. Older servers omit it and allow ten. */
+    /** Maximum simultaneous workers. */
     max_workers: z.int().min(1).optional(),
     /** The keepalive interval for both sides. */
     ping_interval_ms: z.int().min(100),
@@ -180,7 +180,7 @@ export const fromServerSchema = z.discriminatedUnion("type", [
      * workers.
      */
     registry: z.boolean().optional(),
-    /** Whether a worker has opted out of the mesh, so that only the server lists it. Older servers omit it. */
+    /** Whether a worker has opted out of the mesh, so that only the server lists it. */
     has_standalone: z.boolean().optional(),
     /** The room's display name, if it has one. */
     room_name: z.string().max(200).optional(),

@@ -68,7 +68,7 @@ function versionOrder(value: Property | undefined, bound: Property): number {
   return one.stage - other.stage || one.suffix.localeCompare(other.suffix, "en", { numeric: true });
 }
 
-/** Accepts a number too, because earlier clients send `12.4` as one. */
+/** Accepts a number too, because a filter in JSON may give `12.4` as one. */
 function parseVersion(value: Property | undefined) {
   if (typeof value !== "string" && typeof value !== "number") return undefined;
   const [, release, suffix = ""] = VERSION.exec(String(value)) ?? [];

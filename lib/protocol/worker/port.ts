@@ -28,7 +28,7 @@ export function portProperties({ addresses, port, certificate }: PortAddress): P
   });
 }
 
-/** The port that a worker announces; `undefined` if it has none or runs an older version. */
+/** The port that a worker announces; `undefined` if it has none. */
 export function portOf(metadata: Pick<Metadata, "properties">): PortAddress | undefined {
   const certificate = propertyOf(metadata, "direct_certificate")?.join("\n");
   if (certificate === undefined) return undefined;

@@ -31,7 +31,7 @@ export class LedgerCopy {
    * Fetches what the worker has and this copy lacks: one round trip if there is nothing. Returns the
    * days that changed, counted from 1970.
    *
-   * @throws {Failure} If the worker is lost, or too old to keep a ledger.
+   * @throws {Failure} If the worker is lost.
    */
   async pull(link: WorkerClient): Promise<ReadonlySet<number>> {
     const { digests } = this.ledger;

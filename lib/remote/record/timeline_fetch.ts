@@ -15,7 +15,7 @@ const DIALS_MAX = 3;
 /**
  * Returns the entries of the worker on `link` whose sequence number is above `after`.
  *
- * @throws {Failure} If the worker is lost, or too old to record a timeline.
+ * @throws {Failure} If the worker is lost.
  */
 export async function fetchTimeline(link: WorkerClient, after = 0): Promise<TimelineEntry[]> {
   const entries: TimelineEntry[] = [];

@@ -116,7 +116,6 @@ export class QueryLink implements AsyncDisposable {
     const { message } = decoded;
     if (message.type === "members_removed") membership.learn(message.removals);
     else if (message.type === "link_pause") allowanceAt(hello, self)?.pause(message.duration_ms);
-    else if (message.type === "unknown_request") this.#link.close("The worker is too old");
     else if (message.type === "server_report") this.#report = message;
     else if (message.type === "worker_list") {
       this.#waiting.shift()?.({ list: message.list, report: this.#report });

@@ -34,7 +34,7 @@ const NO_STATUS: RoomStatus = {
 
 /** A replica of one worker's view of the room. */
 export class Replica {
-  /** The fair shares by which the worker orders its queue. Earlier releases send none. */
+  /** The fair shares by which the worker orders its queue. */
   shares: Shares | undefined;
   readonly #state: RoomState;
   #status: RoomStatus = NO_STATUS;

@@ -69,7 +69,7 @@ interface Answered {
   readonly tookMs: number;
   /** The room's display name, if it has one. */
   readonly roomName: string | undefined;
-  /** Absent for old servers. */
+  /** Absent if the server has not stated it. */
   readonly serverVersion: string | undefined;
 }
 

@@ -51,7 +51,7 @@ const labelsSchema = z.array(relativePathSchema).min(1).max(200);
 const sleapNnFields = {
   runner: z.literal("sleap-nn"),
   ...jobFields,
-  /** The only version of sleap-nn that may run it. Workers of earlier releases refuse the field. */
+  /** The only version of sleap-nn that may run it. */
   trainer_version: trainerVersionSchema.optional(),
   /**
    * Set if the labels are a temporary package made from the owner's videos, so the results must
@@ -66,7 +66,7 @@ export const trainingSchema = z.strictObject({
   ...sleapNnFields,
   ...trainingFields,
   config_content: configSchema,
-  /** Allows a smaller batch if the GPU runs out of memory. Workers of earlier releases refuse it. */
+  /** Allows a smaller batch if the GPU runs out of memory. */
   auto_batch_size: z.literal(true).optional(),
   /** The configurations of the models after the first, in training order. */
   next_config_contents: z.array(configSchema).max(MODELS_MAX - 1).refine(
@@ -114,7 +114,7 @@ export const trackingSchema = z.strictObject({
   next_predictions: nextPredictionsSchema,
   /** Formats to export the predictions in. */
   export: z.array(z.enum(EXPORT_FORMATS)).min(1).max(EXPORT_FORMATS.length).optional(),
-  /** Exports and measures the input as it is. Workers of earlier releases refuse the field. */
+  /** Exports and measures the input as it is. */
   export_only: z.literal(true).optional(),
   /** The number of ranges that the video is split into. Without `shard`, the task merges them. */
   shards: z.int().min(2).max(DEPENDENCIES_MAX).optional(),

@@ -11,7 +11,7 @@ export interface TrainerInfo {
   readonly version: string | undefined;
   /** All that it has, the default first. */
   readonly versions: readonly string[];
-  /** Those whose Python it can run stages in. Assumed of earlier releases. */
+  /** Those whose Python it can run stages in. */
   readonly withPython: readonly string[];
 }
 
@@ -19,9 +19,8 @@ export interface TrainerInfo {
 const VERSIONS_MAX = 64;
 
 /**
- * Returns the properties for a worker's installations, of which the first is the default. Earlier
- * releases see only that one. Their clients send shards to any worker that has `sleap_nn_version`. A
- * wrapper cannot run shards, so its version gets another name.
+ * Returns the properties for a worker's installations, of which the first is the default. A wrapper
+ * cannot run shards, so its version gets another name.
  */
 export function trainerProperties(trainers: readonly InstalledProgram[]): Properties {
   const [first, ...others] = trainers;

@@ -20,7 +20,7 @@ interface TrainingRow {
   readonly purpose: string;
   /** If it also takes `auto`, the field that is then true in a job. */
   readonly autoField?: string;
-  /** The value that a job leaves out, because earlier releases refuse the field. */
+  /** The value that changes nothing, and that a job leaves out. */
   readonly neutral?: number;
 }
 

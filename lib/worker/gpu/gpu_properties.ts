@@ -27,7 +27,7 @@ export function gpuStatusOf(reading: GpuReading, isUsedByOthers: boolean): GpuSt
   }
   const { memoryUsedMb, memoryFreeMb } = reading;
   if (isUsedByOthers && reading.isExclusive === true) {
-    // No memory is free for a job. That also keeps away older peers, which do not read the lock.
+    // No memory is free for a job.
     return { memoryUsedMb, memoryFreeMb: 0, isUsedByOthers, isLockedByOthers: true, fault: null };
   }
   return { memoryUsedMb, memoryFreeMb, isUsedByOthers, fault: null };

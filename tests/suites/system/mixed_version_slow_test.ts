@@ -53,9 +53,11 @@ Deno.test("e2e: an outdated worker or laptop is told to upgrade, and does not wa
       assert.ok(stdout.includes(`Your computer ${advice}`), stdout);
     };
     await isRefused(await workload.train(laptop, 0));
-    await endsWith(await workload.train(computerWith(), 1, "--detach"), 0, HANG_MS);
+    const running = await workload.train(computerWith(), 1);
     await workload.awaitStarts(1);
     await isRefused(await workload.train(laptop, 2, "--detach"));
     await isRefused(workload.track(laptop, "--output", stage.results));
+    await workload.release();
+    await endsWith(running, 0, HANG_MS);
     assert.equal(workload.runs("started").length, 1);
   }));
