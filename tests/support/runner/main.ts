@@ -39,7 +39,7 @@ Runs the quick tests and the examples in doc comments. Use \`deno check\` for ty
   --all           Run the quick and the slow tests
   --gate          Run only the slow tests of .ci/run
   --except-gate   Run only the other slow tests
-  --full          Run system tests at full size, with their longer scenarios and no time limit.
+  --full          Run tests at full size, with all their cases and no time limit.
                   This can take hours, so give a PATH.
   --filter TEXT   Run only tests whose names contain TEXT
   --shard I/N     Run part I of N. The parts are balanced by tests/support/runner/times.json.
