@@ -10,6 +10,7 @@ import { z } from "zod";
 import { errorMessage } from "../../../../lib/base/error_message.ts";
 import { Lab } from "../../../../lib/demo/lab/lab.ts";
 import { Program } from "../../../../lib/demo/lab/program.ts";
+import { shellWords } from "../../../../lib/sleap/runner/exported_prediction.ts";
 import { ONE_RUN_NOTICE } from "../../../../lib/sleap/runner/stage_title.ts";
 import { pythonOf } from "../../../../lib/worker/trainer/trainer_python.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
@@ -22,12 +23,14 @@ const GEOMETRIES = program("geometries.py");
 const DATA_SETS = program("data_sets.py");
 const TRAININGS = program("trainings.py");
 const UNFINISHED = program("unfinished.py");
+const IDENTITIES = program("identities.py");
 const SUMMARY = program("summary.py");
 const WARM_PYTHON = program("warm_python.py");
 /** The project whose reference training gives the model for all predictions on numbered frames. */
 const MODEL_SEED = 0;
 const SHOWN_LINES_MAX = 12;
 const LEGACY_EVERY = 5;
+const ENDING_COMMANDS = new Map([["is cancelled", "cancel"], ["is stopped", "stop"]]);
 const HEADS = ["bottomup", "centroid", "centered_instance", "single_instance"] as const;
 
 const linesSchema = z.array(z.string());
@@ -39,7 +42,7 @@ const projectSchema = z.object({
   /** Its commands before `remote`. */
   earlier: z.array(z.object({
     args: z.array(z.string()),
-    ending: z.enum(["succeeds", "fails", "is cancelled"]),
+    ending: z.enum(["succeeds", "fails", "is cancelled", "is stopped"]),
   })).default([]),
   remote: z.array(z.string()),
   /** The folders of the models that it has made. */
@@ -199,6 +202,7 @@ class Bench {
     if (seed % 11 === 2 || seed % 11 === 8) return this.#compareSamples(seed);
     // Seven shares no factor with the other numbers by which seeds choose, so every kind keeps its variety.
     if (seed % 7 === 1 || seed % 7 === 6) return this.#compareDataSet(seed);
+    if (seed % 14 === 10) return this.#compareIdentities(seed);
     if (seed % 7 === 3) return this.#compareLatest(seed);
     return seed % 2 === 0 ? this.#compareRecordings(seed) : this.#compareLabels(seed);
   }
@@ -255,6 +259,20 @@ class Bench {
     if (code !== 0) return { ...info, outcome: "failed", detail: output };
     const got = [...unsaid, ...await this.#takeReads(), ...await resultsIn("results")];
     return { ...info, ...judge(wanted, got, output) };
+  }
+
+  /** Compares the samples of an identity model that continues with those of an uninterrupted one. */
+  async #compareIdentities(seed: number): Promise<Comparison> {
+    await this.#clear("reference/results");
+    const project = await this.#generate([IDENTITIES, "generate", String(seed)]);
+    const info = { seed, traits: project.traits, differences: project.differences };
+    const samples = await this.#runDirectly(project);
+    if (!samples.some((line) => line.includes(" class_"))) {
+      throw new Error(`The reference run of seed ${seed} had no identities`);
+    }
+    const { code, output } = await this.#runCommands(project);
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
+    return { ...info, ...judge(samples, await this.#takeReads(), output) };
   }
 
   /** Compares a prediction with `latest`, after unfinished trainings, with one by the last whole model. */
@@ -328,7 +346,11 @@ class Bench {
     if (wantedReads.length === 0 || wantedResults.length === 0) {
       throw new Error(`The reference run of seed ${seed} left nothing to compare`);
     }
-    const { code, output } = await this.#runRemotely([...remote, "--output", this.path("results")]);
+    const { code, output } = await this.#runAccepting(
+      [...remote, "--output", this.path("results")],
+      Object.values(broken),
+    );
+    if (output.includes(" --map ")) traits.push("guess offered");
     const reads = await this.#takeReads();
     if (output.includes("only these frames")) traits.push("frames packed");
     if (output.includes("Using lab:")) traits.push("read from mount");
@@ -391,13 +413,17 @@ class Bench {
   async #runCommands({ earlier, remote, folder, said }: Project) {
     const worker = ["--worker", "current"];
     for (const { args, ending } of earlier) {
-      const whileRunning = ending === "is cancelled" ? this.#cancel.bind(this) : undefined;
+      const command = ENDING_COMMANDS.get(ending);
+      const whileRunning = command === undefined
+        ? undefined
+        : (training: Program) => this.#end(training, command);
       const { code, output } = await this.#runRemotely(
         [...args, ...worker, "--json"],
         folder,
         whileRunning,
       );
-      if (code !== (ending === "succeeds" ? 0 : 1)) throw new Error(`Exit code ${code}: ${output}`);
+      const isKept = ending === "succeeds" || ending === "is stopped";
+      if (code !== (isKept ? 0 : 1)) throw new Error(`Exit code ${code}: ${output}`);
     }
     await this.#takeReads();
     const output = ["--output", this.path("results")];
@@ -406,8 +432,24 @@ class Bench {
     return { ...result, unsaid: unsaid.map((pattern) => `the output lacks "${pattern}"`) };
   }
 
-  /** Cancels a training once its endless model has a checkpoint. */
-  async #cancel(training: Program): Promise<void> {
+  /**
+   * Runs a command again with the maps that it offers, as a user does who knows that the videos have
+   * moved. The laptop and then a worker may each offer some. Nobody accepts a file for a `lost` video.
+   */
+  async #runAccepting(
+    args: string[],
+    lost: readonly string[],
+    offersLeft = 2,
+  ): Promise<{ code: number; output: string }> {
+    const result = await this.#runRemotely(args);
+    const [, options] = /same recordings?, add: (--map .*)/.exec(result.output) ?? [];
+    const isLost = lost.some((path) => result.output.includes(path));
+    if (options === undefined || isLost || offersLeft === 0) return result;
+    return await this.#runAccepting([...args, ...shellWords(options)], lost, offersLeft - 1);
+  }
+
+  /** Cancels or stops a training once its endless model has a checkpoint. */
+  async #end(training: Program, command: string): Promise<void> {
     const { job_id: id } = await training.line(
       ({ event }) => event === "started",
       "the start",
@@ -418,7 +460,7 @@ class Bench {
       "an epoch",
       LONG_HANG_MS,
     );
-    await this.#runRemotely(["cancel", String(id)]);
+    await this.#runRemotely([command, String(id)]);
   }
 
   async #runRemotely(

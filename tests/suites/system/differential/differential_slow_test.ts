@@ -10,9 +10,29 @@ import { compareProjects } from "./comparison.ts";
  * an earlier picture. In 61088, a split reverses the videos of a package. In 880005, the split of a
  * model that is then resumed leaves a frame out. 2 and 57 are trainings, 167 is one on a `.seq`
  * video, and 1575 is one on an uploaded HDF5 recording with `channels_first`. 154, 308 and 462 vary
- * the size and colour of the pictures, one for each pipeline.
+ * the size and colour of the pictures, one for each pipeline. 10 continues an identity model.
  */
-const SEEDS = [1, 2, 3, 4, 5, 9, 12, 16, 18, 57, 154, 167, 308, 462, 1575, 61016, 61088, 880005];
+const SEEDS = [
+  1,
+  2,
+  3,
+  4,
+  5,
+  9,
+  10,
+  12,
+  16,
+  18,
+  57,
+  154,
+  167,
+  308,
+  462,
+  1575,
+  61016,
+  61088,
+  880005,
+];
 
 Deno.test({
   name: "e2e: a job writes the files that sleap-nn alone would, or is refused",
