@@ -51,7 +51,7 @@ def last_c_error_line() -> "ctypes.Array[ctypes.c_char]":
 class Complaints:
     """Tells one reader of the errors that FFmpeg logs for any. Some are harmless."""
 
-    _total = 0
+    total = 0
 
     def __init__(self) -> None:
         self._taken = self._count()
@@ -65,9 +65,9 @@ class Complaints:
     def _count(cls) -> int:
         line = last_c_error_line()
         if (at := line.raw.find(b" @ 0x")) >= 0:
-            cls._total += 1
+            cls.total += 1
             line[at + 1] = b"-"
-        return cls._total
+        return cls.total
 
 
 class OpenCvDecoder:
