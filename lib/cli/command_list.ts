@@ -327,6 +327,11 @@ export const COMMANDS: readonly CommandEntry[] = [
       async () => (await import("./hidden_commands/job_stages.ts")).jobStagesCommand,
     ),
     entry(
+      "job-tables",
+      "Write the CSV or analysis files of a job",
+      async () => (await import("./hidden_commands/job_tables.ts")).jobTablesCommand,
+    ),
+    entry(
       "service-host",
       "Run a command without a window and log its output (used by Windows services)",
       async () => (await import("./hidden_commands/service_host.ts")).serviceHostCommand,

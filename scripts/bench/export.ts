@@ -1,6 +1,6 @@
 /** Compares the `csv` and `h5` files of a long recording from `export`, a worker and sleap-io. */
 
-import { join, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { z } from "zod";
 import { HOUR_MS } from "../../lib/base/time.ts";
 import { VideoPlace } from "../../lib/client/local/video_place.ts";
@@ -81,14 +81,14 @@ export const bench: Bench = {
       return { work, frames, ms: rounded(performance.now() - since), peak_mb: rounded(peakMb) };
     };
     const paths = { inputOf: at, output, texts: "", names: at("names.json") };
+    const programs = { "sleap-nn": { path: "sleap-nn", python } };
+    const executables = { programs, self: { executable: bin, leading: [] } };
+    const input = relative(output, source);
     let workerMs = 0;
-    for (
-      const { title, command } of resultStages({ export: ["csv", "h5"] }, paths, python, source)
-    ) {
-      const [, program = "", ...args] = command.args;
-      const figures = await measure(title, program, ...args);
+    for (const stage of resultStages({ export: ["csv", "h5"] }, paths, executables, input)) {
+      const figures = await measureProgram({ bin, args: stage.command.args, cwd: output, env: {} });
       workerMs += figures.ms;
-      yield figures;
+      yield { work: stage.title, frames, ...figures };
     }
     await requireEqual("predictions.csv", "predictions.analysis.h5");
     if (!hasBaseline) return;
@@ -122,14 +122,18 @@ async function writeStudy(
 }
 
 /** Measures the whole command, on a computer that has never joined a room. */
-async function exportWithoutRoom(
-  bin: string,
-  study: string,
-  home: string,
-): Promise<{ ms: number; peak_mb: number }> {
-  const since = performance.now();
+function exportWithoutRoom(bin: string, study: string, home: string): Promise<ProgramCost> {
   const args = ["export", "--format", "csv", "--format", "h5", "--json"];
-  const program = new Program({ bin, args, cwd: study, env: { SLEAP_RTC_HOME: home } });
+  return measureProgram({ bin, args, cwd: study, env: { SLEAP_RTC_HOME: home } });
+}
+
+type ProgramCost = { readonly ms: number; readonly peak_mb: number };
+
+async function measureProgram(
+  options: ConstructorParameters<typeof Program>[0],
+): Promise<ProgramCost> {
+  const since = performance.now();
+  const program = new Program(options);
   using meter = new ProcessMeter(program);
   await endsWith(program, 0, HOUR_MS);
   return { ms: rounded(performance.now() - since), peak_mb: rounded(meter.peakMb) };

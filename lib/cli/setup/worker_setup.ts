@@ -99,14 +99,12 @@ async function findTrainers(
 
 async function describeProgram(path: string, program: RunnerProgram): Promise<InstalledProgram> {
   const { version, isFromSource } = await installedPackage(path, program.name) ?? {};
-  const io = await installedPackage(path, "sleap-io");
   const python = await pythonOf(path);
   // A wrapper script may run an environment that is elsewhere.
-  const lacksTransformers = io !== undefined && python !== undefined &&
+  const lacksTransformers = version !== undefined && python !== undefined &&
     (await installedPackages(path, "transformers")).length === 0;
   return {
     path,
-    ...(io && { ioVersion: io.version }),
     ...(lacksTransformers && { lacksTransformers }),
     ...(version === undefined ? {} : { version }),
     ...(isFromSource === true && { isFromSource }),

@@ -33,6 +33,7 @@ const factsSchema = z.object({
   sha256: z.string().optional(),
   signature: poseSignatureSchema.optional(),
   outline: poseOutlineSchema.optional(),
+  lossyFormats: z.array(z.string()).optional(),
   /** How it differs from other files, by their digests. */
   differences: z.record(z.string(), poseDifferenceSchema).optional(),
   /** Of a video. */

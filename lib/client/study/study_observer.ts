@@ -61,6 +61,8 @@ export class StudyObserver implements AsyncDisposable {
     signature: (path) =>
       this.#readPoseFact(path, "signature", (labels) => labels.poseSignature(path)),
     outline: (path) => this.#readPoseFact(path, "outline", (labels) => labels.outline(path)),
+    lossyFormats: (path) =>
+      this.#readPoseFact(path, "lossyFormats", (labels) => labels.lossyFormats(path)),
     videoFiles: (path) =>
       this.#readPoseFact(path, "videos", async (labels) => {
         const [listed = []] = await labels.listVideos([path]);

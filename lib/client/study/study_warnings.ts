@@ -46,7 +46,7 @@ export function studyWarning(reported: ReportedVideo): string | undefined {
         missing: `${is} missing`,
         changed: `${was} edited or replaced after the export`,
         outdated:
-          `${was} written by sleap-rtc 0.3.0 or earlier, and may be wrong. Upgrade any older worker`,
+          `${was} written by an earlier release, and may be wrong or lack poses. Upgrade any older worker`,
       };
       return `${names(some)} ${texts[state]}.`;
     },

@@ -5,15 +5,17 @@ import { digestFile } from "../../files/transfer/file_digest.ts";
 import { onAbort } from "../../os/deadline.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import type { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
+import { missingTable } from "../../sleap/labels/tables/core/table_result.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
-import type { Draft, LocalFormat } from "./core/table_sources.ts";
+import type { TableFormat } from "../../sleap/runner/prediction_export.ts";
+import type { Draft } from "./core/table_sources.ts";
 import { newDraftPath } from "./work_folder.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 
 /** @throws {Error} If the folder cannot be written to, or the signal is aborted. */
 export async function writeDraft(
   { file, video }: ReadyRecording,
-  format: LocalFormat,
+  format: TableFormat,
   { home, labels, signal }: {
     readonly home: string;
     readonly labels: ForeignLabels;
@@ -26,7 +28,10 @@ export async function writeDraft(
     using _listener = onAbort(signal, () => aborted.reject(signal.reason));
     const writing = labels.writeTable(file.path, { format, path, video: video.place });
     const outcome = await Promise.race([writing, aborted.promise]);
-    if (outcome.type !== "written") return outcome;
+    if (outcome.type === "empty") return outcome;
+    if (outcome.type === "refused") {
+      return { type: "failed", reason: missingTable(format, outcome.reason) };
+    }
     const { sha256 } = await digestFile(path, () => signal.throwIfAborted());
     return { ...outcome, path, sha256 };
   } catch (error) {

@@ -37,7 +37,7 @@ import {
   tableResultSchema,
   type TableTarget,
   TableUnwritable,
-} from "./tables/table_result.ts";
+} from "./tables/core/table_result.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
 import type { ListedVideo } from "./training_package/video_list.ts";
 
@@ -164,8 +164,13 @@ export class ForeignLabels implements AsyncDisposable {
     return await this.#ask({ type: "outline", file }, poseOutlineSchema);
   }
 
+  /** Returns the export formats in which releases up to 0.7.0 have lost poses of `file`. */
+  async lossyFormats(file: string): Promise<string[]> {
+    return await this.#ask({ type: "lossy_formats", file }, z.array(z.string()));
+  }
+
   /**
-   * Writes a table as a worker would export it from `file`. It times out only if it stalls. After
+   * Writes the table of the recording in `file`. It times out only if it stalls. After
    * an error or disposal the target may be incomplete, and the caller must remove it.
    *
    * @throws {TableUnwritable} If the target cannot be written.

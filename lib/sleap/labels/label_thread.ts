@@ -8,7 +8,7 @@ import { readOutline } from "./pose_outline.ts";
 import { countPredictions } from "./prediction_count.ts";
 import { previewPredictions, readPoses } from "./prediction_preview.ts";
 import type { PoseRange } from "./preview_schema.ts";
-import { type TableTarget, TableUnwritable } from "./tables/table_result.ts";
+import { type TableTarget, TableUnwritable } from "./tables/core/table_result.ts";
 import { withLabelsFile } from "./training_package/labels_file.ts";
 import { translatePaths } from "./training_package/path_texts.ts";
 import { LabelsDamaged, LabelsRefused } from "./training_package/refusal.ts";
@@ -29,6 +29,8 @@ export type LabelQuery =
   | { readonly type: "videos"; readonly files: readonly string[] }
   /** The body parts of `file`, and the rate and length of its first video. */
   | { readonly type: "outline"; readonly file: string }
+  /** The formats in which earlier releases have lost poses of `file`. */
+  | { readonly type: "lossy_formats"; readonly file: string }
   /** Write a table of `file`. */
   | {
     readonly type: "write_table";
@@ -89,6 +91,8 @@ async function valueFor(query: LabelQuery): Promise<unknown> {
       return await forEach(query.files, listVideos);
     case "outline":
       return await readOutline(query.file);
+    case "lossy_formats":
+      return await (await import("./tables/compat/lossy_formats.ts")).readLossyFormats(query.file);
     case "write_table": {
       const { writeTable } = await import("./tables/table_writer.ts");
       let steps = 0;

@@ -1,4 +1,4 @@
-/** Chooses the poses that SLEAP shows in a frame. `shown_poses.py` has the same rule for the worker. */
+/** Chooses the poses that SLEAP shows in a frame. `shown_poses.py` has the same rule for Python. */
 
 /** A row of a `.slp` file's table of instances. */
 export interface StoredPose {

@@ -3,10 +3,10 @@
 import INIT from "./sleap_rtc_worker/__init__.py" with { type: "text" };
 import EXPORTS_INIT from "./sleap_rtc_worker/exports/__init__.py" with { type: "text" };
 import EXPORT_MEMORY from "./sleap_rtc_worker/exports/export_memory.py" with { type: "text" };
+import FURTHER_TRACKS from "./sleap_rtc_worker/exports/further_tracks.py" with { type: "text" };
 import NWB_NAMES from "./sleap_rtc_worker/exports/nwb_names.py" with { type: "text" };
 import NWB_SERIES from "./sleap_rtc_worker/exports/nwb_series.py" with { type: "text" };
-import STREAMED_EXPORT from "./sleap_rtc_worker/exports/streamed_export.py" with { type: "text" };
-import TRACK_CONFLICTS from "./sleap_rtc_worker/exports/track_conflicts.py" with { type: "text" };
+import WHOLE_FRAMES from "./sleap_rtc_worker/exports/whole_frames.py" with { type: "text" };
 import FIXES_INIT from "./sleap_rtc_worker/fixes/__init__.py" with { type: "text" };
 import BEST_CHECKPOINT from "./sleap_rtc_worker/fixes/best_checkpoint.py" with { type: "text" };
 import CONTAINER_DAMAGE from "./sleap_rtc_worker/fixes/container_damage.py" with { type: "text" };
@@ -140,10 +140,10 @@ export const WORKER_FILES = {
   "__init__.py": INIT,
   "exports/__init__.py": EXPORTS_INIT,
   "exports/export_memory.py": EXPORT_MEMORY,
+  "exports/further_tracks.py": FURTHER_TRACKS,
   "exports/nwb_names.py": NWB_NAMES,
   "exports/nwb_series.py": NWB_SERIES,
-  "exports/streamed_export.py": STREAMED_EXPORT,
-  "exports/track_conflicts.py": TRACK_CONFLICTS,
+  "exports/whole_frames.py": WHOLE_FRAMES,
   "fixes/__init__.py": FIXES_INIT,
   "fixes/best_checkpoint.py": BEST_CHECKPOINT,
   "fixes/container_damage.py": CONTAINER_DAMAGE,

@@ -3,7 +3,7 @@
 interface ExportType {
   /** Names it in help text. */
   readonly title: string;
-  /** Replaces the `.slp` of the predictions. `export_predictions.py` has the same endings. */
+  /** Replaces the `.slp` of the predictions. `export_predictions.py` repeats those that it writes. */
   readonly ending: string;
   /** What it takes from the video. It can do without the frames' `times`, but not their `pictures`. */
   readonly reads?: "times" | "pictures";
@@ -22,6 +22,14 @@ export const EXPORT_TYPES: Readonly<Record<ExportFormat, ExportType>> = FORMATS;
 export const EXPORT_FORMATS: readonly ExportFormat[] = Object.keys(FORMATS)
   .filter((name): name is ExportFormat => name in FORMATS);
 
+export const TABLE_FORMATS = ["csv", "h5"] as const;
+/** A format that this program writes itself, also on a laptop. sleap-io writes the others. */
+export type TableFormat = typeof TABLE_FORMATS[number];
+
+export function isTableFormat(format: string): format is TableFormat {
+  return TABLE_FORMATS.some((one) => one === format);
+}
+
 /** Lists the formats for help text, as in `a table (csv) or a SLEAP analysis file (h5)`. */
 export function exportChoices(): string {
   const choices = EXPORT_FORMATS.map((format) => `${EXPORT_TYPES[format].title} (${format})`);
@@ -34,10 +42,11 @@ export function isRendered(format: ExportFormat): boolean {
 }
 
 /**
- * The revision of the worker's writers. Raise it when a fix means that earlier exports must be renewed.
+ * The revision of the writers. Raise it when a fix means that earlier exports must be renewed.
  * Since revision 1, they hold the poses that SLEAP shows, and NWB has a row for every frame.
+ * Since revision 2, a pose without a track of its own gets a further one.
  */
-export const EXPORT_REVISION = 1;
+export const EXPORT_REVISION = 2;
 
 /** Returns whether a job's specification asks for any export. */
 export function hasExports({ export: formats }: Readonly<Record<string, unknown>>): boolean {

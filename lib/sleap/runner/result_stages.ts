@@ -1,13 +1,20 @@
 /**
- * The stages that post-process sleap-nn's results. They run in its Python, whose sleap-io supports
- * every SLEAP format.
+ * The stages that post-process sleap-nn's results. This program writes the tables. The others run in
+ * sleap-nn's Python, whose sleap-io supports every SLEAP format.
  */
 
-import { type ExportFormat, exportLoss, isRendered } from "./prediction_export.ts";
+import { type ExportFormat, exportLoss, isRendered, isTableFormat } from "./prediction_export.ts";
 import { OUTCOMES_NAME, WARNINGS_NAME } from "./result_files.ts";
 import type { Stage } from "./runner.ts";
-import { pythonCommand, type RunnerCommand, type RunnerPaths } from "./runner_command.ts";
-import { orderArgs } from "./stage_order.ts";
+import {
+  type Executables,
+  ownCommand,
+  pythonCommand,
+  type RunnerCommand,
+  type RunnerPaths,
+} from "./runner_command.ts";
+import { trainerPythonOf } from "./sleap_nn_program.ts";
+import { orderArgs, type TableOrder } from "./stage_order.ts";
 import { exportTitle, RESTORING_TITLE } from "./stage_title.ts";
 import { PREDICTIONS_NAME } from "./training_field.ts";
 
@@ -23,14 +30,15 @@ interface ResultOptions {
 /**
  * Returns the stages that follow a prediction or training. If one fails, the results are still delivered.
  *
- * @param source The file to export in place of the job's predictions.
+ * @param input The manifest path of the file to export in place of the job's predictions.
  */
 export function resultStages(
   { restore_source_videos: restored = false, export: formats = [], ...spec }: ResultOptions,
-  { output, names }: RunnerPaths,
-  python: string | undefined,
-  source?: string,
+  { inputOf, output, names }: RunnerPaths,
+  executables: Executables,
+  input?: string,
 ): Stage[] {
+  const python = trainerPythonOf(executables);
   if (python === undefined) return [];
   const predictions = `${output}/${PREDICTIONS_NAME}`;
   const warnings = `${output}/${WARNINGS_NAME}`;
@@ -51,16 +59,21 @@ export function resultStages(
   const isCounted = !spec.package?.endsWith(".slp") ||
     (spec.video_index !== undefined && spec.frame_filter === undefined);
   const reading = isCounted ? "count" : "seek";
-  const files = { source: source ?? predictions, predictions, names, scratch, warnings, outcomes };
+  const source = input === undefined ? predictions : inputOf(input);
+  const files = { source, predictions, names, scratch, warnings, outcomes };
+  const uploaded = input !== undefined && { source: `${inputOf(".")}/${input}`, relinked: source };
+  const programOf = (format: ExportFormat): Pick<Stage, "command" | "reuse"> => {
+    if (isTableFormat(format)) {
+      return { command: tablesCommand(executables, { format, ...files, ...uploaded }) };
+    }
+    const args = orderArgs("export_predictions", { file_format: format, ...files, reading });
+    return { command: pythonCommand(python, args), reuse: { role: "results" } };
+  };
   // Each format is a stage of its own, so that one that runs out of memory does not cost the others.
   const exporting = (format: ExportFormat): Stage => ({
     ...common,
     title: exportTitle(format),
-    command: pythonCommand(
-      python,
-      orderArgs("export_predictions", { file_format: format, ...files, reading }),
-    ),
-    reuse: { role: "results" },
+    ...programOf(format),
     optional: { loss: exportLoss(format), warnings, outcomes, scratch },
   });
   return [
@@ -69,6 +82,12 @@ export function resultStages(
     ...restored === false ? [] : [restoring],
     ...formats.filter((format) => !isRendered(format)).map(exporting),
   ];
+}
+
+/** A job's stages share their variables, so this one sets none that would change the trainer's output. */
+function tablesCommand(executables: Executables, order: TableOrder): RunnerCommand {
+  const command = ownCommand(executables, ["job-tables", JSON.stringify(order)]);
+  return { ...command, environment: { ...command.environment, set: {} } };
 }
 
 /** Returns a command that fails if `python` lacks what rendering a video needs. */

@@ -26,8 +26,6 @@ export interface InstalledProgram {
   readonly isVersionReported?: boolean;
   /** Whether it was installed from a repository or folder, and so may differ from that release. */
   readonly isFromSource?: boolean;
-  /** The version of the sleap-io in its environment. */
-  readonly ioVersion?: string;
   /** Whether its environment is known to lack the package that loads `pretrained` backbones. */
   readonly lacksTransformers?: boolean;
   /** Whether `sleap-rtc trainer install` installed it. */

@@ -14,7 +14,6 @@ export const PREDICTION_SHORTCUTS = [
 
 export const SHORTCUTS = [
   ...PREDICTION_SHORTCUTS,
-  "streamed_export",
   "frame_cache",
   "sparse_targets",
 ] as const;
@@ -29,21 +28,19 @@ export interface ShortcutFault {
   readonly reason: string;
 }
 
-/** The packages of one installation. */
+/** One installation of sleap-nn. */
 interface Releases {
   readonly version?: string;
   readonly isFromSource?: boolean;
-  readonly ioVersion?: string;
 }
 
 /** Returns the shortcuts whose results were never compared with those of an installation. */
 export function untestedShortcuts(
-  { version = "", isFromSource, ioVersion }: Releases,
+  { version = "", isFromSource }: Releases,
 ): Shortcut[] {
   return SHORTCUTS.filter((shortcut) => {
-    const { package: name, versions } = FEATURES[shortcut];
+    const { versions } = FEATURES[shortcut];
     if (typeof versions === "string") return false;
-    if (name === "sleap-io") return ioVersion !== undefined && !versions.includes(ioVersion);
     return isFromSource === true || !versions.includes(version);
   });
 }

@@ -150,7 +150,7 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
       const python = trainerPythonOf(executables);
       const after = [
         ...accuracyStages(spec, paths, python),
-        ...resultStages(spec, paths, python),
+        ...resultStages(spec, paths, executables),
         ...qualityStages(spec, paths, executables.programs[SLEAP_NN_PROGRAM.name]),
       ];
       if (shards !== undefined) {
@@ -180,7 +180,7 @@ function exportJob(spec: TrackingRequest): RunnerJob {
     refusal: (executables) =>
       pinRefusal(spec, executables) ?? resultRefusal(spec, trainerPythonOf(executables)),
     stages: (paths, executables) => [
-      ...resultStages(spec, paths, trainerPythonOf(executables), paths.inputOf(spec.package)),
+      ...resultStages(spec, paths, executables, spec.package),
       ...qualityStages(spec, paths, executables.programs[SLEAP_NN_PROGRAM.name]),
     ],
     needsCleanExit: true,

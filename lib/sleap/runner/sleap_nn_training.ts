@@ -110,7 +110,7 @@ function trainingJobStages(
       ...trainingProgram(spec, model, paths, executables),
     },
   ]);
-  const after = resultStages(spec, paths, trainerPythonOf(executables))
+  const after = resultStages(spec, paths, executables)
     .map((stage) => ({ ...stage, isCleanup: true }));
   if (spec.predict !== true) return [...trainings, ...after];
   const trained = [

@@ -7,7 +7,7 @@
 
 import { z } from "zod";
 import { announcement } from "../../protocol/job/stage_outcome.ts";
-import type { ExportFormat } from "./prediction_export.ts";
+import { type ExportFormat, TABLE_FORMATS, type TableFormat } from "./prediction_export.ts";
 import { programArgs } from "./python_entry.ts";
 import type { Stage } from "./runner.ts";
 
@@ -43,6 +43,22 @@ export const stageOrderSchema = z.object({
   }).optional(),
 });
 export type StageOrder = z.infer<typeof stageOrderSchema>;
+
+/** The order of `job-tables`. A job may outlive its worker's upgrade, so a new field must be optional. */
+export const tableOrderSchema = z.object({
+  format: z.enum(TABLE_FORMATS),
+  /** The file to read. */
+  source: z.string(),
+  /** Set if `source` is an input: the path that a trainer would get for it, with the videos found. */
+  relinked: z.string().optional(),
+  /** The file after which the tables are named. */
+  predictions: z.string(),
+  names: z.string(),
+  scratch: z.string(),
+  warnings: z.string(),
+  outcomes: z.string(),
+});
+export type TableOrder = z.infer<typeof tableOrderSchema>;
 
 /** The files of a shard or a merge. `record` names a shard's record, beside its predictions. */
 interface ShardFiles {
@@ -100,7 +116,7 @@ export interface ProgramOrders {
   };
   readonly restore_videos: { readonly folder: string };
   readonly export_predictions: {
-    readonly file_format: ExportFormat;
+    readonly file_format: Exclude<ExportFormat, TableFormat>;
     /** The file to read. */
     readonly source: string;
     /** The file after which the exports are named. */

@@ -93,12 +93,16 @@ export function clientStages(
   const client = (first: Stage, others: readonly Stage[] = []) => ({
     ...first.command,
     args: clientArgs([first, ...others], folder, output),
+    environment: {
+      ...first.command.environment,
+      inherit: [
+        ...new Set([first, ...others].flatMap(({ command }) => command.environment.inherit)),
+      ],
+    },
   });
   const others = stages.slice(1);
   const areOptional = others.length > 0 &&
-    others.every((stage) =>
-      isForked(stage) && stage.isCpuOnly && stage.optional && !stage.isCleanup
-    );
+    others.every((stage) => stage.isCpuOnly && stage.optional && !stage.isCleanup);
   return stages.map((stage, index) => {
     if (!isForked(stage)) return stage;
     const whole = index === 0 && areOptional && !stage.isCpuOnly &&

@@ -27,8 +27,7 @@ export function untestedShortcutWarning(trainer: InstalledProgram): string | und
   const untested = untestedShortcutsToReport(trainer);
   if (untested.length === 0) return undefined;
   const origin = trainer.isFromSource ? " from source" : "";
-  const io = trainer.ioVersion === undefined ? "" : ` with sleap-io ${trainer.ioVersion}`;
-  return `sleap-nn ${trainer.version}${origin}${io} runs without the shortcuts that are untested ` +
+  return `sleap-nn ${trainer.version}${origin} runs without the shortcuts that are untested ` +
     `with it: ${
       shortcutCosts(untested)
     }. \`sleap-rtc trainer install\` installs the tested versions.`;

@@ -161,12 +161,18 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal(await laptop.report(await laptop.track(at("tracked/b"), "b", old)), "");
     match(
       await laptop.report(await laptop.track(at("other/c"), "c", { ...old, ending: "nwb" })),
-      /0\.3\.0.* --format nwb/,
+      /an earlier release.* --format nwb/,
     );
     await laptop.export(at(COPY), old);
     deepEqual(await laptop.export(at(COPY)), []);
     await laptop.export(edit(at(COPY), [1]), old);
     deepEqual([await laptop.export(at(COPY)), await laptop.export(at(COPY))], [[at(COPY)], []]);
+  },
+  async "an export of 0.7.0 is current if its poses all have tracks"({ laptop, at }) {
+    for (const ending of ["nwb", "analysis.h5"]) {
+      const facts = { exportRevision: 1, ending };
+      equal(await laptop.report(await laptop.track(at(`${ending}/c`), "c", facts)), "");
+    }
   },
   async "a study of 0.3.0 opens on a second disk"({ laptop, at, summary, review }) {
     rmSync(at("."), { recursive: true });

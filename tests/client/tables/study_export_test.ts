@@ -16,9 +16,15 @@ import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
-import { FOLDER_RECORD, TABLES_RECORD } from "../../../lib/client/study/core/study_records.ts";
+import {
+  FOLDER_RECORD,
+  TABLES_RECORD,
+  tablesRecordSchema,
+} from "../../../lib/client/study/core/study_records.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
+import { LabelTable } from "../../../lib/sleap/labels/training_package/label_table.ts";
+import { withLabelsFile } from "../../../lib/sleap/labels/training_package/labels_file.ts";
 import { assessQuality } from "../../../lib/sleap/quality/quality_rules.ts";
 import { qualityCsv } from "../../../lib/sleap/quality/quality_table.ts";
 import { withoutResults } from "../../../lib/sleap/quality/result_quality.ts";
@@ -411,6 +417,20 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const { sent, written, warnings } = await run();
     deepEqual([sent, written, warnings], [[at(COPY)], [], []]);
     deepEqual(index().map((row) => row["flag_state"]), ["measured", "measured"]);
+  },
+  async "a table of an earlier release is renewed only if it may lack poses"({ at, run, review }) {
+    await review();
+    await withLabelsFile(at(COPY), "a", (file) => {
+      LabelTable.open(file, "instances")?.rewrite("track", ["track"], (_, row) => row ? 0 : -1);
+    });
+    await run({ formats: ["csv", "h5"] });
+    const record = at(TABLES_RECORD);
+    const text = Deno.readTextFileSync(record);
+    Deno.writeTextFileSync(record, text.replace(/("revision": ?)\d+/g, "$11"));
+    requireTables(await run());
+    const { tables } = tablesRecordSchema.parse(JSON.parse(Deno.readTextFileSync(record)));
+    const renewed = Object.keys(tables).filter((name) => tables[name]?.revision !== 1);
+    deepEqual(renewed, ["day1/cage1.analysis.h5"]);
   },
   async "tables stay until a worker has made those of a new format"({ laptop, run, tables }) {
     await run();

@@ -66,6 +66,12 @@ class Project:
             ]
         return [pose for pose in poses if pose in labels or pose not in hidden]
 
+    def place(self, frame: int, pose: Pose) -> int:
+        """In a frame without tracks, a label takes the place of the prediction that it was made from."""
+        poses = self.frames[frame]
+        is_replacing = pose.source in poses and not any(one.track for one in poses)
+        return poses.index(pose.source if is_replacing else pose)
+
     def pick(self, items: list[Any]) -> list[Any]:
         return self.random.sample(items, min(1, len(items)))
 
@@ -167,6 +173,7 @@ class Project:
         poses = [
             {
                 "frame": frame,
+                "place": self.place(frame, pose),
                 "track": pose.track and pose.track.name,
                 "score": pose.score,
                 "points": [

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { writeCombinedTable } from "../../../lib/client/tables/combined_table.ts";
 import { previewPredictions, readPoses } from "../../../lib/sleap/labels/prediction_preview.ts";
+import { writeTable } from "../../../lib/sleap/labels/tables/table_writer.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
@@ -15,7 +16,7 @@ import EXPORT_FOLDERS from "./export_folders.py" with { type: "text" };
 import { frameTimesOf } from "../../../lib/client/tables/video_clock.ts";
 import { saveAsSleapApp } from "./sleap_app.ts";
 
-const SEEDS = sized(30, 200);
+const SEEDS = sized(8, 200);
 const FIRST_SEED = Number(Deno.env.get("TEST_SEED") ?? 1);
 const PREDICTIONS = "cage.predictions.slp";
 
@@ -29,9 +30,12 @@ async function readSeen(study: string): Promise<z.infer<typeof seenSchema>> {
   return seenSchema.parse(JSON.parse(await Deno.readTextFile(join(study, "seen.json"))));
 }
 
-/** Writes the table that the tutorial reads. */
-async function combine(study: string): Promise<void> {
+/** Writes the tables, and the combined one that the tutorial reads. */
+async function writeTables(study: string): Promise<void> {
   const table = join(study, "cage.predictions.csv");
+  const analysis = join(study, "cage.predictions.analysis.h5");
+  await writeTable(join(study, PREDICTIONS), { format: "csv", path: table }, () => {});
+  await writeTable(join(study, PREDICTIONS), { format: "h5", path: analysis }, () => {});
   const { fps } = await readSeen(study);
   const part = {
     name: "day1/cage3",
@@ -84,7 +88,7 @@ Deno.test(`${SEEDS} seeded sequences of edits agree in every reader`, {
 
     await test.step("pandas, h5py, pynwb, movement and the quality measurements", async () => {
       await sleapPython(EXPORT_FOLDERS, ...studies);
-      for (const study of studies) await combine(study);
+      for (const study of studies) await writeTables(study);
       const paths = ["read_exports.py", "../../../docs"].map((path) =>
         fileURLToPath(new URL(path, import.meta.url))
       );

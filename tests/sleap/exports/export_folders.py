@@ -1,4 +1,4 @@
-"""Exports and measures `cage.predictions.slp` in each folder, in one process. Arguments: FOLDER..."""
+"""Writes the NWB file and the measurements of each folder, in one process. Arguments: FOLDER..."""
 
 import json
 import os
@@ -14,14 +14,9 @@ FILES = {"source": PREDICTIONS, "predictions": PREDICTIONS, "names": "names.json
 for folder in sys.argv[1:]:
     os.chdir(folder)
     Path("names.json").write_text("[]")
-    for file_format in ("csv", "h5", "nwb"):
-        warnings = f"{file_format}.txt"
-        Path(warnings).touch()
-        order = {**FILES, "scratch": "scratch", "warnings": warnings, "outcomes": "outcomes"}
-        export_predictions.main(
-            json.dumps({**order, "file_format": file_format, "reading": "seek"})
-        )
-        undo_patches()
+    order = {**FILES, "scratch": "scratch", "warnings": "warnings", "outcomes": "outcomes"}
+    export_predictions.main(json.dumps({**order, "file_format": "nwb", "reading": "seek"}))
+    undo_patches()
     measure_quality.main(
         json.dumps({**FILES, "range": None, "tracks_labels": True, "record": "quality.json"})
     )

@@ -6,12 +6,13 @@ import { outcomeInSentence } from "../../../lib/protocol/compat/sentences.ts";
 import { readWarnings } from "../../../lib/sleap/labels/result_warnings.ts";
 import { LIMIT_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import type { ExportFormat } from "../../../lib/sleap/runner/prediction_export.ts";
-import { renderCheckCommand, resultStages } from "../../../lib/sleap/runner/result_stages.ts";
+import { renderCheckCommand } from "../../../lib/sleap/runner/result_stages.ts";
 import { failedExports } from "../../../lib/sleap/runner/warning_outcome.ts";
 import { takeOutcomes } from "../../../lib/worker/trainer/outcome_file.ts";
 import { lacks } from "../../requirements.ts";
 import { withFolder } from "../../support/condition.ts";
 import { sleapPython } from "../../support/sleap_python.ts";
+import { runExports } from "../exports/export_stages.ts";
 
 /** Arguments: the file, then NAME=DIGITS for each video: the number of animals in each frame. */
 const WRITE_PREDICTIONS = `
@@ -37,18 +38,9 @@ with pynwb.NWBHDF5IO(sys.argv[1]) as file:
             series = module["track=untracked"].pose_estimation_series["head"]
             print(series.get_timestamps()[:][numpy.isfinite(series.data[:, 0])].round(4).tolist())
 `;
-/** Makes the table of b.mp4 fail after its file is created. */
-const FAILING_WRITER = `
-import sleap_io
-def save_csv(labels, path, video):
-    open(path, "w").close()
-    if "b.mp4" in video.filename:
-        raise OSError("No space left\\non device")
-sleap_io.save_csv = save_csv
-`;
 
-const frameNumbers = (video: string) =>
-  `The nwb file's times for ${video} are frame numbers, because the video has no frame rate.`;
+const unknownTimes = (video: string) =>
+  `The nwb file's times for ${video} are not known (NaN), because the video has no frame rate.`;
 
 async function exported(
   folder: string,
@@ -57,15 +49,10 @@ async function exported(
   { prelude = "", writer = WRITE_PREDICTIONS, input = "a.mp4" } = {},
 ) {
   const output = join(folder, "output");
-  const names = join(folder, "names.json");
   await Deno.mkdir(output);
-  await Deno.writeTextFile(names, JSON.stringify([["/w", "/laptop"]]));
   await sleapPython(writer, join(output, "predictions.slp"), ...videos.split(" "));
-  const paths = { inputOf: String, output, texts: folder, names };
-  for (const { command } of resultStages({ package: input, export: formats }, paths, "python")) {
-    const [, program = "", ...args] = command.args;
-    await sleapPython(prelude + program, ...args);
-  }
+  const places = [["/w", "/laptop"]] as const;
+  await runExports(output, { package: input, export: formats }, { places, prelude });
   const outcomes = await takeOutcomes(output);
   const files = await Array.fromAsync(Deno.readDir(output), ({ name }) => ({ path: name }));
   const warnings = await readWarnings({ folder: output, files });
@@ -85,7 +72,7 @@ function test(name: string, body: (folder: string) => Promise<void>): void {
 test("the analysis file has the video's length after the animal has left", async (folder) => {
   const written = ["analysis.h5", "csv", "nwb"];
   deepEqual(await exported(folder, "a.mp4=111", ["h5", "nwb", "csv"]), {
-    warnings: [frameNumbers("a.mp4")],
+    warnings: [unknownTimes("a.mp4")],
     written,
   });
   equal(await sleapPython(COUNT_FRAMES, join(folder, "output/predictions.analysis.h5")), "60");
@@ -105,18 +92,24 @@ test("frames without animals get an analysis file, but no NWB file", async (fold
   });
 });
 
-for (const [animals, times] of [["00101", "[2.0, 4.0]"], ["01101", "[1.0, 2.0, 4.0]"]]) {
-  test(`without a frame rate, the times in an NWB file are ${times}`, async (folder) => {
-    deepEqual(await exported(folder, `a.mp4=${animals}`, ["nwb"]), {
-      warnings: [frameNumbers("a.mp4")],
-      written: ["nwb"],
-    });
-    equal(await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb")), times);
-  });
-}
+/** Prints the session's start, and the rate and the frames with an animal as pynwb reads them. */
+const NWB_SESSION = `
+import sys, numpy, pynwb
+with pynwb.NWBHDF5IO(sys.argv[1]) as io:
+    assert pynwb.validate(io=io) == []
+    file = io.read()
+    series = file.processing["SLEAP_VIDEO_000_a"]["track=untracked"].pose_estimation_series["head"]
+    print(file.session_start_time, file.timestamps_reference_time, "is not known" in file.session_description)
+    print(series.rate, numpy.flatnonzero(numpy.isfinite(series.data[:, 0])))
+`;
 
-test("NWB asks for identities if there are several animals", async (folder) => {
-  match((await exported(folder, "a.mp4=12", ["nwb"])).warnings.join(), /Add --tracking\.$/);
+test("an NWB file invents neither the session's start nor a frame rate", async (folder) => {
+  deepEqual((await exported(folder, "a.mp4=00101", ["nwb"])).warnings, [unknownTimes("a.mp4")]);
+  const printed = await sleapPython(NWB_SESSION, join(folder, "output/predictions.nwb"));
+  deepEqual(printed.split(/\r?\n/), [
+    "1970-01-01 00:00:00+00:00 1970-01-01 00:00:00+00:00 True",
+    "nan [2 4]",
+  ]);
 });
 
 /** Gives the first pose of a.mp4 a track, and lists another that is unused. */
@@ -128,18 +121,97 @@ for pose in labels[0].instances[:1]:
 labels.save`,
 );
 
-test("an analysis file names the poses that it lacks, and has all of a video without tracks", async (folder) => {
-  const { warnings } = await exported(folder, "a.mp4=11201 b.mp4=12", ["h5", "nwb"], {
-    writer: WRITE_PARTLY_TRACKED,
+/** Each pose has its own number as its x. The videos have different tracks and skeletons. */
+const WRITE_TANGLE = `
+import sys, numpy as np, sleap_io as sio
+mouse = sio.Skeleton(["head", "tail"], edges=[("head", "tail")], name="it")
+cage = sio.Skeleton(["corner", "head"], edges=[("corner", "head")], name="it")
+m, taken, twin = (sio.Track(name) for name in ("m", "untracked", "m"))
+a, b = (sio.Video(f"/w/{name}.mp4", backend_metadata={"shape": (3, 8, 8, 1), "fps": 10}, open_backend=False) for name in "ab")
+def pose(x, track=None, skeleton=mouse, kind=sio.PredictedInstance):
+    return kind.from_numpy(np.array([[x, 0.0], [x, 1]]), skeleton, track=track)
+frames = [
+    (a, 0, [pose(1, m), pose(2, m), pose(3, kind=sio.Instance), pose(4, taken), pose(5)]),
+    (b, 0, [pose(6, skeleton=cage)]),
+    (a, 1, [pose(7, twin), pose(8, m, cage)]),
+    (b, 0, [pose(9, skeleton=cage)]),
+]
+sio.Labels([sio.LabeledFrame(*one) for one in frames], [a, b], [mouse, cage], [m, taken, twin]).save(sys.argv[1])
+`;
+/** Prints, for each video and reader, every pose as its frame, its track and the place of its head. */
+const READ_TANGLE = `
+import json, os, sys, h5py, numpy as np, pandas as pd, pynwb, sleap_io as sio
+os.chdir(sys.argv[1])
+def texts(rows):
+    return sorted(f"{int(x)}: {frame} {track} {int(y)}" for frame, track, (x, y) in rows if not np.isnan(x))
+def loaded(labels):
+    return texts((one.frame_idx, pose.track.name if pose.track else "", pose["head"]["xy"]) for one in labels for pose in one)
+found = {}
+with pynwb.NWBHDF5IO("predictions.nwb") as io:
+    assert pynwb.validate(io=io) == []
+    for part in ("000_a", "001_b"):
+        table = pd.read_csv(f"predictions.{part}.csv").fillna({"track": ""})
+        with h5py.File(f"predictions.{part}.analysis.h5") as file:
+            names = {key: [name.decode() for name in file[key]] for key in ("track_names", "node_names")}
+            found[part] = {**names, "edges": file["edge_inds"][:].tolist(), "video": file["video_path"][()].decode()}
+        tracks = io.read().processing["SLEAP_VIDEO_" + part].data_interfaces
+        found[part].update(
+            csv=texts(zip(table.frame_idx, table.track, table[["head.x", "head.y"]].values)),
+            h5=loaded(sio.load_analysis_h5(f"predictions.{part}.analysis.h5")),
+            nwb=texts((at, name[6:], xy) for name in tracks for at, xy in enumerate(tracks[name]["head"].data)),
+        )
+print(json.dumps(found))
+`;
+
+test("every format holds every pose, in tracks of the same names", async (folder) => {
+  const { warnings } = await exported(folder, "", ["csv", "h5", "nwb"], { writer: WRITE_TANGLE });
+  deepEqual(warnings.filter((line) => !/even frame rate|'it' to 'it_2'/.test(line)), []);
+  const poses = (...untracked: string[]) => [
+    "1: 0 m_duplicate 0",
+    "2: 0 m 0",
+    `3: 0 ${untracked[0]} 0`,
+    "4: 0 untracked 0",
+    `5: 0 ${untracked[1]} 0`,
+    "7: 1 m_2 0",
+    "8: 1 m 1",
+  ];
+  deepEqual(JSON.parse(await sleapPython(READ_TANGLE, join(folder, "output"))), {
+    "000_a": {
+      track_names: ["m", "untracked", "m_2", "untracked_2", "untracked_3", "m_duplicate"],
+      node_names: ["head", "tail", "corner"],
+      edges: [[0, 1], [2, 0]],
+      video: "/laptop/a.mp4",
+      csv: poses("", ""),
+      h5: poses("untracked_3", "untracked_2"),
+      nwb: poses("untracked_3", "untracked_2"),
+    },
+    "001_b": {
+      track_names: ["track_0", "track_1"],
+      node_names: ["corner", "head"],
+      edges: [[0, 1]],
+      video: "/laptop/b.mp4",
+      csv: ["6: 0  1", "9: 0  1"],
+      h5: ["6: 0 track_0 1", "9: 0 track_1 1"],
+      nwb: ["6: 0 untracked_3 1", "9: 0 untracked_2 1"],
+    },
   });
-  deepEqual(warnings, [
-    "The h5 file lacks 4 poses without a track, in frames 1-2 of a.mp4, 4 of a.mp4 (counted from 0). " +
-    "In SLEAP, give each pose its own track or delete it, and export again.",
-    "No nwb file was written, because several animals have no track in frame 1 of b.mp4 (counted from 0). " +
-    "Give them tracks in SLEAP, or export csv or h5.",
-  ]);
-  const countPoses = "import sys, h5py; print(h5py.File(sys.argv[1])['track_occupancy'][:].sum())";
-  equal(await sleapPython(countPoses, join(folder, "output/predictions.001_b.analysis.h5")), "3");
+});
+
+test("results without poses fail each table, instead of giving an empty one", async (folder) => {
+  const writer = WRITE_PREDICTIONS.replace(
+    "labels.save",
+    "labels[0].centroids.append(sio.PredictedCentroid(x=1, y=2, score=1.0))\nlabels.save",
+  );
+  const { written, warnings } = await exported(folder, "a.mp4=0", ["csv", "h5", "nwb"], { writer });
+  deepEqual([written, failedExports(warnings).length], [[], 3]);
+  for (const warning of warnings) match(warning, /centroids, masks or boxes instead of poses/);
+});
+
+test("a body part that would repeat a column fails only the CSV file", async (folder) => {
+  const writer = WRITE_PREDICTIONS.replace('"head"', '"instance"');
+  const { written, warnings } = await exported(folder, "a.mp4=1", ["csv", "h5"], { writer });
+  deepEqual(written, ["analysis.h5"]);
+  match(failedExports(warnings).join(), /^No csv file .* instance\.score\. Rename it/);
 });
 
 test("a table keeps its columns after all poses of its tracks are deleted", async (folder) => {
@@ -182,7 +254,7 @@ test("NWB changes only the names that it cannot hold, and keeps them distinct", 
   deepEqual(JSON.parse(await sleapPython(NWB_NAMES, join(folder, "output/predictions.nwb"))), {
     skeleton: ["fly_1_2", ...parts, [0, 2]],
     parts,
-    tracks: ["mouse_1", "mouse_1_2", "a", "a_2", "untracked_2", "untracked"].map((name) =>
+    tracks: ["mouse_1", "mouse_1_2", "a", "a_2", "untracked", "untracked_2"].map((name) =>
       `track=${name}`
     ),
   });
@@ -190,20 +262,19 @@ test("NWB changes only the names that it cannot hold, and keeps them distinct", 
 
 test("a video without animals does not prevent the NWB file of the others", async (folder) => {
   deepEqual(await exported(folder, "a.mp4=00 12:30.mp4=1", ["nwb"]), {
-    warnings: [frameNumbers("12:30.mp4")],
+    warnings: [unknownTimes("12:30.mp4")],
     written: ["nwb"],
   });
 });
 
 test("one video's failed export leaves no partial file, and does not affect the others", async (folder) => {
-  const videos = "b.mp4=1 c.mp4= 12:30.mp4=1 d.mp4=";
-  const { warnings, written } = await exported(folder, videos, ["csv"], {
-    prelude: FAILING_WRITER,
-  });
+  // No file system takes a name of this length.
+  const videos = `${"b".repeat(250)}.mp4=1 c.mp4= 12:30.mp4=1 d.mp4=`;
+  const { warnings, written } = await exported(folder, videos, ["csv"]);
   deepEqual(written, ["002_12_30.csv"]);
   match(
     warnings.join("\n"),
-    /^No csv file .* for b\.mp4, .* OSError: No space left on device\.\n.* for c\.mp4, d\.mp4, /,
+    /^No csv file .* for b+\.mp4, because writing it failed: .*\n.* for c\.mp4, d\.mp4, /,
   );
 });
 
@@ -315,20 +386,10 @@ print(len(frames), abs(frames[0][4, 60].mean() - 4 * 50) < 8, is_drawn)
 
 test("an mp4 shows the corrected skeletons on the frames that were predicted", async (folder) => {
   const output = join(folder, "output");
-  const names = join(folder, "names.json");
   await Deno.mkdir(output);
-  await Deno.writeTextFile(names, "[]");
   await sleapPython(WRITE_UNEVEN, join(folder, "a.mp4"), join(output, "predictions.slp"));
-  const paths = { inputOf: String, output, texts: folder, names };
-  const stages = resultStages({ package: "a.mp4", export: ["mp4"] }, paths, "python");
-  for (
-    const { args: [, program = "", ...args] } of [
-      renderCheckCommand("python"),
-      ...stages.map(({ command }) => command),
-    ]
-  ) {
-    await sleapPython(program, ...args);
-  }
+  await sleapPython(renderCheckCommand("python").args[1] ?? "");
+  await runExports(output, { package: "a.mp4", export: ["mp4"] });
   equal(await sleapPython(READ_RENDERED, join(output, "predictions.rendered.mp4")), "10 True True");
 });
 
@@ -355,11 +416,11 @@ const SMALL_WORKER = {
 
 test("exports whose tracks cannot fit in memory are refused, and the others are written", async (folder) => {
   const { written, warnings } = await exported(folder, "1000", ["nwb", "h5", "csv"], SMALL_WORKER);
-  deepEqual(written, ["000_a.csv", "001_b.csv"]);
-  const refusal = (format: string, gb: string) =>
-    `No ${format} file was written, because it needs about ${gb} GB of memory, and the worker has ` +
-    "0.2 GB. Limit the tracks with --max-tracks, export csv, or use a worker with more memory.";
-  deepEqual(failedExports(warnings), [refusal("nwb", "0.6"), refusal("h5", "0.7")]);
+  deepEqual(written, ["000_a.analysis.h5", "000_a.csv", "001_b.analysis.h5", "001_b.csv"]);
+  deepEqual(failedExports(warnings), [
+    "No nwb file was written, because it needs about 0.6 GB of memory, and the worker has " +
+    "0.2 GB. Limit the tracks with --max-tracks, export csv, or use a worker with more memory.",
+  ]);
 });
 
 test("the same poses fit in memory with two tracks", async (folder) => {

@@ -219,19 +219,20 @@ Deno.test("results on a package made for the job get their video paths back, usi
   );
 });
 
-Deno.test("exports use sleap-nn's Python, and are refused without it", () => {
+Deno.test("this program writes the tables, and sleap-nn's Python the other exports", () => {
   const spec: JobSpec = { ...TRACK, export: ["csv", "nwb"] };
   const sleapNn = { path: "/opt/sleap/bin/sleap-nn", python: "/opt/sleap/bin/python" };
   const executables = { ...EXECUTABLES, programs: { "sleap-nn": sleapNn } };
   const exports = stagesOf(runnerJobOf(spec), PATHS, executables).slice(1, -1);
   deepEqual(
     exports.map(({ command }) => {
-      const { predictions, names, file_format } = JSON.parse(command.args[2] ?? "");
-      return [command.executable, predictions, names, file_format];
+      const { predictions, names, format, file_format } = JSON.parse(command.args.at(-1) ?? "");
+      return [command.executable, predictions, names, format ?? file_format];
     }),
-    ["csv", "nwb"].map((
-      format,
-    ) => [sleapNn.python, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", format]),
+    [
+      [EXECUTABLES.self.executable, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", "csv"],
+      [sleapNn.python, "/jobs/1/output/predictions.slp", "/jobs/1/names.json", "nwb"],
+    ],
   );
   equal(exports.every(({ optional }) => optional !== undefined), true);
   equal(runnerJobOf(spec).refusal(executables), undefined);

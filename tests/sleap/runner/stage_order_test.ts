@@ -9,6 +9,7 @@ import {
   EXPORT_FORMATS,
   EXPORT_TYPES,
   exportFormatOf,
+  isTableFormat,
 } from "../../../lib/sleap/runner/prediction_export.ts";
 import { runnerJobOf } from "../../../lib/sleap/runner/registry.ts";
 import { isExportedFile } from "../../../lib/sleap/runner/result_files.ts";
@@ -33,7 +34,7 @@ const TRACK: JobSpec = {
   models: ["model"],
   options: { tracking: true },
   restore_source_videos: true,
-  export: ["csv"],
+  export: ["nwb"],
 };
 const programs = { "sleap-nn": { path: "sleap-nn", python: "python", version: "0.3.5" } };
 const stagesOf = (spec: JobSpec) => runnerJobOf(spec).stages(PATHS, { ...EXECUTABLES, programs });
@@ -76,14 +77,15 @@ Deno.test("Python declares the fields of each order", { ignore: lacks("python") 
   );
 });
 
-Deno.test("Python has the ending of each export format, and a writer for it", () => {
-  const entriesOf = (name: string) => {
-    const dictionary = new RegExp(`^ *${name}\\b.* = \\{([^}]*)`, "m");
-    const [, body = ""] = dictionary.exec(WORKER_FILES["programs/export_predictions.py"]) ?? [];
-    return [...body.matchAll(/"(\w+)": "?([\w.]+)/g)].map(([, key, value]) => [key, value]);
-  };
-  deepEqual(entriesOf("ENDINGS"), EXPORT_FORMATS.map((one) => [one, EXPORT_TYPES[one].ending]));
-  deepEqual(entriesOf("savers").map(([format]) => format), EXPORT_FORMATS);
+Deno.test("Python has the ending of each export format that it writes", () => {
+  const source = WORKER_FILES["programs/export_predictions.py"];
+  const [, endings = ""] = /^ENDINGS = (.*)$/m.exec(source) ?? [];
+  deepEqual(
+    Object.entries(JSON.parse(endings)),
+    EXPORT_FORMATS.filter((one) => !isTableFormat(one)).map((
+      one,
+    ) => [one, EXPORT_TYPES[one].ending]),
+  );
 });
 
 Deno.test("an exported file is recognized by its ending", () => {

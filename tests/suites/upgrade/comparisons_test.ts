@@ -9,7 +9,6 @@ const versions = { "sleap-nn": "9.0.0", "sleap-io": "0.9.5" };
 Deno.test("upgrade: each shortcut is forced on for the release of its own package", () => {
   const forced = JSON.parse(forcedInventory(versions, []));
   equal(forced.kept_model.versions.at(-1), "9.0.0");
-  equal(forced.streamed_export.versions.at(-1), "0.9.5");
   equal(forced.frame_cache.versions, "any");
 });
 
@@ -35,6 +34,5 @@ Deno.test("upgrade: only a shortcut with all its names and a passed test is to b
   match(advice, /kept_model: leave out "9.0.0", because load is missing/);
   match(advice, /fast_scoring: leave out "9.0.0", because .* has failed/);
   match(advice, /sparse_targets: add "9.0.0"/);
-  match(advice, /streamed_export: keep "0.9.5"/);
   match(advice, /concern hdf5_axes.*\n.*sleap_nn_keys.py 9.0.0/);
 });

@@ -69,7 +69,7 @@ sys.stages = getattr(sys, "stages", 0) + 1
 print("stage", sys.stages)
 while "t9/" in " ".join(sys.argv) and not os.path.exists(os.path.dirname(__file__) + "/measured"):
     time.sleep(0.01)
-raise SystemExit(5 if '"nwb"' in sys.argv[1] else 0)
+raise SystemExit(5 if "t8/" in sys.argv[1] and '"nwb"' in sys.argv[1] else 0)
 `,
 };
 
@@ -162,7 +162,7 @@ for (const isSandboxed of [true, false]) {
     `one fork predicts a batch, and one exports and measures it ${how}`,
     async (scene, client) => {
       for (const number of [1, 2, 3]) {
-        equal(await calls(scene, client, task(number), SUCCEEDS, { export: ["csv"] }), number);
+        equal(await calls(scene, client, task(number), SUCCEEDS, { export: ["nwb"] }), number);
         const log = scene.log(task(number));
         equal(log.includes(LOADED), number === 1);
         const stages = log.filter((line) => line.startsWith("stage"));
@@ -303,20 +303,24 @@ gpuTest("a model whose memory stays in use blocks the GPU", async (scene, client
 }, { releaseMs: 300 });
 
 gpuTest("a failed export costs neither the other stages nor the model", async (scene, client) => {
-  await calls(scene, client, task(1), SUCCEEDS, { export: ["nwb", "csv"] });
-  match(warningsOf(scene, task(1)), /^The nwb export .* failed with exit code 5\..*\n$/);
-  equal(scene.log(task(1)).filter((line) => line === "stage 1").length, 2);
+  await calls(scene, client, task(8), SUCCEEDS, { export: ["nwb", "csv"] });
+  // The stand-in's predictions are no pose file, which the stage of the tables finds out.
+  match(
+    warningsOf(scene, task(8)),
+    /^The nwb export .* failed with exit code 5\..*\nNo csv file .* is damaged .*\n$/,
+  );
+  equal(scene.log(task(8)).filter((line) => line === "stage 1").length, 2);
   equal(await calls(scene, client, task(2)), 2);
 });
 
 gpuTest(
   "a stop during an export keeps the predictions, and names each loss",
   async (scene, client) => {
-    await scene.start(client, task(9), SUCCEEDS, { export: ["csv", "h5"] });
+    await scene.start(client, task(9), SUCCEEDS, { export: ["nwb", "h5"] });
     await until("the export", () => scene.log(task(9)).includes("stage 1"));
     client.endJob("job_stop", task(9));
     await scene.result(client, task(9));
-    match(warningsOf(scene, task(9)), /^The csv .* was stopped\.\nThe h5 .* was stopped\.\n$/);
+    match(warningsOf(scene, task(9)), /^The nwb .* was stopped\.\nThe h5 .* was stopped\.\n$/);
   },
 );
 

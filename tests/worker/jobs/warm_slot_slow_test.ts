@@ -316,26 +316,24 @@ Deno.test("warm process: it ends when it is idle", {
     deepEqual(problems, []);
   }));
 
-/** The h5 export fails in the given way, between two that succeed. */
+/** The export fails in the given way, and the stage after it succeeds. */
 const exportsWith = (fault: string) => ({
   "numpy.py": `
 import os, sys
 from pathlib import Path
 predictions = Path("output/predictions.slp")
 assert "is_fork" in predictions.read_text()
-for name in ("csv", "h5", "nwb"):
-    if f'"{name}"' in sys.argv[1]:
-        if name == "h5":
-            ${fault}
-        else:
-            predictions.with_suffix("." + name).write_text(name)
+if '"nwb"' in sys.argv[1]:
+    ${fault}
+else:
+    Path("output/measured").touch()
 raise SystemExit
 `,
 });
 const EXPORT_FAULTS = {
-  "cannot be copied": "os.mkfifo('output/a.h5')",
-  "damages earlier results":
-    "predictions.write_text(''); os.remove('output/predictions.csv'); sys.exit(1)",
+  "cannot be copied": "os.mkfifo('output/a.nwb')",
+  "damages earlier results": "predictions.write_text(''); sys.exit(1)",
+  "removes earlier results": "predictions.unlink(); sys.exit(1)",
 };
 /** A job without a model runs under `job-stages`, with one client for each stage. */
 const STAGE_RUNNERS = {
@@ -347,16 +345,16 @@ for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
   for (const [runner, more] of Object.entries(STAGE_RUNNERS)) {
     test(`an export that ${what} loses only itself, under ${runner}`, async (scene) => {
       const client = await scene.lab.client();
-      await scene.start(client, task(1), SUCCEEDS, { export: ["csv", "h5", "nwb"], ...more });
+      await scene.start(client, task(1), SUCCEEDS, { export: ["nwb"], ...more });
       const { stage_outcomes: outcomes } = await client.next("job_done", task(1));
       deepEqual(outcomes?.map(({ code }) => code), ["export_failed"]);
       const output = join(scene.lab.jobFolder(task(1)), "output");
       match(Deno.readTextFileSync(join(output, "predictions.slp")), /"is_fork": true/);
       deepEqual(
         [...Deno.readDirSync(output)].map(({ name }) => name).sort(),
-        ["predictions.csv", "predictions.nwb", "predictions.slp", WARNINGS_NAME],
+        ["measured", "predictions.slp", WARNINGS_NAME],
       );
-      match(Deno.readTextFileSync(join(output, WARNINGS_NAME)), /^The h5 export is missing.*\n$/);
+      match(Deno.readTextFileSync(join(output, WARNINGS_NAME)), /^The nwb export is missing.*\n$/);
     }, { files: { ...exportsWith(fault), "h5py.py": "def File(*_): raise OSError" } });
   }
 }

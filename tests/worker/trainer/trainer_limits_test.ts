@@ -16,11 +16,10 @@ Deno.test("a worker warns about the limits of an old sleap-nn", () => {
 });
 
 Deno.test("a worker says which shortcuts its versions lose, and what that costs", () => {
-  const tested = { path: "sleap-nn", python: "python", version: "0.3.5", ioVersion: "0.9.5" };
+  const tested = { path: "sleap-nn", python: "python", version: "0.3.5" };
   const warningWith = (change: object) => untestedShortcutWarning({ ...tested, ...change }) ?? "";
   equal(warningWith({}), "");
   equal(warningWith({ version: "9.0.0", python: undefined }), "");
   match(warningWith({ version: "9.0.0" }), /^sleap-nn 9.0.0 .*streamed_saving \(memory grows/);
   match(warningWith({ isFromSource: true }), /^sleap-nn 0.3.5 from source .*: kept_model /);
-  match(warningWith({ ioVersion: "9.0.0" }), /sleap-io 9.0.0 .*: streamed_export \([^)]*\)\./);
 });

@@ -45,6 +45,8 @@ export interface PathFacts {
   // The contents of an `.slp` file. They are unknown if it is damaged.
   readonly signature: PoseSignature;
   readonly outline: PoseOutline;
+  /** The export formats in which releases up to 0.7.0 have lost some of its poses. */
+  readonly lossyFormats: readonly string[];
   /** The first file of each video that it refers to. */
   readonly videoFiles: readonly string[];
   /** The subject of this fact is the paths of two files, joined by {@linkcode PAIR_SEPARATOR}. */
@@ -115,6 +117,7 @@ export class Inventory {
     fingerprint: new Map(),
     signature: new Map(),
     outline: new Map(),
+    lossyFormats: new Map(),
     videoFiles: new Map(),
     difference: new Map(),
     provenance: new Map(),

@@ -103,7 +103,7 @@ const tableSchema = z.object({
   revision: z.int(),
   /** Set if its format takes times from the video, and it was made while that was away. */
   lacks_video: z.literal(true).optional(),
-  /** Where it differs from the poses, if this computer has written it. */
+  /** Why there is nothing to write. Earlier releases also named the poses that it lacks. */
   warnings: z.array(z.string()).optional(),
 });
 /** A file that `export` has written, and may therefore replace or remove. */

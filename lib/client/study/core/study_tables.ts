@@ -1,7 +1,8 @@
 /** Finds the tables that `export` has written for a recording, and judges each by its content. */
 
 import type { VideoExport } from "../../../sleap/quality/core/proofreading.ts";
-import { EXPORT_FORMATS, EXPORT_REVISION } from "../../../sleap/runner/prediction_export.ts";
+import { EXPORT_FORMATS, type ExportFormat } from "../../../sleap/runner/prediction_export.ts";
+import { mayLackPoses } from "./export_revision.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { exportedAround } from "./study_folders.ts";
 import {
@@ -23,9 +24,13 @@ export function isMadeFrom(
 }
 
 /** Returns the state of a table that nobody has edited. */
-export function tableState(table: TableRecord, judge: InputJudge): VideoExport["state"] {
+export function* tableState(
+  inventory: Inventory,
+  table: TableRecord & { readonly format: ExportFormat },
+  judge: InputJudge,
+): Decision<VideoExport["state"]> {
   if (!isMadeFrom(judge, table)) return "stale";
-  return table.revision >= EXPORT_REVISION ? "current" : "outdated";
+  return (yield* mayLackPoses(inventory, table, judge.current)) ? "outdated" : "current";
 }
 
 export function* judgeTables(
@@ -43,13 +48,16 @@ export function* judgeTables(
     const { names, tables } = yield* tablesIn(inventory, home);
     const [name] = trackings.flatMap(recordedFilesOf).flatMap((file) => names.get(file) ?? []);
     if (name === undefined) continue;
-    for (const path of EXPORT_FORMATS.map((format) => tableName(name, format))) {
+    for (const format of EXPORT_FORMATS) {
+      const path = tableName(name, format);
       const table = tables[path];
       if (table === undefined) continue;
       const file = paths.join(home, TABLES_FOLDER, path);
       const sha256 = yield* inventory.ifPresent("sha256", file);
       if (sha256 === undefined) continue;
-      const state = sha256 === table.sha256 ? tableState(table, judge) : "changed";
+      const state = sha256 === table.sha256
+        ? yield* tableState(inventory, { ...table, format }, judge)
+        : "changed";
       judged.push({ file, state, table: `${TABLES_FOLDER}/${path}` });
     }
   }

@@ -1,12 +1,13 @@
 /** Finds the exports that jobs have saved of a recording's files, and judges each by its content. */
 
 import type { VideoExport } from "../../../sleap/quality/core/proofreading.ts";
-import { EXPORT_REVISION, exportFormatOf } from "../../../sleap/runner/prediction_export.ts";
+import { exportFormatOf } from "../../../sleap/runner/prediction_export.ts";
 import {
   isExportedFile,
   isQualityFile,
   isWarningsFile,
 } from "../../../sleap/runner/result_files.ts";
+import { mayLackPoses } from "./export_revision.ts";
 import type { Decision, Inventory } from "./inventory.ts";
 import { downloadedDigest, inputOf, type SavedExport, type StudyJob } from "./job_record.ts";
 import type { ExportNames } from "./path_rules.ts";
@@ -143,15 +144,22 @@ function* placesOf(inventory: Inventory, files: readonly string[]): Decision<Exp
 function* outdatedAmong(
   inventory: Inventory,
   saved: readonly SavedExport[],
-  { current, isCorrected }: InputJudge,
+  { current, counts, isCorrected }: InputJudge,
 ): Decision<Set<SavedExport>> {
-  const old = saved.filter(({ export_revision = 0 }) => export_revision < EXPORT_REVISION);
-  // Even predictions have labels if their input had some.
-  const hasLabels = old.length > 0 && current &&
-    (yield* inventory.ifPresent("outline", current.path))?.hasLabels;
-  return new Set(old.filter(({ path, input_sha256 }) => {
+  const outdated = new Set<SavedExport>();
+  for (const one of saved) {
+    const { path, input_sha256, export_revision: revision = 0 } = one;
     const format = exportFormatOf(path);
+    // Even predictions have labels if their input had some.
+    const hasLabels = revision === 0 && current &&
+      (yield* inventory.ifPresent("outline", current.path))?.hasLabels;
     // Only labels could spoil a CSV table, but an edit of the tracks could spoil an analysis file.
-    return format === "nwb" || hasLabels || (isCorrected(input_sha256) ?? format !== "csv");
-  }));
+    const isSpoilt = revision === 0 &&
+      (format === "nwb" || hasLabels || (isCorrected(input_sha256) ?? format !== "csv"));
+    const source = counts(input_sha256) ? current : undefined;
+    if (isSpoilt || (yield* mayLackPoses(inventory, { format, revision }, source))) {
+      outdated.add(one);
+    }
+  }
+  return outdated;
 }

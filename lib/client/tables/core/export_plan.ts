@@ -16,7 +16,11 @@
  * out, even while tables are still to be written, and the next plan continues from there.
  */
 
-import { EXPORT_FORMATS, type ExportFormat } from "../../../sleap/runner/prediction_export.ts";
+import {
+  EXPORT_FORMATS,
+  type ExportFormat,
+  type TableFormat,
+} from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import { spellingKey } from "../../study/core/path_spelling.ts";
 import {
@@ -42,13 +46,7 @@ import {
   type ReadyRecording,
 } from "./study_listing.ts";
 import { problemKind, type TableProblem } from "./table_problem.ts";
-import {
-  chooseTables,
-  type LocalFormat,
-  occupantOf,
-  type TableContext,
-  type TableSource,
-} from "./table_sources.ts";
+import { chooseTables, occupantOf, type TableContext, type TableSource } from "./table_sources.ts";
 import { mayDecideTable, missingCopyFolders, poseFolders } from "./unknown_folders.ts";
 import { findUntrackedVideos, type SubmittedVideo } from "./untracked_videos.ts";
 
@@ -98,7 +96,7 @@ export interface ExportPlan {
   readonly retirements: readonly string[];
   /** The tables that are removed after the placements. */
   readonly removals: readonly string[];
-  readonly toWrite: ReadonlyMap<ReadyRecording, readonly LocalFormat[]>;
+  readonly toWrite: ReadonlyMap<ReadyRecording, readonly TableFormat[]>;
   readonly forWorker: ReadonlyMap<ReadyRecording, readonly ExportFormat[]>;
   /** The unknown files and folders that could decide a table, besides those of single recordings. */
   readonly unreadable: readonly Unreadable[];
@@ -198,7 +196,7 @@ function* planRecordings(
   { context, request }: { readonly context: TableContext; readonly request: ExportRequest },
 ): Decision<Pick<ExportPlan, "toWrite" | "forWorker"> & { planned: PlannedRecording[] }> {
   const planned: PlannedRecording[] = [];
-  const toWrite = new Map<ReadyRecording, readonly LocalFormat[]>();
+  const toWrite = new Map<ReadyRecording, readonly TableFormat[]>();
   const forWorker = new Map<ReadyRecording, readonly ExportFormat[]>();
   for (const recording of recordings) {
     if (!isReady(recording) || recording.problem !== undefined) {

@@ -1,11 +1,14 @@
 /** Decides where each table of one recording comes from: a file that exists, this computer, or a worker. */
 
+import { missingTable, NO_FRAMES } from "../../../sleap/labels/tables/core/table_result.ts";
 import {
   EXPORT_FORMATS,
   EXPORT_REVISION,
   EXPORT_TYPES,
   type ExportFormat,
   exportFormatOf,
+  isTableFormat,
+  type TableFormat,
 } from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { ExportNames } from "../../study/core/path_rules.ts";
@@ -24,20 +27,14 @@ import { isOtherContent } from "./known_recordings.ts";
 import type { ReadyRecording } from "./study_listing.ts";
 import type { TableProblem } from "./table_problem.ts";
 
-/** The formats that this computer can write. */
-export type LocalFormat = "csv" | "h5";
-
 /** What became of a table that this computer was asked to write. */
 export type Draft =
   | {
     readonly type: "written";
     readonly path: string;
     readonly sha256: string;
-    readonly warnings: string[];
   }
-  | { readonly type: "empty"; readonly warnings: string[] }
-  /** Only a worker can export the file. */
-  | { readonly type: "unusual" }
+  | { readonly type: "empty" }
   | { readonly type: "failed"; readonly reason: string };
 
 /** One file may count for two recordings, if a folder was copied together with its choices. */
@@ -69,7 +66,7 @@ export type TableChoice =
     readonly forWorker: readonly ExportFormat[];
     readonly exports: readonly PlacedExport[];
   }
-  | { readonly type: "to_write"; readonly formats: readonly LocalFormat[] }
+  | { readonly type: "to_write"; readonly formats: readonly TableFormat[] }
   | { readonly type: "problem"; readonly problem: TableProblem };
 
 /** What lies at the path of a table. A file is ours only if it has the bytes that the record lists. */
@@ -103,10 +100,8 @@ export function* chooseTables(
   const { formats } = context.record;
   const { name, earlier, video } = recording;
   const isRenamed = earlier !== undefined && earlier.name !== name;
-  const draftOf = (format: ExportFormat) => context.drafts.get(draftKey(recording, format));
   // An analysis file holds its video's path, so it is written anew for a video that has moved.
-  const namesVideo = (format: ExportFormat) =>
-    format === "h5" && video.place !== undefined && draftOf(format)?.type !== "unusual";
+  const namesVideo = (format: ExportFormat) => format === "h5" && video.place !== undefined;
   const sources = new Map<ExportFormat, TableSource | undefined>();
   for (const format of formats) {
     const old = yield* existingTable(inventory, recording, { ...context, format });
@@ -116,18 +111,18 @@ export function* chooseTables(
   const lacking = formats.filter((format) => sources.get(format) === undefined);
   const downloads = lacking.length > 0 ? [context.workPlaceOf(recording)] : [];
   const exports = yield* judgeExports(inventory, recording.state.judge, downloads);
-  const toWrite: LocalFormat[] = [];
+  const toWrite: TableFormat[] = [];
   const forWorker: ExportFormat[] = [];
   for (const format of lacking) {
-    const draft = draftOf(format);
+    const draft = context.drafts.get(draftKey(recording, format));
     const usable = video.isMoved && namesVideo(format) ? [] : exports;
     if (draft?.type === "failed") {
       return { type: "problem", problem: { type: "export_failed", reason: draft.reason } };
     }
-    const source = draftedTable(recording, draft) ??
+    const source = (isTableFormat(format) ? draftedTable(recording, format, draft) : undefined) ??
       (yield* downloadedTable(inventory, recording, { format, exports: usable, downloads }));
     if (source !== undefined) sources.set(format, source);
-    else if (draft === undefined && (format === "csv" || format === "h5")) toWrite.push(format);
+    else if (isTableFormat(format)) toWrite.push(format);
     else forWorker.push(format);
   }
   // Invariant 3: its tables in earlier formats stay until a worker has made the new ones.
@@ -162,7 +157,8 @@ function* existingTable(
   }
   for (const table of candidates) {
     const found = yield* occupantOf(inventory, context, table);
-    if (found.type !== "ours" || tableState(found.record, judge) !== "current") continue;
+    if (found.type !== "ours") continue;
+    if ((yield* tableState(inventory, { ...found.record, format }, judge)) !== "current") continue;
     // Equal poses may be those of another video, such as another empty arena.
     const isOwn = earlier && table === usual && !isOtherContent(video, earlier.known);
     if (!isOwn && !judge.counts(found.record.input)) continue;
@@ -178,12 +174,13 @@ function newRecord({ file }: ReadyRecording, sha256: string | null): TableRecord
 
 function draftedTable(
   recording: ReadyRecording,
+  format: TableFormat,
   draft: Draft | undefined,
 ): TableSource | undefined {
   if (draft?.type !== "written" && draft?.type !== "empty") return undefined;
   const written = draft.type === "written" ? draft : undefined;
   const record = newRecord(recording, written?.sha256 ?? null);
-  if (draft.warnings.length > 0) record.warnings = draft.warnings;
+  if (written === undefined) record.warnings = [missingTable(format, NO_FRAMES)];
   return { record, from: written?.path };
 }
 

@@ -5,9 +5,8 @@ import { inflateSync } from "node:zlib";
 import { Dataset, File } from "h5wasm/node";
 import { ANALYSIS_TEMPLATE, CHUNK_FRAMES } from "./analysis_template.ts";
 import { pythonJson } from "./core/python_text.ts";
-import { POINT_VALUES, type TablePose } from "./core/table_pose.ts";
-import type { TrackSurvey } from "./core/track_survey.ts";
-import type { PoseHeader } from "./pose_header.ts";
+import { POINT_VALUES, type TablePose, type TableShape } from "./core/table_pose.ts";
+import type { TableVideo } from "./pose_header.ts";
 
 /** The release of sleap-io whose files these equal. */
 const SLEAP_IO_VERSION = "0.9.5";
@@ -21,12 +20,16 @@ interface PendingPose {
   readonly start: number;
 }
 
+/** What an analysis file says about the origin of its poses. */
+interface PoseSource {
+  readonly video: TableVideo;
+  readonly provenanceJson: string;
+}
+
 export class AnalysisFile implements Disposable {
   readonly #file: File;
   readonly #parts: number;
   readonly #poseNumbers: number;
-  /** The position in the arrays of each track that has a pose. */
-  readonly #slots: ReadonlyMap<number, number>;
   /** The poses of one chunk of frames, by slot. */
   readonly #pending = new Map<number, PendingPose[]>();
   readonly #numbers = new Float64Array(PENDING_NUMBERS_MAX);
@@ -35,30 +38,24 @@ export class AnalysisFile implements Disposable {
   #used = 0;
   #chunk = 0;
 
-  constructor(path: string, header: PoseHeader, survey: TrackSurvey) {
-    const tracks = survey.usedTracks();
-    this.#slots = new Map(tracks.map((track, slot) => [track, slot]));
-    this.#parts = header.skeleton.parts.length;
+  constructor(path: string, shape: TableShape, source: PoseSource) {
+    this.#parts = shape.skeleton.parts.length;
     this.#poseNumbers = this.#parts * POINT_VALUES.length + 2;
     this.#series = new Float64Array(this.#poseNumbers * CHUNK_FRAMES);
-    const names = tracks.length > 0
-      ? tracks.map((track) => header.tracks[track] ?? "")
-      : Array.from({ length: survey.posesMax }, (_, place) => `track_${place}`);
-    const frames = Math.max((survey.lastFrame ?? 0) + 1, header.video.frames);
+    const tracks = shape.tracks.length;
+    const frames = Math.max((shape.lastFrame ?? 0) + 1, source.video.frames);
     Deno.writeFileSync(path, inflateSync(Buffer.from(ANALYSIS_TEMPLATE, "base64")));
     this.#file = new File(path, "a");
-    this.#array("tracks").resize([names.length, 2, this.#parts, frames]);
-    this.#array("track_occupancy").resize([frames, names.length]);
-    this.#array("point_scores").resize([names.length, this.#parts, frames]);
-    this.#array("instance_scores").resize([names.length, frames]);
-    this.#array("tracking_scores").resize([names.length, frames]);
-    withoutDates(() => describe(this.#file, header, names));
+    this.#array("tracks").resize([tracks, 2, this.#parts, frames]);
+    this.#array("track_occupancy").resize([frames, tracks]);
+    this.#array("point_scores").resize([tracks, this.#parts, frames]);
+    this.#array("instance_scores").resize([tracks, frames]);
+    this.#array("tracking_scores").resize([tracks, frames]);
+    withoutDates(() => describe(this.#file, shape, source));
   }
 
-  /** Poses must come in the order of their frames. Of two with one track, the later is kept. */
-  add({ frame, place, track, score, trackingScore, points }: TablePose): void {
-    const slot = this.#slots.size > 0 ? this.#slots.get(track) : place;
-    if (slot === undefined) return;
+  /** Poses must come in the order of their frames. */
+  add({ frame, slot, score, trackingScore, points }: TablePose): void {
     const chunk = Math.floor(frame / CHUNK_FRAMES);
     if (chunk !== this.#chunk || this.#used + this.#poseNumbers > PENDING_NUMBERS_MAX) this.flush();
     this.#chunk = chunk;
@@ -114,9 +111,10 @@ export class AnalysisFile implements Disposable {
 /** Writes everything but the poses. */
 function describe(
   file: File,
-  { skeleton, video, provenanceJson }: PoseHeader,
-  trackNames: readonly string[],
+  { skeleton, tracks }: TableShape,
+  { video, provenanceJson }: PoseSource,
 ): void {
+  const trackNames = tracks.map(({ name }) => name);
   const { parts, edges, symmetries } = skeleton;
   const namesOf = (link: readonly number[]): string[] => link.map((part) => parts[part] ?? "");
   const writeList = (name: string, data: string[] | number[], dtype: string, shape?: number[]) => {
@@ -125,13 +123,13 @@ function describe(
     else file.create_dataset({ name, data, dtype, shape: shape ?? [data.length] });
   };
   const edgeNames = edges.flatMap(namesOf);
-  writeList("track_names", [...trackNames], bytesType(trackNames));
+  writeList("track_names", trackNames, bytesType(trackNames));
   writeList("node_names", [...parts], bytesType(parts));
   writeList("edge_names", edgeNames, bytesType(edgeNames), [edges.length, 2]);
   writeList("edge_inds", edges.flat(), "<q", [edges.length, 2]);
   file.create_dataset({ name: "labels_path", data: "", dtype: "S" });
   file.create_dataset({ name: "video_path", data: video.files, dtype: "S" });
-  file.create_dataset({ name: "video_ind", data: 0, dtype: "<q" });
+  file.create_dataset({ name: "video_ind", data: video.index, dtype: "<q" });
   file.create_dataset({ name: "provenance", data: provenanceJson, dtype: "S" });
   const attributes = {
     preset: "matlab",

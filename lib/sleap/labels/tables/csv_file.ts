@@ -2,8 +2,7 @@
 
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { PoseCsv } from "./core/pose_csv.ts";
-import type { TablePose } from "./core/table_pose.ts";
-import type { TrackSurvey } from "./core/track_survey.ts";
+import type { TablePose, TableShape } from "./core/table_pose.ts";
 import type { PoseHeader } from "./pose_header.ts";
 
 /** Characters per write. Higher: more memory; lower: more system calls. */
@@ -14,10 +13,10 @@ export class CsvFile implements Disposable {
   readonly #file: number;
   #pending: string;
 
-  constructor(path: string, { skeleton, tracks }: PoseHeader, survey: TrackSurvey) {
-    this.#csv = new PoseCsv(skeleton.parts, tracks);
-    // sleap-io writes no columns without poses. A worker keeps them if a person has deleted the poses.
-    this.#pending = survey.posesMax > 0 || tracks.length > 0 ? this.#csv.header : "\n";
+  constructor(path: string, shape: TableShape, { tracks: listed }: PoseHeader) {
+    this.#csv = new PoseCsv(shape);
+    // sleap-io writes no columns without poses. They stay if a person has deleted the poses.
+    this.#pending = shape.tracks.length > 0 || listed.length > 0 ? this.#csv.header : "\n";
     this.#file = openSync(path, "w");
   }
 

@@ -1,95 +1,149 @@
 /** Reads everything but the poses that the tables of a pose file need, as sleap-io reads it. */
 
-import { type File, Group } from "h5wasm/node";
+import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
 import { storedProvenance } from "../stored_provenance.ts";
-import { stringAttribute } from "../training_package/label_texts.ts";
+import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
-import { trackNames } from "../training_package/skeleton_list.ts";
 import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
-import { jsonMembers, jsonObject, pythonJson } from "./core/python_text.ts";
+import { jsonMembers, jsonObject, mapStrings, pythonJson } from "./core/python_text.ts";
 import { decodeSkeletons, type Skeleton } from "./core/stored_skeleton.ts";
 import { sleapIoVideoName } from "./core/video_name.ts";
-import { UnusualPoses } from "./table_result.ts";
 
 /** The first version of the `.slp` format that may store poses differently. */
 const FORMAT_LIMIT = 3;
 /** Higher: untrusted labels use more memory; lower: a badly fragmented tracking fails. */
 const TRACKS_MAX = 1_000_000;
 
+/** A script may name a track with a number. */
+const trackSchema = z.tuple([z.unknown(), z.union([z.string(), z.number()])]);
 const shapeSchema = z.tuple([z.int().min(0)], z.unknown());
+const cropsSchema = z.array(z.object({
+  video: z.int(),
+  crop: z.tuple([z.int(), z.int(), z.int(), z.int()]),
+  fill: z.union([z.number(), z.array(z.number())]).default(0),
+}));
+
+export interface TableVideo {
+  /** Its position in the file's list. */
+  readonly index: number;
+  /** One video file, or one image per frame. */
+  readonly files: string | string[];
+  /** The dataset with its frames, in an HDF5 video or in the pose file itself. */
+  readonly dataset: string | undefined;
+  /** 0 if the file does not record it. */
+  readonly frames: number;
+  readonly backendJson: string;
+}
 
 export interface PoseHeader {
   /** The version of the `.slp` format. */
   readonly format: number;
-  /** The first skeleton, which the tables use. */
-  readonly skeleton: Skeleton;
-  /** Whether each skeleton has the body parts of the first. */
-  readonly isLikeFirst: readonly boolean[];
+  readonly skeletons: readonly Skeleton[];
   readonly tracks: readonly string[];
-  readonly video: {
-    /** One video file, or one image per frame. */
-    readonly files: string | string[];
-    /** 0 if the file does not record it. */
-    readonly frames: number;
-    readonly backendJson: string;
-  };
+  readonly videos: readonly TableVideo[];
   readonly provenanceJson: string;
 }
 
+/** How the tables refer to other files. */
+export interface TableNames {
+  /** Replaces the path of a video that is one file. */
+  readonly video?: string | undefined;
+  /** Rewrites the paths in a text, if the tables are for another computer. */
+  readonly translate?: (text: string) => string;
+  /** A copy of the pose file whose list of videos counts. */
+  readonly relinked?: File | undefined;
+}
+
 /**
- * @param path The name by which the tables refer to the file.
- * @param videoPath Replaces the path of a video that is one file.
- * @throws {LabelsRefused} If it is no pose file.
- * @throws {UnusualPoses} If only sleap-io can export it.
+ * @param path The file's absolute path, with forward slashes.
+ * @throws {LabelsRefused} If it is no pose file, or has a later format.
  */
-export function readPoseHeader(
-  file: File,
-  path: string,
-  videoPath: string | undefined,
-): PoseHeader {
+export function readPoseHeader(file: File, path: string, names: TableNames): PoseHeader {
   const group = file.get("metadata");
   if (!(group instanceof Group)) throw invalid(path, "metadata");
   const format = Number(group.attrs["format_id"]?.value);
   if (Number.isNaN(format)) throw invalid(path, "format version");
-  if (format >= FORMAT_LIMIT) throw new UnusualPoses(`it has the newer format ${format}`);
-  const metadata = jsonMembers(stringAttribute(group, "json") ?? "");
-  const skeletons = decodeSkeletons(metadata);
-  if (skeletons === undefined) throw invalid(path, "skeleton");
-  const [skeleton = { name: "", parts: [], edges: [], symmetries: [] }] = skeletons;
-  const tracks = trackNames(file, TRACKS_MAX);
-  if (!tracks.every((name) => name !== undefined)) {
-    throw new UnusualPoses("the name of a track is not text");
+  if (format >= FORMAT_LIMIT) {
+    throw new LabelsRefused(`${path} has the newer SLEAP format ${format}. Upgrade sleap-rtc.`);
   }
+  const skeletons = decodeSkeletons(jsonMembers(stringAttribute(group, "json") ?? ""));
+  if (skeletons?.every(({ parts }) => new Set(parts).size === parts.length) !== true) {
+    throw invalid(path, "skeleton");
+  }
+  const { translate = String } = names;
+  const provenance = jsonObject(storedProvenance(file).set("filename", pythonJson(path)));
   return {
     format,
-    skeleton,
-    isLikeFirst: skeletons.map(({ parts }) => pythonJson(parts) === pythonJson(skeleton.parts)),
-    tracks,
-    video: readVideo(file, path, videoPath),
-    provenanceJson: jsonObject(storedProvenance(file).set("filename", pythonJson(path))),
+    skeletons,
+    tracks: readTrackNames(file, path),
+    videos: readVideos(file, path, names),
+    provenanceJson: mapStrings(provenance, translate),
   };
 }
 
-function readVideo(file: File, path: string, videoPath: string | undefined): PoseHeader["video"] {
-  const [video, ...others] = videosIn(file, path);
-  if (video === undefined) throw new UnusualPoses("it lists no video");
-  if (others.length > 0) throw new UnusualPoses("it has several videos");
-  const names = video.files.map(sleapIoVideoName);
-  const [stored] = names;
-  const isEmbedded = stored === undefined;
+function readTrackNames(file: File, path: string): string[] {
+  return textsOf(file, "tracks_json", TRACKS_MAX).map((text) => {
+    const track = decodeJson(text, trackSchema);
+    if (!track.ok) throw invalid(path, "list of tracks");
+    return String(track.value[1]);
+  });
+}
+
+function readVideos(
+  file: File,
+  path: string,
+  { video: videoPath, translate = String, relinked = file }: TableNames,
+): TableVideo[] {
+  const crops = readCrops(file, path);
+  const stored = videoTexts(relinked, path);
   // A job relinks an external video, which changes the order of its entry's keys.
-  const [entry = ""] = isEmbedded ? videoTexts(file, path) : relinkedEntries(file, path, new Map());
-  const backend = jsonMembers(jsonMembers(entry).get("backend") ?? "");
-  const singleFile = isEmbedded ? path : videoPath ?? stored;
-  const files = backend.has("filenames") || names.length > 1 ? names : singleFile;
-  const shape = decodeJson(backend.get("shape") ?? "", shapeSchema);
-  return {
-    files,
-    frames: shape.ok ? shape.value[0] : 0,
-    backendJson: jsonObject(backend.set("filename", pythonJson(files))),
-  };
+  const reordered = relinkedEntries(relinked, path, new Map());
+  return videosIn(relinked, path).map((video, index) => {
+    const names = video.files.map((name) => sleapIoVideoName(translate(name)));
+    const [first] = names;
+    const isEmbedded = first === undefined;
+    const entry = (isEmbedded ? stored : reordered)[index] ?? "";
+    const backend = jsonMembers(mapStrings(jsonMembers(entry).get("backend") ?? "", translate));
+    const singleFile = isEmbedded ? translate(path) : videoPath ?? first;
+    const files = backend.has("filenames") || names.length > 1 ? names : singleFile;
+    const shape = decodeJson(backend.get("shape") ?? "", shapeSchema);
+    const crop = crops.find((one) => one.video === index);
+    if (crop !== undefined) addCrop(backend, crop, shape.ok ? shape.value : undefined);
+    return {
+      index,
+      files,
+      dataset: video.dataset,
+      frames: shape.ok ? shape.value[0] : 0,
+      backendJson: jsonObject(backend.set("filename", pythonJson(files))),
+    };
+  });
+}
+
+function readCrops(file: File, path: string): z.infer<typeof cropsSchema> {
+  const [json = "[]"] = textsOf(file, "video_crops", 1);
+  const crops = decodeJson(json, cropsSchema);
+  if (!crops.ok) throw invalid(path, "list of crops");
+  return crops.value;
+}
+
+/** The poses of a cropped video are relative to the crop, so an analysis file must record it. */
+function addCrop(
+  backend: Map<string, string>,
+  { crop, fill }: z.infer<typeof cropsSchema>[number],
+  shape: readonly unknown[] | undefined,
+): void {
+  const [left, top, right, bottom] = crop;
+  const cropped = shape?.toSpliced(1, 2, bottom - top, right - left);
+  const added = JSON.stringify({ source_shape: shape, shape: cropped, crop, crop_fill: fill });
+  for (const [key, json] of jsonMembers(added)) backend.set(key, json);
+}
+
+/** Returns no texts if the file lacks the list. */
+function textsOf(file: File, name: string, rowsMax: number): string[] {
+  const list = file.keys().includes(name) ? file.get(name) : null;
+  return list instanceof Dataset ? textsIn(list, rowsMax) : [];
 }
 
 function invalid(path: string, part: string): LabelsRefused {

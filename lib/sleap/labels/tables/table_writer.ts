@@ -1,6 +1,6 @@
 /**
- * Writes the CSV and analysis files of a pose file, with memory that barely grows with its length.
- * They equal those of `export_predictions.py`, as `streamed_export_slow_test.ts` checks.
+ * Writes the CSV and analysis files of a pose file, on a laptop and on a worker, with memory that
+ * barely grows with its length. They have sleap-io's layout, as `table_layout_slow_test.ts` checks.
  */
 
 import { resolve } from "node:path";
@@ -9,45 +9,103 @@ import { errorMessage } from "../../../base/error_message.ts";
 import { withSlashes } from "../../../os/platform/paths.ts";
 import { withLabelsFile } from "../training_package/labels_file.ts";
 import { AnalysisFile } from "./analysis_file.ts";
-import { TrackSurvey } from "./core/track_survey.ts";
 import { CsvFile } from "./csv_file.ts";
-import { type PoseHeader, readPoseHeader } from "./pose_header.ts";
+import { readPoseHeader, type TableNames, type TableVideo } from "./pose_header.ts";
 import { PoseReader } from "./pose_reader.ts";
-import {
-  type TableResult,
-  type TableTarget,
-  TableUnwritable,
-  UnusualPoses,
-} from "./table_result.ts";
+import { type TableResult, type TableTarget, TableUnwritable } from "./core/table_result.ts";
 
-const FILE_TYPES = { csv: CsvFile, h5: AnalysisFile } as const;
-/** sleap-io adds a frame for each of these that lies outside the table of frames. */
-const ANNOTATIONS = ["masks", "bboxes", "centroids", "rois", "label_images"];
+/** The tables in which some models store their results instead of poses. */
+const OTHER_RESULTS = ["centroids", "masks", "bboxes", "label_images"];
 
 /**
- * Writes one table. After an error it may be incomplete, and HDF5 in any state.
+ * Writes the table of a recording. After an error it may be incomplete, and HDF5 in any state.
  *
  * @param onProgress Called for each frame and each pose.
  * @throws {LabelsRefused} If the file at `path` is damaged.
  * @throws {TableUnwritable} If the target cannot be written.
  */
-export async function writeTable(
+export function writeTable(
   path: string,
   target: TableTarget,
   onProgress: () => void,
 ): Promise<TableResult> {
-  try {
-    return await withLabelsFile(path, "r", (file) => {
-      const header = readPoseHeader(file, portable(path), target.video && portable(target.video));
-      requireUsual(file, header, target);
-      return writePoses(new PoseReader(file, header), header, { target, onProgress });
-    });
-  } catch (thrown) {
-    let error = thrown;
-    // On a full disk, closing a file fails too.
-    while (error instanceof SuppressedError) error = error.suppressed;
-    if (error instanceof UnusualPoses) return { type: "unusual", reason: error.message };
-    throw error;
+  return withLabelsFile(path, "r", (file): TableResult => {
+    const names = { video: target.video && portable(target.video) };
+    const poses = new PoseFile(file, path, { names, onProgress });
+    const [video = poses.videos[0], ...others] = poses.videos.filter((one) => poses.hasFrames(one));
+    if (video === undefined) return { type: "empty" };
+    if (others.length === 0) return poses.write(video, target);
+    const reason =
+      `it has frames of several videos. Run \`sleap-rtc track FILE --export ${target.format}\` on it`;
+    return { type: "refused", reason };
+  });
+}
+
+/** An open pose file. Its methods throw as {@linkcode writeTable} does. */
+export class PoseFile {
+  readonly reader: PoseReader;
+  readonly #hasOnlyOtherResults: boolean;
+  readonly #onProgress: () => void;
+
+  constructor(
+    file: File,
+    path: string,
+    { names = {}, onProgress = () => {} }: {
+      readonly names?: TableNames;
+      readonly onProgress?: () => void;
+    } = {},
+  ) {
+    this.reader = new PoseReader(file, readPoseHeader(file, portable(path), names));
+    this.#hasOnlyOtherResults = !hasRows(file, "instances") &&
+      OTHER_RESULTS.some((name) => hasRows(file, name));
+    this.#onProgress = onProgress;
+  }
+
+  get videos(): readonly TableVideo[] {
+    return this.reader.header.videos;
+  }
+
+  hasFrames(video: TableVideo): boolean {
+    return !this.reader.frames(video).next().done;
+  }
+
+  /** Writes the table of one video. Unless that is `written` or throws, it makes no file. */
+  write(video: TableVideo, { format, path }: Omit<TableTarget, "video">): TableResult {
+    if (this.#hasOnlyOtherResults) {
+      const reason = "the predictions have centroids, masks or boxes instead of poses. " +
+        "Read those from the .slp file";
+      return { type: "refused", reason };
+    }
+    const { reader } = this;
+    const { shape } = reader.survey(video, this.#onProgress);
+    // A recording without animals still gets its CSV file, so that a script finds one.
+    const needsFrames = format === "h5" || this.videos.length > 1;
+    if (needsFrames && shape.lastFrame === undefined) return { type: "empty" };
+    if (format === "csv" && shape.skeleton.parts.includes("instance")) {
+      const reason = "the body part `instance` would repeat the column instance.score. " +
+        "Rename it in SLEAP, or export h5";
+      return { type: "refused", reason };
+    }
+    const file = writing(
+      path,
+      () =>
+        format === "csv"
+          ? new CsvFile(path, shape, reader.header)
+          : new AnalysisFile(path, shape, { ...reader.header, video }),
+    );
+    try {
+      using stack = new DisposableStack();
+      stack.defer(() => writing(path, () => file[Symbol.dispose]()));
+      for (const pose of reader.poses(video, shape)) {
+        writing(path, () => file.add(pose));
+        this.#onProgress();
+      }
+      writing(path, () => file.flush());
+    } catch (error) {
+      // On a full disk, closing a file fails too.
+      throw error instanceof SuppressedError ? error.suppressed : error;
+    }
+    return { type: "written" };
   }
 }
 
@@ -55,47 +113,12 @@ function portable(path: string): string {
   return withSlashes(resolve(path));
 }
 
-function requireUsual(
-  file: File,
-  { skeleton: { parts } }: PoseHeader,
-  { format }: TableTarget,
-): void {
-  if (new Set(["instance", ...parts]).size <= parts.length) {
-    throw new UnusualPoses("two of its columns would have one name");
-  }
-  if (format !== "h5") return;
-  const names = file.keys();
-  if (names.includes("video_crops")) throw new UnusualPoses("its video is cropped");
-  const hasOthers = names.filter((name) => ANNOTATIONS.includes(name)).some((name) => {
-    const table = file.get(name);
-    return table instanceof Group || table instanceof Dataset && table.shape?.[0] !== 0;
-  });
-  if (hasOthers) throw new UnusualPoses("it has other annotations than poses");
-}
-
-function writePoses(
-  reader: PoseReader,
-  header: PoseHeader,
-  { target, onProgress }: { readonly target: TableTarget; readonly onProgress: () => void },
-): TableResult {
-  // This pass also finds whatever is unusual, before any file is made.
-  const survey = new TrackSurvey(header.tracks);
-  for (const { frame, poses } of reader.frames()) {
-    survey.add(frame, poses.map(({ track }) => track));
-    onProgress();
-  }
-  const { format, path } = target;
-  const warnings = survey.warnings(format);
-  if (format === "h5" && survey.lastFrame === undefined) return { type: "empty", warnings };
-  const file = writing(path, () => new FILE_TYPES[format](path, header, survey));
-  using stack = new DisposableStack();
-  stack.defer(() => writing(path, () => file[Symbol.dispose]()));
-  for (const pose of reader.poses()) {
-    writing(path, () => file.add(pose));
-    onProgress();
-  }
-  writing(path, () => file.flush());
-  return { type: "written", warnings };
+/** A table is a dataset, or a group with one dataset for each column. */
+function hasRows(file: File, name: string): boolean {
+  const table = file.keys().includes(name) ? file.get(name) : null;
+  const [first] = table instanceof Group ? table.keys() : [];
+  const column = first === undefined ? table : file.get(`${name}/${first}`);
+  return column instanceof Dataset && column.shape?.[0] !== 0;
 }
 
 /** Runs `work` on the table at `path`, so that its failure is not blamed on the pose file. */

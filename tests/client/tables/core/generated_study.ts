@@ -161,7 +161,6 @@ export class GeneratedStudy {
           type: "written",
           path: sha256,
           sha256,
-          warnings: [],
         });
       }
     }

@@ -1,4 +1,4 @@
-/** Tests the tables that this computer writes. `streamed_export_slow_test.ts` compares them with sleap-io's. */
+/** Tests the tables that this computer writes. `table_layout_slow_test.ts` compares them with sleap-io's. */
 
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { readdirSync } from "node:fs";
@@ -7,7 +7,8 @@ import { fileURLToPath } from "node:url";
 import { Dataset } from "h5wasm/node";
 import { withSlashes } from "../../../../lib/os/platform/paths.ts";
 import { ForeignLabels } from "../../../../lib/sleap/labels/foreign_labels.ts";
-import { TableUnwritable } from "../../../../lib/sleap/labels/tables/table_result.ts";
+import { readLossyFormats } from "../../../../lib/sleap/labels/tables/compat/lossy_formats.ts";
+import { TableUnwritable } from "../../../../lib/sleap/labels/tables/core/table_result.ts";
 import { writeTable } from "../../../../lib/sleap/labels/tables/table_writer.ts";
 import { LabelTable } from "../../../../lib/sleap/labels/training_package/label_table.ts";
 import { withLabelsFile } from "../../../../lib/sleap/labels/training_package/labels_file.ts";
@@ -40,15 +41,9 @@ async function writeChanged(folder: string, place: string, value: number): Promi
   return await writeTable(path, h5, () => {});
 }
 
-Deno.test("a pose without a track is in the CSV file, and is reported as missing from the other", () =>
+Deno.test("a pose without a track has an empty cell in the CSV file, and a further track in the other", () =>
   withFolder(async (folder) => {
-    deepEqual(await writeChanged(folder, "instances.track", -1), {
-      type: "written",
-      warnings: [
-        "The h5 file lacks 1 pose without a track, in frame 0 (counted from 0). In SLEAP, give " +
-        "each pose its own track or delete it, and export again.",
-      ],
-    });
+    deepEqual(await writeChanged(folder, "instances.track", -1), { type: "written" });
     const { csv, h5 } = targetsIn(folder);
     deepEqual(Deno.readTextFileSync(csv.path).split("\n", 3), [
       "track,frame_idx,instance.score,head.score,head.x,head.y,tail.score,tail.x,tail.y",
@@ -58,9 +53,10 @@ Deno.test("a pose without a track is in the CSV file, and is reported as missing
     const firstFrame = await withLabelsFile(
       h5.path,
       "r",
-      (file) => new Dataset(file.file_id, "/tracks").slice([[0, 2], [], [], [0, 1]]),
+      (file) => new Dataset(file.file_id, "/tracks").slice([[], [], [], [0, 1]]),
     );
-    deepEqual(firstFrame, Float64Array.of(NaN, NaN, NaN, NaN, 20.5, 11.5, 44, 48));
+    const tracked = [NaN, NaN, NaN, NaN, 20.5, 11.5, 44, 48, 20.5, 11.5, 72, 76];
+    deepEqual(firstFrame, Float64Array.of(...tracked, 20.5, 11.5, 16, 20));
   }));
 
 Deno.test("an analysis file has the same bytes on another day", () =>
@@ -89,12 +85,33 @@ Deno.test("an analysis file names the video where it is now, if that is known", 
     }
   }));
 
-Deno.test("an unusual file leaves no table", () =>
+Deno.test("a frame that is listed twice keeps the poses of both entries", () =>
   withFolder(async (folder) => {
-    const result = await writeChanged(folder, "frames.frame_idx", 1);
-    deepEqual(result, { type: "unusual", reason: "it lists frame 1 twice" });
-    deepEqual(readdirSync(folder), ["changed.slp"]);
+    await writeChanged(folder, "frames.frame_idx", 1);
+    const rows = Deno.readTextFileSync(targetsIn(folder).csv.path).match(/^\w+,[01],/gm);
+    deepEqual(rows, [
+      "track_0_duplicate,1,",
+      "track_1_duplicate,1,",
+      "track_2,1,",
+      "track_0,1,",
+      "track_1,1,",
+    ]);
   }));
+
+for (
+  const [place, value, formats] of [
+    ["instances.track", 0, []],
+    ["instances.track", -1, ["h5"]],
+    ["instances.track", 1, ["h5", "nwb"]],
+    ["frames.frame_idx", 1, ["h5", "mp4", "nwb"]],
+  ] as const
+) {
+  Deno.test(`with ${value} in ${place}, earlier releases lost poses in [${formats}]`, () =>
+    withFolder(async (folder) => {
+      await writeChanged(folder, place, value);
+      deepEqual(await readLossyFormats(join(folder, "changed.slp")), formats);
+    }));
+}
 
 for (const place of ["frames.instance_id_end", "instances.track", "instances.point_id_end"]) {
   Deno.test(`a file is refused if its ${place} refers to nothing`, () =>

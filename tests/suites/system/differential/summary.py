@@ -27,7 +27,7 @@ INPUTS = re.compile(r"\.(mp4|mov|mkv|avi)$|^labels\.slp$")
 PROVENANCE = re.compile(r"(provenance|sleap-rtc-(quality|accuracy))\.json$|(^|/)quality\.csv$")
 H5_PROVENANCE = re.compile(r"^(provenance|labels_path|@video_backend_metadata)$")
 NWB_PROVENANCE = re.compile(
-    r"^(specifications|identifier|file_create_date|session_start_time|timestamps_reference_time)"
+    r"^(specifications|identifier|file_create_date|session_\w+|timestamps_reference_time)"
     r"|(object_id|/scorer|@\.specloc)$|/(timestamps|starting_time)\b"
 )
 METRICS_PROVENANCE = re.compile(r"\bvideo_paths$")

@@ -105,7 +105,7 @@ export class Project {
       ...["--run-name", job.name, "--failover-after", String(failoverSeconds(this.#schedule))],
       ...job.isOnShare ? ["--mount", `lab=${this.#share}`] : [],
       ...job.heldIn === "tracking" ? ["--tracking"] : [],
-      ...job.heldIn === "export" ? ["--export", "csv"] : [],
+      ...job.heldIn === "export" ? ["--export", "nwb"] : [],
       ...job.isDetached ? ["--detach"] : [],
     ];
   }

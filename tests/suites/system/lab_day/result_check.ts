@@ -103,7 +103,7 @@ function expectedOf(plan: PlannedJob, day: DayRecord): Expected[] {
     );
     const table = {
       name: exportName(name),
-      path: RegExp(`^${prefix}predictions\\.csv$`),
+      path: RegExp(`^${prefix}predictions\\.nwb$`),
       texts: texts.map((text) => `${text}\n`),
     };
     const warning = { name: warningName(name), path: RegExp(`^${prefix}.*warnings\\.txt$`) };

@@ -44,9 +44,9 @@ after_prediction() {
   stage "$1"
 }
 
-export_csv() {
+export_nwb() {
   after_prediction export "$1"
-  echo $stamp | save "${1%.slp}.csv" || exit 1
+  echo $stamp | save "${1%.slp}.nwb" || exit 1
 }
 
 give_up_gpu() { echo "sleap-rtc: the GPU is no longer needed"; }
@@ -169,7 +169,7 @@ case "$1 $2" in
   *" sleap_nn.cli") echo listening && exec sleep 86400 ;;
   *" torch" | */compile_package.py\ ) exit 0 ;;
   '{"range"'*) after_prediction quality "$3" && exit ;;
-  */predictions.slp\ *) export_csv "$1" && exit ;;
+  */predictions.slp\ *) export_nwb "$1" && exit ;;
   */output\ ) after_prediction restoring "$1/predictions.slp" && exit ;;
   *) echo "The stand-in does not know these arguments: $*" >&2 && exit 2 ;;
 esac

@@ -1,7 +1,6 @@
 /** Exports proofread files without their videos, and compares the tables with their poses. */
 
 import { deepEqual, equal, match } from "node:assert/strict";
-import { EOL } from "node:os";
 import { retrackingWarnings } from "../../../../lib/planning/retracking_warnings.ts";
 import { prepareTracking } from "../../../../lib/planning/tracking_request.ts";
 import { lacks } from "../../../requirements.ts";
@@ -30,7 +29,7 @@ function table(cell: string): string {
     at === 3 ? `${cell},3,,,1.0,4.0,,10.0,10.0` : `${cell},${at},1.0,1.0,0.0,${at}.0,1.0,9.0,9.0`,
     `intruder,${at},1.0,1.0,30.0,${30 + at}.0,1.0,39.0,39.0`,
   ]);
-  return [header, ...rows.flat(), ""].join(EOL);
+  return [header, ...rows.flat(), ""].join("\n");
 }
 
 Deno.test("sleap-nn: proofread files are exported as they are, and again after an edit", {

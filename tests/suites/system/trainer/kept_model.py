@@ -173,7 +173,7 @@ def compare_stages(folder: str, video: str, predictions: str) -> None:
         ("measure_quality", {**files, **quality, "source": video}),
         *(
             ("export_predictions", {**files, **export, "file_format": kind, "reading": "count"})
-            for kind in ("mp4", "csv", "h5", "nwb")
+            for kind in ("mp4", "nwb")
         ),
     ]
     for module, order in stages:

@@ -1,7 +1,7 @@
 /** Formats poses as the lines of sleap-io's CSV file. */
 
 import { compareCodePoints, pythonFloat } from "./python_text.ts";
-import { POINT_VALUES, type TablePose } from "./table_pose.ts";
+import { POINT_VALUES, type TablePose, type TableShape } from "./table_pose.ts";
 
 export class PoseCsv {
   readonly header: string;
@@ -9,20 +9,21 @@ export class PoseCsv {
   /** The position in a pose's points of each column. */
   readonly #order: readonly number[];
 
-  constructor(parts: readonly string[], tracks: readonly string[]) {
+  constructor({ skeleton: { parts }, tracks }: TableShape) {
     const columns = parts.flatMap((part) => POINT_VALUES.map((value) => `${part}.${value}`))
       .map((name, at) => ({ name, at }))
       .sort((first, second) => compareCodePoints(first.name, second.name));
     const names = ["track", "frame_idx", "instance.score", ...columns.map(({ name }) => name)];
     this.header = `${names.map(textCell).join(",")}\n`;
-    this.#trackCells = tracks.map(textCell);
+    // A row needs no track, and scripts know the poses without one by their empty cell.
+    this.#trackCells = tracks.map(({ name, isUntracked }) => isUntracked ? "" : textCell(name));
     this.#order = columns.map(({ at }) => at);
   }
 
-  line({ track, frame, score, points }: TablePose): string {
+  line({ slot, frame, score, points }: TablePose): string {
     const numbers = [score];
     for (const at of this.#order) numbers.push(points[at] ?? NaN);
-    return `${this.#trackCells[track] ?? ""},${frame},${numberCells(numbers)}\n`;
+    return `${this.#trackCells[slot] ?? ""},${frame},${numberCells(numbers)}\n`;
   }
 }
 

@@ -48,6 +48,14 @@ export function jsonObject(members: ReadonlyMap<string, string>): string {
   return `{${[...members].map(([key, json]) => `${pythonJson(key)}: ${json}`).join(", ")}}`;
 }
 
+/** Rewrites each string in a JSON text. */
+export function mapStrings(json: string, rewrite: (text: string) => string): string {
+  return json.replace(
+    JSON_TOKEN,
+    (token) => token.startsWith('"') ? pythonJson(rewrite(JSON.parse(token))) : token,
+  );
+}
+
 function pythonToken(token: string): string {
   if (token === "," || token === ":") return `${token} `;
   if (token.startsWith('"')) return pythonJson(JSON.parse(token));

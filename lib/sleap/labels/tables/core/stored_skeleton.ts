@@ -22,7 +22,7 @@ const graphsSchema = z.array(
 const namesSchema = z.array(z.object({ name: z.string() }).transform(({ name }) => name));
 
 /** Two positions in a skeleton's body parts. */
-type Link = readonly [source: number, target: number];
+export type Link = readonly [source: number, target: number];
 
 export interface Skeleton {
   readonly name: string;

@@ -47,33 +47,19 @@ def rename_unfit(items: Sequence[Any], is_taken: Callable[[Any, str], bool]) -> 
     return changes
 
 
-def tracks_with_namesakes(labels: Any) -> set[tuple[int, str]]:
-    """Returns the ID and name of each track that shares a frame with an earlier one of its name.
-
-    sleap-io joins the tracks of one name, which fails only for these.
-    """
-    order = {id(track): index for index, track in enumerate(labels.tracks)}
-    found = set()
-    for frame in labels.labeled_frames:
-        tracks = [pose.track for pose in frame.instances if pose.track is not None]
-        # It calls an animal without a track "untracked".
-        seen = {"untracked"} if len(tracks) < len(frame.instances) else set()
-        for track in (
-            labels.tracks[index] for index in sorted({order[id(track)] for track in tracks})
-        ):
-            if track.name in seen:
-                found.add((id(track), track.name))
-            seen.add(track.name)
-    return found
-
-
 def fit_names_to_nwb(labels: Any) -> list[str]:
     """Returns a phrase for each changed name. A name that NWB can hold is never changed."""
     changes = []
+    for track in labels.tracks:
+        track.name = str(track.name)
     for skeleton in labels.skeletons:
         skeleton.name = skeleton.name or "animal"
         changes += rename_unfit(skeleton.nodes, lambda _, name: is_reserved(name))
         skeleton.rebuild_cache()
-    changes += rename_unfit(labels.skeletons, is_taken_link)
-    namesakes = tracks_with_namesakes(labels)
-    return changes + rename_unfit(labels.tracks, lambda track, name: (id(track), name) in namesakes)
+    # sleap-io finds a skeleton by its name.
+    firsts = {skeleton.name: skeleton for skeleton in reversed(labels.skeletons)}
+    changes += rename_unfit(
+        labels.skeletons,
+        lambda one, name: is_taken_link(one, name) or firsts.get(name, one) is not one,
+    )
+    return changes + rename_unfit(labels.tracks, lambda _track, _name: False)

@@ -12,7 +12,6 @@ import numpy as np
 import sleap_io as sio
 
 from ..poses.arrays import Floats
-from .streamed_export import resize
 
 # Higher: a short track takes longer to write. Lower: a long one does.
 CHUNK_FRAMES = 4_096
@@ -23,13 +22,23 @@ EVEN_S = 1e-5
 Tracks = dict[str, dict[int, Any]]
 
 
+def resize(
+    group: Any, name: str, shape: tuple[int, ...], chunks: tuple[int, ...], fill: float
+) -> Any:
+    """Replaces a data set with an empty one. Unwritten chunks take no space, so tracks are cheap."""
+    old = group.pop(name)
+    packing = {"compression": "gzip", "compression_opts": 1, "shuffle": True}
+    new = group.create_dataset(name, shape, old.dtype, chunks=chunks, fillvalue=fill, **packing)
+    new.attrs.update(old.attrs)
+    return new
+
+
 def poses_by_track(frames: list[Any]) -> Tracks:
-    """If a frame has a track twice, the later pose counts, as in an analysis file."""
+    """No two poses of a frame may have tracks of one name."""
     tracks: Tracks = {}
     for frame in frames:
         for pose in frame.instances:
-            name = "untracked" if pose.track is None else pose.track.name
-            tracks.setdefault(name, {})[int(frame.frame_idx)] = pose
+            tracks.setdefault(pose.track.name, {})[int(frame.frame_idx)] = pose
     return tracks
 
 
@@ -62,13 +71,17 @@ def write_poses(series: list[Any], poses: dict[int, Any], length: int) -> None:
 
 
 def write_times(series: list[Any], times: Floats) -> None:
-    """Stores a rate, or else one list of times to which the other series link."""
+    """Stores a rate, or else one list of times to which the other series link.
+
+    If the times are NaN, so is the rate. Any number would be read as seconds.
+    """
     steps = np.diff(times)
-    if len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S:
+    is_even = len(steps) > 0 and steps[0] > 0 and np.ptp(steps) < EVEN_S
+    if is_even or np.isnan(times[0]):
         for one in series:
             del one["timestamps"]
-            one.create_dataset("starting_time", data=times[0]).attrs.update(
-                rate=1 / steps[0], unit="seconds"
+            one.create_dataset("starting_time", data=0.0).attrs.update(
+                rate=1 / steps[0] if is_even else np.nan, unit="seconds"
             )
         return
     shared = resize(series[0], "timestamps", times.shape, (min(CHUNK_FRAMES, len(times)),), np.nan)

@@ -1,7 +1,7 @@
-"""Chooses the poses that SLEAP shows, for the exports and the quality measurements.
+"""Chooses the poses that SLEAP shows, for NWB files, rendered videos and the quality measurements.
 
 SLEAP keeps a corrected prediction in the file, and only hides it. The rule is that of
-`get_instances_to_show` in SLEAP 1.6.6. `shown_poses.ts` applies it for the player.
+`get_instances_to_show` in SLEAP 1.6.6. `shown_poses.ts` applies it for the player and the tables.
 """
 
 from collections.abc import Sequence

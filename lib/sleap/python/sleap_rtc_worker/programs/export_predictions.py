@@ -1,9 +1,8 @@
-"""Exports predictions. Arguments: ORDER
+"""Exports predictions as NWB or as videos with skeletons. Arguments: ORDER
 
 `names` is a JSON file of pairs: a path on this worker, and the same path as the job's owner writes
-it. Each table and analysis file covers one video, like those that SLEAP's window exports. So
-does each mp4. Its pictures, and the times in an NWB file, are found as the prediction found its
-frames: by counting from the video's start, or by sleap-io's seeking.
+it. Each mp4 covers one video. Its pictures, and the times in an NWB file, are found as the
+prediction found its frames: by counting from the video's start, or by sleap-io's seeking.
 
 A file is written in the folder `scratch` and then moved, so that no half of one is delivered. For
 each file that cannot be written, the reason is printed and appended to the file `warnings`, and
@@ -17,7 +16,8 @@ import re
 import shutil
 import sys
 import traceback
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
+from datetime import datetime, timezone
 from functools import cached_property, partial
 from typing import Any
 
@@ -25,14 +25,12 @@ import numpy as np
 import sleap_io as sio
 
 from ..exports.export_memory import admit_export
+from ..exports.further_tracks import separate_tracks
 from ..exports.nwb_names import fit_names_to_nwb
 from ..exports.nwb_series import placeholder_frame, poses_by_track, replace_placeholders
-from ..exports.streamed_export import NotStreamable, StreamedPredictions, csv_header
-from ..exports.track_conflicts import TrackConflicts
+from ..exports.whole_frames import frames_by_video, skeletons_of
 from ..fixes.exact_frames import open_exactly, replace_reader
 from ..fixes.video_decoders import DELAYED_MAX
-from ..poses.shown_poses import keep_shown
-from ..stage.memory_request import Size, admit_stage
 from ..stage.program_state import retire_process
 from ..stage.stage_order import ExportOrder
 from ..stage.stage_outcome import record_missing_export
@@ -41,13 +39,18 @@ from ..upstream.patching import Function, intercept
 
 # `prediction_export.ts` has the same endings.
 # `isRenderedVideo` knows an mp4 by its ending, so that it is never tracked.
-ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb", "mp4": ".rendered.mp4"}
-SAVERS = {"csv": "save_csv", "h5": "save_analysis_h5"}
-# A person's label has no score of its own.
-LABEL_SCORES = {"csv": np.nan, "h5": np.nan, "nwb": 1.0}
+ENDINGS = {"nwb": ".nwb", "mp4": ".rendered.mp4"}
 NAMED_MAX = 5
+# What some models find instead of poses.
+OTHER_RESULTS = ("centroids", "masks", "bboxes", "label_images")
 # For images and HDF5, which have no frame rate.
 DEFAULT_FPS = 30.0
+# NWB requires a session's start, which no pose file records. sleap-io would state the present time.
+UNKNOWN_SESSION = {
+    "session_start_time": datetime.fromtimestamp(0, timezone.utc),
+    "session_description": "Processed SLEAP pose data. The start of the session is not known: "
+    "session_start_time and timestamps_reference_time hold the placeholder 1970-01-01.",
+}
 
 
 class Order(ExportOrder):
@@ -73,11 +76,8 @@ def owner_path(order: Order, path: Any) -> Any:
 
 def name_as_owner(order: Order, labels: Any) -> None:
     for video in labels.videos:
-        # It is still the same video. sleap-io would drop its length, which analysis files need.
-        recorded = dict(video.backend_metadata)
         video.backend, video.open_backend = None, False
         video.replace_filename(owner_path(order, video.filename), open=False)
-        video.backend_metadata = {**recorded, **video.backend_metadata}
     labels.provenance = {key: owner_path(order, value) for key, value in labels.provenance.items()}
 
 
@@ -104,35 +104,6 @@ def warn(order: Order, line: str) -> None:
 def listed(items: list[str]) -> str:
     more = f" and {len(items) - NAMED_MAX} more" if len(items) > NAMED_MAX else ""
     return ", ".join(items[:NAMED_MAX]) + more
-
-
-def as_prediction(pose: Any, score: float) -> Any:
-    """sleap-io's writers choose and order labels by rules of their own, but leave predictions alone."""
-    if isinstance(pose, sio.PredictedInstance):
-        return pose
-    return sio.PredictedInstance.from_numpy(
-        pose.numpy(),
-        pose.skeleton,
-        point_scores=np.full(len(pose.skeleton), score),
-        score=score,
-        track=pose.track,
-        tracking_score=pose.tracking_score,
-    )
-
-
-def prepare_frames(labels: Any, file_format: str) -> None:
-    """Leaves the poses that SLEAP shows, in the order of their frames."""
-    keep_shown(labels.labeled_frames)
-    labels.labeled_frames.sort(key=lambda frame: frame.frame_idx)
-    if file_format in LABEL_SCORES:
-        for frame in labels.labeled_frames:
-            frame.instances = [
-                as_prediction(pose, LABEL_SCORES[file_format]) for pose in frame.instances
-            ]
-
-
-def uses_tracks(frames: list[Any]) -> bool:
-    return any(pose.track is not None for frame in frames for pose in frame.instances)
 
 
 def recorded_times(order: Order, video: Any, frames: list[int]) -> "dict[int, float | None]":
@@ -189,54 +160,25 @@ def frame_times(order: Order, video: Any, frames: list[int]) -> "tuple[Any, str 
         step = times[-1] / frames[-1] if len(frames) > 1 else 1 / (fps or DEFAULT_FPS)
         return times + step * (numbers - frames[-1]).clip(0), None
     if not fps:
-        return numbers, "are frame numbers, because the video has no frame rate"
+        return numbers * np.nan, "are not known (NaN), because the video has no frame rate"
     return (
         numbers / fps,
         "assume an even frame rate, because the frames' own times are not available",
     )
 
 
-def export_nwb(
-    order: Order, labels: Any, conflicts: TrackConflicts, is_proofread: bool
-) -> "str | None":
-    """Returns why the file could not be written, if it could not."""
-    has_several = len(labels.videos) > 1
-    videos = [
-        (labels.find(video), name_of(order, video) if has_several else "")
-        for video in labels.videos
-    ]
-    if not any(frame.instances for frame in labels.labeled_frames):
-        return NothingToExport("no animal was found")
-    unidentified = TrackConflicts("nwb")
-    for frames, name in videos:
-        if len({id(pose.skeleton) for frame in frames for pose in frame.instances}) > 1:
-            return "the poses of one video have several skeletons. Export csv instead"
-        if not uses_tracks(frames):
-            unidentified.add_frames(frames, name)
-    if unidentified.untracked.count > 0:
-        if not is_proofread:
-            return "several animals in one frame have no identities. Add --tracking"
-        where = unidentified.untracked.frames()
-        return f"several animals have no track in {where}. Give them tracks in SLEAP, or export csv or h5"
-    failure = write(order, labels, "")
-    if failure is None:
-        for frames, name in videos:
-            conflicts.add_frames(frames, name)
-    return failure
-
-
-def save_nwb(order: Order, labels: Any, path: str) -> None:
+def save_nwb(order: Order, labels: Any, videos: list[list[Any]], path: str) -> None:
+    """`videos` has the frames of each video that has animals. sleap-io cannot write the others."""
     from sleap_io.io import nwb_predictions
 
+    labels.tracks += [one for frames in videos for one in separate_tracks(frames, labels.tracks)]
+    labels.videos = [frames[0].video for frames in videos]
+    labels.skeletons = skeletons_of([frame for frames in videos for frame in frames])
     renamed = fit_names_to_nwb(labels)
-    # sleap-io needs videos that have animals.
-    shown = {id(frame.video) for frame in labels.labeled_frames if frame.instances}
-    labels.videos = [video for video in labels.videos if id(video) in shown]
     facts: dict[int, dict[str, Any]] = {}
     inexact: dict[str, list[str]] = {}
     series = []
-    for video in labels.videos:
-        frames = labels.find(video)
+    for video, frames in zip(labels.videos, videos):
         times, caveat = frame_times(order, video, [int(frame.frame_idx) for frame in frames])
         series.append((poses_by_track(frames), times))
         files = [owner_path(order, first_file(video))]
@@ -263,41 +205,23 @@ def save_nwb(order: Order, labels: Any, path: str) -> None:
     labels.labeled_frames = [
         placeholder_frame(video, tracks) for video, (tracks, _) in zip(labels.videos, series)
     ]
-    nwb_predictions.write_nwb(labels, path)
+    nwb_predictions.write_nwb(labels, path, dict(UNKNOWN_SESSION))
     replace_placeholders(path, series)
     if renamed:
         warn(order, f"The nwb file cannot hold some names, so it changes {listed(renamed)}.")
-    for caveat, videos in inexact.items():
-        warn(order, f"The nwb file's times for {listed(list(dict.fromkeys(videos)))} {caveat}.")
+    for caveat, names in inexact.items():
+        warn(order, f"The nwb file's times for {listed(list(dict.fromkeys(names)))} {caveat}.")
 
 
-def save_csv(labels: Any, path: str, video: Any) -> None:
-    # Tracks without poses remain if a proofreader has deleted them all. sleap-io would write no columns.
-    if (
-        labels.tracks
-        and labels.skeletons
-        and not any(frame.instances for frame in labels.find(video))
-    ):
-        with open(path, "w", encoding="utf-8", newline="") as file:
-            file.write(csv_header(labels.skeletons[0].node_names))
-    else:
-        sio.save_csv(labels, path, video=video)
-
-
-def save_analysis(labels: Any, path: str, video: Any) -> None:
-    """sleap-io drops the poses without a track if the labels list any track, even an unused one."""
-    tracks = labels.tracks
-    labels.tracks = tracks if uses_tracks(labels.find(video)) else []
-    try:
-        sio.save_analysis_h5(labels, path, video=video)
-    finally:
-        labels.tracks = tracks
-
-
-def save_mp4(order: Order, labels: Any, path: str, video: Any) -> None:
+def save_mp4(order: Order, labels: Any, shown: list[Any], path: str) -> None:
     from sleap_io.io.video_reading import MediaVideo
 
-    frames = sorted({frame.frame_idx for frame in labels.find(video)})
+    video, frames = shown[0].video, [frame.frame_idx for frame in shown]
+    # sleap-io would give a pose without a track the colour of the first track.
+    has_tracks = any(pose.track is not None for frame in shown for pose in frame.instances)
+    tracks = labels.tracks + separate_tracks(shown, labels.tracks) if has_tracks else []
+    # It draws every pose with the edges of the first skeleton.
+    labels = sio.Labels(shown, [video], skeletons_of(shown), tracks)
     exact = open_exactly(video.filename) if order.reading == "count" else None
     if exact is not None:
         exact.limit(frames[-1] + 1)
@@ -309,20 +233,8 @@ def save_mp4(order: Order, labels: Any, path: str, video: Any) -> None:
     video.close()
 
 
-def write(order: Order, labels: Any, part: str, **options: Any) -> "str | None":
-    """Returns why the file could not be written, if it could not."""
-    if order.file_format in SAVERS and not hasattr(sio, SAVERS[order.file_format]):
-        return f"the worker's sleap-io {sio.__version__} cannot write this format"
-    savers: dict[str, Callable[..., None]] = {
-        "csv": save_csv,
-        "h5": save_analysis,
-        "nwb": partial(save_nwb, order),
-        "mp4": partial(save_mp4, order),
-    }
-    return write_file(order, part, lambda path: savers[order.file_format](labels, path, **options))
-
-
 def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | None":
+    """Returns why the file could not be written, if it could not."""
     path = order.predictions[: -len(".slp")] + part + ENDINGS[order.file_format]
     unfinished = os.path.join(order.scratch, os.path.basename(path))
     try:
@@ -338,66 +250,46 @@ def write_file(order: Order, part: str, save: Callable[[str], None]) -> "str | N
     return None
 
 
-def export(
-    order: Order, labels: Any, conflicts: TrackConflicts
-) -> "Iterator[tuple[str, str | None]]":
+def export_nwb(order: Order, labels: Any) -> "str | None":
+    """Returns why the file is missing, if it is."""
+    videos = [frames for frames in frames_by_video(labels) if skeletons_of(frames)]
+    if videos:
+        return write_file(order, "", partial(save_nwb, order, labels, videos))
+    if any(getattr(labels, name, None) for name in OTHER_RESULTS):
+        return (
+            "the predictions have centroids, masks or boxes instead of poses. "
+            "Read those from the .slp file"
+        )
+    return NothingToExport("no animal was found")
+
+
+def export(order: Order) -> "Iterator[tuple[str, str | None]]":
     """Yields the name of each file's video, if there are several, and why the file is missing."""
-    # Tracking such a file again could discard a person's work.
-    is_proofread = bool(labels.tracks) or any(
-        frame.has_user_instances for frame in labels.labeled_frames
-    )
-    prepare_frames(labels, order.file_format)
-    if order.file_format == "nwb":
-        yield "", export_nwb(order, labels, conflicts, is_proofread)
+    refusal = admit_export(order.source, order.file_format)
+    if refusal is not None:
+        yield "", refusal
         return
-    if order.file_format != "mp4":
-        name_as_owner(order, labels)
-    shown = {id(frame.video) for frame in labels.labeled_frames}
-    for index, video in enumerate(labels.videos or [None]):
+    # Only with open videos does sleap-io find the frames of one video out of a package.
+    labels = sio.load_slp(order.source)
+    if order.file_format == "nwb":
+        yield "", export_nwb(order, labels)
+        return
+    for index, frames in enumerate(frames_by_video(labels) or [[]]):
         name = part = ""
         if len(labels.videos) > 1:
-            name = name_of(order, video)
+            name = name_of(order, labels.videos[index])
             part = f".{index:03}_{portable(os.path.splitext(name)[0])}"
-        # sleap-io cannot write `h5` without frames. sleap-nn skips such a file too.
-        if id(video) in shown or (order.file_format == "csv" and len(labels.videos) == 1):
-            failure = write(order, labels, part, video=video)
-            if failure is None and order.file_format != "mp4":
-                conflicts.add_frames(labels.find(video), name)
-            yield name, failure
+        if frames:
+            yield name, write_file(order, part, partial(save_mp4, order, labels, frames))
         else:
             yield name, NothingToExport("the predictions have no frames to export")
-
-
-def export_all(
-    order: Order, source: str, conflicts: TrackConflicts
-) -> "Iterable[tuple[str, str | None]]":
-    if order.file_format in SAVERS:
-        try:
-            streamed = StreamedPredictions(source)
-        except NotStreamable as reason:
-            print(f"Exporting with sleap-io {sio.__version__}, in memory, because {reason}")
-        else:
-            admit_stage(source, Size())
-            print("Exporting in blocks")
-            name_as_owner(order, streamed.labels)
-            save = streamed.save_csv if order.file_format == "csv" else streamed.save_analysis
-            failure = write_file(order, "", save)
-            if failure is None:
-                streamed.find_conflicts(conflicts)
-            return [("", failure)]
-    refusal = admit_export(source, order.file_format)
-    if refusal is not None:
-        return [("", refusal)]
-    # Only with open videos does sleap-io find the frames of one video out of a package.
-    return export(order, sio.load_slp(source), conflicts)
 
 
 def main(text: str) -> None:
     order = Order(**json.loads(text))
     missing: dict[str, list[str]] = {}
     os.makedirs(order.scratch, exist_ok=True)
-    conflicts = TrackConflicts(order.file_format)
-    for name, reason in export_all(order, order.source, conflicts):
+    for name, reason in export(order):
         if reason is not None:
             missing.setdefault(reason, []).append(name)
     shutil.rmtree(order.scratch)
@@ -406,5 +298,3 @@ def main(text: str) -> None:
         line = f"No {order.file_format} file was written{subject}, because {reason.rstrip('.')}."
         warn(order, line)
         record_missing_export(order.outcomes, line, not isinstance(reason, NothingToExport))
-    for line in conflicts.warnings():
-        warn(order, line)

@@ -1,7 +1,8 @@
 """Runs a task's stages in forks of `warm_server.py`. Arguments: ORDER OPTION...
 
 Output, signals and the exit status are those of the first stage, which also gets the options. The
-others need no GPU, and their failure only causes a notice.
+others need no GPU, and their failure only causes a notice. One that is no Python program runs as a
+child process.
 
 A server in another sandbox cannot see the task's output folder, and writes to `output-TASK` in its
 own folder instead.
@@ -33,12 +34,9 @@ class JsonDefaults:
     parse_int, parse_float, parse_constant = int, float, float
 
 
-def run_in_new_python(args: list[str]) -> int:
+def run_as_child(executable: str, args: list[str]) -> int:
     """Signals reach it through this process's group."""
-    print(
-        "[shortcut_crash] The job's shared Python process has ended; starting a new one", flush=True
-    )
-    pid = os.posix_spawn(sys.executable, [sys.executable, *args], os.environ, setsigmask=())
+    pid = os.posix_spawn(executable, [executable, *args], os.environ, setsigmask=())
     return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
@@ -66,7 +64,8 @@ class Task:
             return 1
 
     def _run(self, stage: "StageOrder", gives_up_gpu: bool) -> int:
-        link = connect(self._folder)
+        is_python = stage["args"][0] == "-c"
+        link = connect(self._folder) if is_python else None
         is_mirrored = link is not None and self._output != ""
         if is_mirrored and not self._is_transit_current:
             show_results(self._transit, self._output)
@@ -77,8 +76,12 @@ class Task:
         self._link = link
         if self.last_signal:
             code = -self.last_signal
+        elif not is_python:
+            code = run_as_child(stage["executable"], stage["args"])
         elif link is None:
-            code = run_in_new_python(stage["args"])
+            notice = "The job's shared Python process has ended; starting a new one"
+            print(f"[shortcut_crash] {notice}", flush=True)
+            code = run_as_child(sys.executable, stage["args"])
         else:
             code = run_in_fork(link, stage["args"][1:], stage.get("reuse"))
         self._link = None

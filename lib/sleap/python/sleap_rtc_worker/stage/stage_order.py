@@ -26,6 +26,7 @@ class StageOrder(TypedDict, total=False):
 
     title: str
     announcement: str
+    executable: str
     args: list[str]
     reuse: Reuse
     optional: OptionalStage

@@ -1,4 +1,4 @@
-"""Writes each kind of pose file as `KIND/cage.predictions.slp`. Arguments: FOLDER"""
+"""Writes each kind of pose file as `KIND/predictions.slp`. Arguments: FOLDER"""
 
 import json
 import sys
@@ -60,9 +60,19 @@ def changed(change):
     return labels
 
 
-def add_skeleton(labels):
-    labels[0].instances.append(sio.Instance.from_numpy(np.ones((1, 2)), sio.Skeleton(["corner"])))
-    labels.update()
+def add_video(labels):
+    """Its frames lie between the others, and use only the second track."""
+    other = sio.Video("/w/b.mp4", backend_metadata={"shape": (7, 8, 8, 1)}, open_backend=False)
+    labels.videos.append(other)
+    labels.labeled_frames.append(
+        sio.LabeledFrame(labels.videos[0], 3, [labels[0].instances.pop(0)])
+    )
+    labels[1].video = other
+
+
+def add_crop(path):
+    with h5py.File(path, "r+") as file:
+        file["video_crops"] = np.bytes_(json.dumps([{"video": 0, "crop": [1, 2, 4, 8], "fill": 0}]))
 
 
 def list_images(labels):
@@ -90,7 +100,7 @@ CASES = {
     "tracked": predictions({0: [0, 1], 1: [1, 0], 2: [], 5: [1]}, TWO, length=9),
     "untracked": predictions({3: [-1], 4: [-1, -1, -1], 5: [], 6: [-1, -1]}, length=4),
     "one body part": predictions({0: [-1]}, parts=["centroid"]),
-    "unused, repeated and absent tracks": predictions({0: [2, -1, 2], 1: [-1], 2: [0]}, "abc"),
+    "unused and absent tracks": predictions({0: [2], 1: [], 2: [0]}, "abc"),
     "odd numbers": predictions({at: [0, 1] for at in range(20)}, TWO, odd=True),
     "odd names": predictions({0: range(len(ODD_NAMES))}, ODD_NAMES, [*filter(None, ODD_NAMES)]),
     "several blocks, with broken tracks": predictions(
@@ -107,22 +117,16 @@ CASES = {
     "a crowd": predictions(
         {at: [-1] * 9 for at in range(220)}, parts=[f"p{at}" for at in range(400)]
     ),
-    "tracks of one name": predictions({at: [0, 1] for at in range(0, 20, 2)}, "aa"),
+    "tracks of one name": predictions({at: [at // 5] for at in range(10)}, "aa"),
     "a symmetry": changed(lambda labels: labels.skeleton.add_symmetry("ear.l", "tail")),
     "images": changed(list_images),
     "an unused skeleton": changed(lambda labels: labels.skeletons.append(sio.Skeleton(["corner"]))),
-    "two skeletons": changed(add_skeleton),
-    "two videos": changed(lambda labels: labels.videos.append(sio.Video("/w/b.mp4"))),
-    "a frame twice": changed(
-        lambda labels: labels.labeled_frames.append(sio.LabeledFrame(labels.video, 0))
-    ),
+    "two videos": changed(add_video),
+    "a crop": predictions({0: [0, 1]}, TWO, length=3),
     "format 1.0": corrected(predictions({0: [0, 1]}, TWO)),
     "format 1.1": corrected(predictions({0: [0, 1]}, TWO)),
     "no frames": predictions({}, length=5),
-    "every pose deleted": predictions({0: []}, TWO),
-    "a body part called instance": predictions({0: [-1]}, parts=["instance", "tail"]),
     "no animals": predictions({0: []}),
-    "no tracked animals": predictions({0: [-1]}, TWO),
 }
 STORED_VIDEOS = {
     "a video on Windows": {"filename": "D:\\w\\day 1/a.mp4"},
@@ -133,10 +137,12 @@ STORED_VIDEOS = {
 CASES.update({case: predictions({0: [0, 1]}, TWO) for case in STORED_VIDEOS})
 
 for case, labels in CASES.items():
-    path = Path(sys.argv[1], case, "cage.predictions.slp")
+    path = Path(sys.argv[1], case, "predictions.slp")
     path.parent.mkdir()
     labels.save(str(path))
     if case.startswith("format"):
         downgrade(path, float(case.split()[1]))
+    if case == "a crop":
+        add_crop(path)
     if case in STORED_VIDEOS:
         store_video(path, STORED_VIDEOS[case])
