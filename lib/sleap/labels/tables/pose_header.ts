@@ -3,9 +3,11 @@
 import { Dataset, type File, Group } from "h5wasm/node";
 import { z } from "zod";
 import { decodeJson } from "../../../protocol/decoding/decode.ts";
+import type { VideoCrop } from "../core/video_crop.ts";
 import { storedProvenance } from "../stored_provenance.ts";
 import { stringAttribute, textsIn } from "../training_package/label_texts.ts";
 import { LabelsRefused } from "../training_package/refusal.ts";
+import { videoCrops } from "../training_package/video_crops.ts";
 import { relinkedEntries, videosIn, videoTexts } from "../training_package/video_list.ts";
 import { jsonMembers, jsonObject, mapStrings, pythonJson } from "./core/python_text.ts";
 import { decodeSkeletons, type Skeleton } from "./core/stored_skeleton.ts";
@@ -19,11 +21,6 @@ const TRACKS_MAX = 1_000_000;
 /** A script may name a track with a number. */
 const trackSchema = z.tuple([z.unknown(), z.union([z.string(), z.number()])]);
 const shapeSchema = z.tuple([z.int().min(0)], z.unknown());
-const cropsSchema = z.array(z.object({
-  video: z.int(),
-  crop: z.tuple([z.int(), z.int(), z.int(), z.int()]),
-  fill: z.union([z.number(), z.array(z.number())]).default(0),
-}));
 
 export interface TableVideo {
   /** Its position in the file's list. */
@@ -84,7 +81,8 @@ export function readPoseHeader(file: File, path: string, names: TableNames): Pos
 }
 
 function readTrackNames(file: File, path: string): string[] {
-  return textsOf(file, "tracks_json", TRACKS_MAX).map((text) => {
+  const list = file.keys().includes("tracks_json") ? file.get("tracks_json") : null;
+  return (list instanceof Dataset ? textsIn(list, TRACKS_MAX) : []).map((text) => {
     const track = decodeJson(text, trackSchema);
     if (!track.ok) throw invalid(path, "list of tracks");
     return String(track.value[1]);
@@ -96,7 +94,7 @@ function readVideos(
   path: string,
   { video: videoPath, translate = String, relinked = file }: TableNames,
 ): TableVideo[] {
-  const crops = readCrops(file, path);
+  const crops = videoCrops(file, path);
   const stored = videoTexts(relinked, path);
   // A job relinks an external video, which changes the order of its entry's keys.
   const reordered = relinkedEntries(relinked, path, new Map());
@@ -109,7 +107,7 @@ function readVideos(
     const singleFile = isEmbedded ? translate(path) : videoPath ?? first;
     const files = backend.has("filenames") || names.length > 1 ? names : singleFile;
     const shape = decodeJson(backend.get("shape") ?? "", shapeSchema);
-    const crop = crops.find((one) => one.video === index);
+    const crop = crops.get(index);
     if (crop !== undefined) addCrop(backend, crop, shape.ok ? shape.value : undefined);
     return {
       index,
@@ -121,29 +119,16 @@ function readVideos(
   });
 }
 
-function readCrops(file: File, path: string): z.infer<typeof cropsSchema> {
-  const [json = "[]"] = textsOf(file, "video_crops", 1);
-  const crops = decodeJson(json, cropsSchema);
-  if (!crops.ok) throw invalid(path, "list of crops");
-  return crops.value;
-}
-
 /** The poses of a cropped video are relative to the crop, so an analysis file must record it. */
 function addCrop(
   backend: Map<string, string>,
-  { crop, fill }: z.infer<typeof cropsSchema>[number],
+  { crop, fill }: VideoCrop,
   shape: readonly unknown[] | undefined,
 ): void {
   const [left, top, right, bottom] = crop;
   const cropped = shape?.toSpliced(1, 2, bottom - top, right - left);
   const added = JSON.stringify({ source_shape: shape, shape: cropped, crop, crop_fill: fill });
   for (const [key, json] of jsonMembers(added)) backend.set(key, json);
-}
-
-/** Returns no texts if the file lacks the list. */
-function textsOf(file: File, name: string, rowsMax: number): string[] {
-  const list = file.keys().includes(name) ? file.get(name) : null;
-  return list instanceof Dataset ? textsIn(list, rowsMax) : [];
 }
 
 function invalid(path: string, part: string): LabelsRefused {
