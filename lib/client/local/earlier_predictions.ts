@@ -1,7 +1,6 @@
 /** Checks that predictions from an earlier command are the ones that a job would make now. */
 
-import { statSync } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { badInput, UsageError } from "../../base/usage_error.ts";
 import {
   describeInputs,
@@ -48,12 +47,12 @@ export class EarlierPredictions implements AsyncDisposable {
   }
 
   /**
-   * Returns `undefined` if a record proves that `request` made the file, or a warning if the file
-   * only refers to the right video. Edited files and older results may allow no stronger check.
+   * Returns `undefined` if a record proves that `request` made the file, or a note if the file was
+   * edited since, and only its record and its video are known to be right.
    *
    * @param lastJob The last job that this computer sent for that destination.
    * @param askWorkers Returns the digest of the videos that only workers have, if any can tell.
-   * @throws {UsageError} If the file was made from something else.
+   * @throws {UsageError} If the file was made from something else, or nothing says from what.
    */
   async verify(
     predictions: string,
@@ -74,34 +73,21 @@ export class EarlierPredictions implements AsyncDisposable {
     );
     const isListed = (files: readonly { sha256: string }[] = []) =>
       files.some((file) => file.sha256 === sha256);
-    const record = await readProvenance(provenancePathOf(predictions));
+    const recordPath = provenancePathOf(predictions);
+    const record = await readProvenance(recordPath);
     const maker = isListed(lastJob?.saved?.files) ? lastJob : undefined;
     const info = maker?.request_facts ?? record?.request;
-    if (info) {
-      const difference = await this.#comparison.difference(info, job);
-      if (difference !== undefined) {
-        throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
+    if (info === undefined) {
+      if (maker?.package !== undefined && maker.package !== input) {
+        throw mismatch(`was made from ${maker.package}`);
       }
-      const { worker_videos: [remote], worker_videos_digest: recorded } = info;
-      const current = askWorkers && recorded ? await askWorkers() : recorded;
-      if (current !== recorded) {
-        throw current === undefined
-          ? mismatch(
-            `was made from ${remote}, which no worker can read now to compare it`,
-            "Start a worker that has the video, or leave this file out.",
-          )
-          : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
-      }
-      if (maker?.request_facts || isListed(record?.results)) {
-        const isUnchecked = askWorkers && remote !== undefined && recorded === undefined;
-        return isUnchecked
-          ? `Keeping ${predictions}. Its record lacks the content of ${remote}, so that was not checked.`
-          : undefined;
-      }
-    } else if (maker?.package !== undefined && maker.package !== input) {
-      throw mismatch(`was made from ${maker.package}`);
-    } else if (maker?.request_sha256 !== undefined && !job.videos?.length) {
       // With external videos this digest also depends on how they reached the worker.
+      if (maker?.request_sha256 === undefined || job.videos?.length) {
+        throw mismatch(
+          "has no provenance record, so its model and options are unknown",
+          `Put ${basename(recordPath)} back beside it, move it away, or choose another --output.`,
+        );
+      }
       if (maker.request_sha256 === requestDigest(request, await describeInputs(request))) {
         return undefined;
       }
@@ -109,29 +95,40 @@ export class EarlierPredictions implements AsyncDisposable {
         "was made from an earlier version of that file, or with another model or options",
       );
     }
-    const { inputs, videos, models } = localFiles(job);
+    const difference = await this.#comparison.difference(info, job);
+    if (difference !== undefined) {
+      throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
+    }
+    const { worker_videos: [remote], worker_videos_digest: recorded } = info;
+    const current = askWorkers && recorded ? await askWorkers() : recorded;
+    if (current !== recorded) {
+      throw current === undefined
+        ? mismatch(
+          `was made from ${remote}, which no worker can read now to compare it`,
+          "Start a worker that has the video, or leave this file out.",
+        )
+        : mismatch(`was made from a different video on a worker's storage (such as ${remote})`);
+    }
+    if (maker?.request_facts || isListed(record?.results)) {
+      const isUnchecked = askWorkers && remote !== undefined && recorded === undefined;
+      return isUnchecked
+        ? `Keeping ${predictions}. Its record lacks the content of ${remote}, so that was not checked.`
+        : undefined;
+    }
+    const { inputs, videos } = localFiles(job);
     const named = await this.#fact(predictions, "videos", async () => {
       const [listed = []] = await this.#labels.listVideos([predictions]);
       return listed.map(({ files: [first = ""] }) => first);
     });
     const local = new FileSet([...inputs, ...videos]);
-    const recorded = [...info?.inputs.files ?? [], ...info?.videos.files ?? []].map(({ path }) =>
-      path
-    );
     const known = [
-      ...recorded,
+      ...[...info.inputs.files, ...info.videos.files].map(({ path }) => path),
       ...(job.videos ?? []).filter(({ local }) => !local).map(({ files }) => files[0]),
     ];
     if (maker === undefined && !named.some((video) => local.find(video) ?? known.includes(video))) {
       throw mismatch(`refers to ${named[0] ?? "no video"}`);
     }
-    if (info) return `Keeping ${predictions}, which was edited after it was downloaded`;
-    const savedMs = statSync(predictions).mtimeMs;
-    const newer = [...inputs, ...videos, ...models].find((path) =>
-      statSync(path).mtimeMs > savedMs
-    );
-    if (newer !== undefined) throw mismatch(`has no provenance record and is older than ${newer}`);
-    return `Keeping ${predictions}. It has no provenance record, so its model and options were not checked.`;
+    return `Keeping ${predictions}, which was edited after it was downloaded`;
   }
 
   /**

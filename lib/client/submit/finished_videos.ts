@@ -91,10 +91,8 @@ export async function checkFinished(
 }
 
 function keptText(files: readonly string[]): string {
-  return `Keeping ${files.length} files that were edited after their download, or have no complete ` +
-    `provenance record to check their videos, model and options: ${
-      someNames(files.map(shownPath))
-    }`;
+  return `Keeping ${files.length} files that were edited after their download, or whose record lacks ` +
+    `the content of a worker's video: ${someNames(files.map(shownPath))}`;
 }
 
 async function verify(

@@ -48,11 +48,11 @@ Deno.test("earlier predictions are checked by content", (test) =>
     await using earlier = new EarlierPredictions(new KnownPredictions(folder));
     const request = requestIn(day);
 
-    await test.step("without a record, they must refer to the input and be newer", async () => {
-      match(await earlier.verify(predictions, request) ?? "", /no provenance record/);
-      await rejects(earlier.verify(predictions, requestIn(copy)), /refers to .*day/);
-      await Deno.utime(predictions, 1, 1);
-      await rejects(earlier.verify(predictions, request), /is older than/);
+    await test.step("without a record, another model may have made them", async () => {
+      await rejects(
+        earlier.verify(predictions, request),
+        /no provenance record, so its model and options are unknown\. Put p\.slp\.provenance\.json back/,
+      );
     });
 
     await Deno.writeTextFile(

@@ -141,7 +141,7 @@ test("a download is not read again", async ({ scan, predictionsOf, jobsFolder, a
 });
 
 test("other options, records, videos and models are noticed after a good scan", async (study) => {
-  const { scan, at, predictionsOf, notes } = study;
+  const { scan, at, predictionsOf } = study;
   await until(
     "the files to age",
     () => fileStampSync(`${predictionsOf("b")}.provenance.json`) !== undefined,
@@ -149,15 +149,17 @@ test("other options, records, videos and models are noticed after a good scan", 
   using _aged = agedFiles();
   await scan();
   await rejects(scan({ peakThreshold: 0.5 }), /different options/);
-  await Deno.remove(`${predictionsOf("a")}.provenance.json`);
+  const record = `${predictionsOf("a")}.provenance.json`;
+  await Deno.rename(record, at("record"));
+  await rejects(scan(), /no provenance record/);
+  await Deno.rename(at("record"), record);
   await scan();
-  match(notes.join(), /no provenance record/);
   // Neither its size nor its modification time changes.
   await Deno.writeTextFile(at("day/b.mp4"), "x");
   await Deno.utime(at("day/b.mp4"), 1, 1);
   await rejects(scan(), /different input/);
   await Deno.writeTextFile(at("model/best.ckpt"), "others");
-  await rejects(scan(), /older than .*best\.ckpt/);
+  await rejects(scan(), /different model/);
 });
 
 test("a long scan reports its progress", async ({ scan, notes }) => {
