@@ -11,9 +11,9 @@ import {
   classesKey,
   continuedClasses,
   EDGES_KEY,
+  type FixedValue,
   inheritedSettings,
   SEED_KEY,
-  type Setting,
 } from "../sleap/config/derived_values.ts";
 import { editSettings, settingsIn } from "../sleap/config/legacy_config.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
@@ -53,7 +53,7 @@ export async function settleConfigs(
   return settled;
 }
 
-function withSettings(config: ConfigSource, settings: readonly Setting[]): ConfigSource {
+function withSettings(config: ConfigSource, settings: readonly FixedValue[]): ConfigSource {
   const current = settingsIn(config.text);
   const changes = settings.filter(({ path, value }) =>
     JSON.stringify(valueAt(current, path)) !== JSON.stringify(value)
@@ -73,7 +73,7 @@ async function classSettings(
   config: ConfigSource,
   earlier: EarlierModel | undefined,
   { training, validation }: LabelsInfo,
-): Promise<Setting[]> {
+): Promise<FixedValue[]> {
   const path = classesKey(config.modelType);
   if (path === undefined) return [];
   const withPredicted = trainingSelection(config, validation.length > 0).packed === "all";
@@ -131,7 +131,7 @@ function newStart({ isResumed }: EarlierModel): string {
 async function edgeSettings(
   { file, text }: ConfigSource,
   labels: PackageDetails,
-): Promise<Setting[]> {
+): Promise<FixedValue[]> {
   const { edges: listed } = readSavedTraining(text);
   if (listed === undefined) return [];
   const edges = await edgeNames(labels);

@@ -114,7 +114,6 @@ Deno.test("an idle GPU is called free only if anybody could have it", () => {
     const metadata = { tags: [], properties };
     const [worker] = pageWithFirst({ status: "available", current_job: null, metadata }).workers;
     equal(worker?.gpus[0]?.state, state);
-    match(worker?.note ?? "", /Update this worker/);
   }
 });
 

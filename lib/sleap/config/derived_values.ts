@@ -10,7 +10,7 @@ import { settingsIn } from "./legacy_config.ts";
 import { valueAt } from "./yaml_text.ts";
 
 /** A key of a configuration with its new value. */
-export interface Setting {
+export interface FixedValue {
   readonly path: readonly string[];
   readonly value: unknown;
 }
@@ -83,7 +83,7 @@ export function continuedClasses(
 export function inheritedSettings(
   { text, modelType }: { readonly text: string; readonly modelType: string },
   earlier: { readonly config: string; readonly isResumed: boolean },
-): Setting[] {
+): FixedValue[] {
   const saved = settingsIn(earlier.config);
   const settings = settingsIn(text);
   const head = [...HEADS, modelType];

@@ -305,8 +305,8 @@ Deno.test("the jobs table shows the known fields and fits the screen", () => {
     kind: "train",
   };
   const mixed = jobLines([shared, long], 90_000, { columns: 80, isColored: false });
-  match(mixed[0] ?? "", /^JOB +STATE +WORKER +RUN +KIND +OWNER$/);
-  match(mixed[1] ?? "", / train +@desk$/);
+  match(mixed[0] ?? "", /^JOB +STATE +WORKER +RUN +KIND +SINCE +OWNER$/);
+  match(mixed[1] ?? "", / train .* @desk$/);
   deepEqual(jobLines([], 0, { columns: 80, isColored: false }), ["No jobs"]);
 });
 

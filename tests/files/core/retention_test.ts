@@ -4,12 +4,12 @@ import { deepEqual } from "node:assert/strict";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { evictionOrder, expiryMs, surplusOf } from "../../../lib/files/core/retention.ts";
 
-// Each row: class, days kept with a setting of 90 and of 3, and how many of 1,000 items are removed
+// Each row: class, days kept by default and with a setting of 3, and how many of 1,000 items are removed
 // by count and under disk pressure.
 for (
   const [retention, ...expected] of [
     ["live", Infinity, Infinity, 0, 0],
-    ["unfetched", 90, 3, 0, 0],
+    ["unfetched", Infinity, Infinity, 0, 0],
     ["spare", 7, 3, 800, 1_000],
     ["history", Infinity, Infinity, 800, 0],
     ["temporary", 1, 1, 0, 0],

@@ -6,7 +6,7 @@ import { readTrainingConfig } from "../../../lib/sleap/config/training_config.ts
 
 const labels: [what: string, animals: number, nodes: number, models: string[]][] = [
   ["one animal", 1, 3, ["single_instance"]],
-  ["no animal, as masks have", 0, 3, ["single_instance"]],
+  ["centroids without poses", 0, 3, ["centroid"]],
   ["several", 2, 3, ["centroid", "centered_instance"]],
   ["several of one point each", 5, 1, ["centroid"]],
 ];

@@ -80,6 +80,7 @@ Deno.test("the sample package holds what it was asked for", () =>
       path,
       bytes: (await Deno.stat(path)).size,
       labelledFrames: 12,
+      negativeFrames: 0,
       instances: 12,
       nodes: ["head", "thorax", "abdomen"],
       videos: [{ files: [], labelledFrames: 12 }],

@@ -116,7 +116,7 @@ def pair_gets_colour(path):
 def training_gets_colour(path):
     config = OmegaConf.load(f"{model('single_instance', 3, 1.0)}/training_config.yaml")
     config.data_config.train_labels_path = [labels("dark.slp", path, animals=1)]
-    keep_colour_in_training()
+    keep_colour_in_training([])
     try:
         frames = ModelTrainer.get_model_trainer_from_config(config).train_labels[0]
         return all(frame.image.shape[-1] == 3 for frame in frames if frame.frame_idx > 0)

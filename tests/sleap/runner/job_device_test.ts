@@ -36,13 +36,15 @@ backends = Module(mps=Module(is_available=lambda: machine == "mps"))
 cuda = Module(init=init, is_available=lambda: True, device_count=lambda: int(machine))
 `,
   "sleap_nn/cli.py": "def cli(): print('computed')",
+  "sleap_nn/inference/predictor.py": "def apply_tracking(): pass",
+  "sleap_nn/inference/tracking.py": "def apply_tracking(): pass",
 };
 const TRACK = { kind: "track", run_name: "a", runner: "sleap-nn", package: "a.h5", models: ["m"] };
 const TRACKED = { ...TRACK, options: { tracking: true } };
 const ONE = { gpuUuids: ["GPU-a"] };
 const NO_DRIVER = /\nRuntimeError: PyTorch cannot use the job's GPU: Found no NVIDIA driver on/;
-const COMPUTED =
-  /^(Scoring pose by pose: .*\n\[patch_skipped\] .*:apply_tracking, .*\n)?computed\n$/;
+const COMPUTED = /^((Scoring pose by pose:|\[patch_skipped\]) .*\n)*computed\n$/;
+const configured = (data: string) => ({ ...SLEAP_NN, config_content: `data_config: { ${data} }` });
 
 const runs: [string, JobSpec, Partial<Executables>, machine: string, RegExp][] = [
   ["a training without a driver", SLEAP_NN, ONE, "0", NO_DRIVER],
@@ -55,6 +57,9 @@ const runs: [string, JobSpec, Partial<Executables>, machine: string, RegExp][] =
   ["Apple's GPU", TRACK, { hasUnlistedGpu: true }, "mps", COMPUTED],
   ["a worker without a GPU", SLEAP_NN, { hidesGpus: true }, "0", COMPUTED],
   ["tracking existing predictions", { ...TRACKED, models: [] }, ONE, "0", COMPUTED],
+  // The stand-in lacks what these two fixes patch.
+  ["colour", configured("preprocessing: { ensure_rgb: true }"), ONE, "1", /lack .* grey pictures/],
+  ["empty frames", configured("use_negative_frames: true"), ONE, "1", /lack .* marked as empty/],
 ];
 for (const [what, spec, given, machine, wanted] of runs) {
   Deno.test(
@@ -62,7 +67,7 @@ for (const [what, spec, given, machine, wanted] of runs) {
     { ignore: lacks("python") },
     () =>
       withFolder(async (folder) => {
-        await Deno.mkdir(join(folder, "sleap_nn"));
+        await Deno.mkdir(join(folder, "sleap_nn/inference"), { recursive: true });
         const job = runnerJobOf(spec);
         const texts = job.texts.map(({ name, text }) => [name, text] as const);
         for (const [name, text] of [...Object.entries(PACKAGES), ...texts]) {

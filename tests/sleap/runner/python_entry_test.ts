@@ -10,6 +10,7 @@ import {
   SELF_TEST_VARIABLE,
   TRIAL_MODEL_VARIABLE,
 } from "../../../lib/sleap/runner/job_device.ts";
+import { ALONE_VARIABLE, GRANTS_VARIABLE } from "../../../lib/sleap/runner/memory_request.ts";
 import { STOP_REQUEST_VARIABLE } from "../../../lib/sleap/runner/python_entry.ts";
 import { SHORTCUTS_OFF_VARIABLE } from "../../../lib/sleap/runner/shortcut.ts";
 
@@ -25,9 +26,11 @@ Deno.test("the entry programs read exactly the variables that the worker sets", 
     deepEqual(
       new Set(program.match(/SLEAP_RTC_\w+/g)),
       new Set([
+        ALONE_VARIABLE,
         FRAME_CACHE_VARIABLE,
         CHECKPOINTS_VARIABLE,
         GPUS_VARIABLE,
+        GRANTS_VARIABLE,
         LIVE_VARIABLE,
         RESUME_VARIABLE,
         SELF_TEST_VARIABLE,

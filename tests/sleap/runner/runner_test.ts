@@ -25,6 +25,7 @@ const TAIL = [
   "++data_config.delete_cache_imgs_after_training=true",
   "++data_config.preprocessing.ensure_rgb=false",
   "++data_config.preprocessing.ensure_grayscale=false",
+  "++trainer_config.seed=42",
   "++trainer_config.zmq.controller_port=null",
   "++trainer_config.zmq.publish_port=null",
 ];

@@ -43,7 +43,9 @@ function modulesOf({ environment }: RunPlan): string {
 
 async function errorsOf(plan: RunPlan): Promise<string> {
   const { stdout, stderr, status } = new PlannedProcess(plan);
-  const [errors] = await Promise.all([new Response(stderr).text(), stdout.cancel(), status]);
+  const texts = [stderr, stdout].map((stream) => new Response(stream).text());
+  const [errors = ""] = await Promise.all(texts);
+  await status;
   return errors;
 }
 

@@ -1,16 +1,16 @@
 /** Joins the skeletons of one video, because a table has one list of body parts. */
 
-import type { Link, Skeleton } from "./stored_skeleton.ts";
+import type { Skeleton, SkeletonLink } from "./stored_skeleton.ts";
 
 /** Returns the first skeleton, followed by the body parts and links that only the others have. */
 export function joinSkeletons(skeletons: readonly Skeleton[]): Skeleton {
   const parts = [...new Set(skeletons.flatMap(({ parts }) => parts))];
-  const linksOf = (kind: "edges" | "symmetries"): Link[] => {
+  const linksOf = (kind: "edges" | "symmetries"): SkeletonLink[] => {
     const links = skeletons.flatMap((skeleton) => {
       const places = placesIn(parts, skeleton);
-      return skeleton[kind].map(([from, to]): Link => [places[from] ?? 0, places[to] ?? 0]);
+      return skeleton[kind].map(([from, to]): SkeletonLink => [places[from] ?? 0, places[to] ?? 0]);
     });
-    const keyOf = (link: Link) => (kind === "edges" ? link : link.toSorted()).join();
+    const keyOf = (link: SkeletonLink) => (kind === "edges" ? link : link.toSorted()).join();
     return [...new Map(links.map((link) => [keyOf(link), link])).values()];
   };
   const name = skeletons[0]?.name ?? "";

@@ -22,13 +22,13 @@ const graphsSchema = z.array(
 const namesSchema = z.array(z.object({ name: z.string() }).transform(({ name }) => name));
 
 /** Two positions in a skeleton's body parts. */
-export type Link = readonly [source: number, target: number];
+export type SkeletonLink = readonly [source: number, target: number];
 
 export interface Skeleton {
   readonly name: string;
   readonly parts: readonly string[];
-  readonly edges: readonly Link[];
-  readonly symmetries: readonly Link[];
+  readonly edges: readonly SkeletonLink[];
+  readonly symmetries: readonly SkeletonLink[];
 }
 
 /** Takes the JSON of each member of the file's metadata. Returns `undefined` if that is invalid. */
@@ -48,15 +48,15 @@ function decodeGraph(
   const parts = ids.map((id) => names[id]);
   if (!parts.every((part) => part !== undefined)) return undefined;
   const kinds: number[] = [];
-  const edges: Link[] = [];
+  const edges: SkeletonLink[] = [];
   // SLEAP stores each symmetry in both directions.
-  const symmetries = new Map<string, Link>();
+  const symmetries = new Map<string, SkeletonLink>();
   for (const { source, target, type } of links) {
-    const link: Link = [ids.indexOf(source), ids.indexOf(target)];
+    const link: SkeletonLink = [ids.indexOf(source), ids.indexOf(target)];
     if (link.includes(-1)) return undefined;
     if ("py/reduce" in type) kinds.push(type["py/reduce"][1]["py/tuple"][0]);
     const kind = "py/id" in type ? kinds[type["py/id"] - 1] ?? type["py/id"] : kinds.at(-1);
-    const ordered: Link = [Math.min(...link), Math.max(...link)];
+    const ordered: SkeletonLink = [Math.min(...link), Math.max(...link)];
     if (kind === EDGE) edges.push(link);
     if (kind === SYMMETRY) symmetries.set(ordered.join(), ordered);
   }

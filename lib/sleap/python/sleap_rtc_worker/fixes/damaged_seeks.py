@@ -10,7 +10,7 @@ import threading
 from importlib.util import find_spec
 from typing import Any
 
-from ..upstream.availability import fits
+from ..upstream.availability import must_fit
 from ..upstream.patching import once_per_program
 from .exact_frames import LAST_FRAME, UnknownPlace, read_frames_with
 from .video_decoders import DELAYED_MAX, Complaints
@@ -22,7 +22,7 @@ SEEK_LEAD_FRAMES = 18
 
 @once_per_program
 def refuse_damaged_seeks() -> None:
-    if find_spec("av") is None or not fits("exact_frames"):
+    if find_spec("av") is None or not must_fit("exact_frames"):
         return
     packets_of = functools.cache(lambda path: list_packets(path, LAST_FRAME))
     lock = threading.Lock()

@@ -46,6 +46,7 @@ def restore_untracked(frames: Iterable[Any], labelled: Labelled, output: str) ->
 
 def keep_in_predict(output: str) -> None:
     labelled: Labelled = {}
+    must_fit("tracking_hook")
     hook = hook_tracking()
     hook.before.append(lambda labels: labelled.update(labels_in(labels.labeled_frames)))
     hook.after.append(lambda tracked: restore_untracked(tracked.labeled_frames, labelled, output))

@@ -12,7 +12,8 @@ from typing import Any
 
 from ..hooks.prediction_hook import read_batches_with
 from ..poses.arrays import Picture
-from ..upstream.availability import fits
+from ..stage.arguments import training_sets
+from ..upstream.availability import fits, must_fit
 from ..upstream.patching import Function, intercept, once_per_program
 
 # Decoders round the channels of a grey picture differently, by up to so many levels.
@@ -68,7 +69,7 @@ class ColourKeeper:
         return self._starts_grey[key]
 
     def start(self) -> None:
-        if not self.is_on and fits("lost_colour"):
+        if not self.is_on and must_fit("lost_colour"):
             intercept("sleap_io.io.video_reading:VideoBackend.get_frame")(self._get_frame)
             self.is_on = True
 
@@ -107,8 +108,9 @@ def keep_colour_for(args: Sequence[str]) -> None:
         read_batches_with(read_mixed_batches)
 
 
-def keep_colour_in_training() -> None:
-    if not fits("colour_training"):
+def keep_colour_in_training(args: Sequence[str]) -> None:
+    may_take_colour = training_sets(args, r"ensure_rgb|pre_?trained\w*|base_checkpoint")
+    if not (must_fit if may_take_colour else fits)("colour_training"):
         return
 
     @intercept("sleap_nn.training.model_trainer:ModelTrainer._verify_model_input_channels")

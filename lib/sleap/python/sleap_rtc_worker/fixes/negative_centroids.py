@@ -4,14 +4,16 @@ sleap-nn's random split for this model keeps only frames with animals, even with
 `use_negative_frames`. The empty ones join its training frames, so the validation frames stay the same.
 """
 
+from collections.abc import Sequence
 from typing import Any
 
-from ..upstream.availability import fits
+from ..stage.arguments import training_sets
+from ..upstream.availability import must_fit
 from ..upstream.patching import Function, intercept
 
 
-def keep_negative_frames() -> None:
-    if not fits("negative_centroids"):
+def keep_negative_frames(args: Sequence[str]) -> None:
+    if not (training_sets(args, "use_negative_frames") and must_fit("negative_centroids")):
         return
 
     @intercept("sleap_nn.training.model_trainer:ModelTrainer._split_centroid_labels")

@@ -33,9 +33,9 @@ def train(args: list[str], has_ranks: bool = False) -> None:
     save_videos_in_order()
     describe_every_video()
     keep_hdf5_axes()
-    keep_colour_in_training()
+    keep_colour_in_training(args)
     refuse_damaged_seeks()
-    keep_negative_frames()
+    keep_negative_frames(args)
     count_named_animals()
     use_sparse_targets()
     # A rank exits in the usual way, at which extensions report frozen objects as leaks.
