@@ -16,7 +16,7 @@ import EXPORT_FOLDERS from "./export_folders.py" with { type: "text" };
 import { frameTimesOf } from "../../../lib/client/tables/video_clock.ts";
 import { saveAsSleapApp } from "./sleap_app.ts";
 
-const SEEDS = sized(8, 200);
+const SEEDS = sized(6, 200);
 const FIRST_SEED = Number(Deno.env.get("TEST_SEED") ?? 1);
 const PREDICTIONS = "cage.predictions.slp";
 

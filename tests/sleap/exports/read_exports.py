@@ -52,7 +52,7 @@ def assert_same_rows(found: list[Any], wanted: list[Any]) -> None:
 def with_slots(poses: list[Pose]) -> list[Pose]:
     """Adds the name of the track that the manual promises each pose. No seed takes such a name."""
     counts: Counter[Any] = Counter()
-    for pose in reversed(sorted(poses, key=lambda pose: pose["place"])):
+    for pose in sorted(poses, key=lambda pose: pose["place"])[::-1]:
         track = pose["track"]
         counts[pose["frame"], track] += 1
         number = counts[pose["frame"], track] - bool(track)

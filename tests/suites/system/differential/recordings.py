@@ -59,8 +59,6 @@ TRACKERS = {
 }
 ENDINGS = {"csv": ".csv", "h5": ".analysis.h5", "nwb": ".nwb"}
 WARNINGS = "sleap-rtc-warnings.txt"
-# Its existence tells the comparison to expect exit code 1.
-FAILED_EXPORT = "../failed_export"
 BUILD_TRACK = nwb_predictions.build_pose_estimation_container_for_track
 
 
@@ -414,17 +412,24 @@ def picture_times(labels: Any, video: Any, output: dict[str, Any]) -> Any:
     return times
 
 
-def tracked_frames(labels: Any) -> list[Any]:
-    """Returns the frames of the videos that use tracks."""
-    videos = {id(frame.video) for frame in labels for one in frame if one.track}
-    return [frame for frame in labels if id(frame.video) in videos]
+def add_tracks(labels: Any, video: Any) -> None:
+    """Gives the poses without a track the further ones that the manual names."""
+    further: list[Any] = []
+    for frame in labels.find(video):
+        for rank, pose in enumerate(reversed([one for one in frame if one.track is None])):
+            if rank == len(further):
+                further.append(sio.Track("untracked" + f"_{rank + 1}" * (rank > 0)))
+            pose.track = further[rank]
+    labels.tracks += further
 
 
-def lacks_poses(written: Path, formats: list[str]) -> bool:
-    """Returns whether an export has no place for some poses without a track."""
-    frames = tracked_frames(sio.load_slp(str(written), open_videos=False))
-    most = max((sum(one.track is None for one in frame) for frame in frames), default=0)
-    return ("h5" in formats and most > 0) or ("nwb" in formats and most > 1)
+def complete_analysis(written: Path, index: int, analysis: Path) -> None:
+    """sleap-nn's analysis file lacks the poses without a track, if others have one."""
+    labels = sio.load_slp(str(written), open_videos=False)
+    video = labels.videos[index]
+    if len({one.track is None for frame in labels.find(video) for one in frame}) == 2:
+        add_tracks(labels, video)
+        sio.save_analysis_h5(labels, str(analysis), video=video)
 
 
 def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Path | None]]:
@@ -438,10 +443,9 @@ def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Pat
         part = f".{index:03}_{stem}" if len(labels.videos) > 1 else ""
         if "h5" in formats:
             own = "" if len(shown) == 1 else f".{stem}" + f"_{index}" * (stems.count(stem) > 1)
-            yield (
-                part + ENDINGS["h5"],
-                written.with_suffix(own + ".analysis.h5") if video in shown else None,
-            )
+            analysis = written.with_suffix(own + ".analysis.h5")
+            complete_analysis(written, index, analysis)
+            yield part + ENDINGS["h5"], analysis if video in shown else None
         if "csv" in formats:
             is_written = video in shown or len(labels.videos) == 1
             table = written.with_suffix(f".{index}.csv")
@@ -453,12 +457,9 @@ def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Pat
         labels.videos = [
             one for one in labels.videos if any(frame.video is one for frame in frames)
         ]
-        for frame in tracked_frames(labels):
-            frame.instances = list({id(one.track): one for one in frame}.values())
-        is_possible = bool(frames) and all(
-            len({id(one.track) for one in frame}) == len(frame) for frame in frames
-        )
-        if is_possible:
+        for video in labels.videos:
+            add_tracks(labels, video)
+        if frames:
             labels.skeleton.name = labels.skeleton.name or "animal"
             # Keeps sleap-io from rounding a rate below 1 down to 0.
             vars(nwb_predictions)["int"] = float
@@ -471,9 +472,7 @@ def exports_of(written: Path, output: dict[str, Any]) -> Iterator[tuple[str, Pat
 
             nwb_predictions.build_pose_estimation_container_for_track = build
             nwb_predictions.write_nwb(labels, str(written.with_suffix(".nwb")))
-        elif frames:
-            Path(FAILED_EXPORT).touch()
-        yield ENDINGS["nwb"], written.with_suffix(".nwb") if is_possible else None
+        yield ENDINGS["nwb"], written.with_suffix(".nwb") if frames else None
 
 
 def arrange(outputs: list[dict[str, Any]]) -> list[str]:
@@ -488,7 +487,7 @@ def arrange(outputs: list[dict[str, Any]]) -> list[str]:
             target.parent.mkdir(parents=True, exist_ok=True)
             written = Path("direct", str(index), "out.slp")
             files = dict(exports_of(written, output))
-            is_complete = None not in files.values() and not lacks_poses(written, output["exports"])
+            is_complete = None not in files.values()
             for ending, file in {**files, ".slp": written}.items():
                 place = target.with_suffix(ending)
                 if file is not None and place.exists():
