@@ -49,7 +49,7 @@ export async function requireMounted(
 export async function mountDoubt(mark: FolderMark): Promise<string | undefined> {
   const { path: folder, mount_point } = mark;
   if (mount_point !== undefined && !await isMountPoint(mount_point)) {
-    return `Cannot save to ${folder}, because ${mount_point} is no longer mounted. Mount it.`;
+    return `${mount_point} is no longer mounted. Mount it.`;
   }
   for (const [depth, path] of ancestorsOf(folder).entries()) {
     if (await pathKind(path) === undefined) continue;
