@@ -27,6 +27,10 @@ export type FailureKind =
   /** The peer violated the protocol. */
   | "protocol";
 
+interface FailureOptions extends ErrorOptions {
+  readonly hasNoResult?: boolean | undefined;
+}
+
 /** A failed operation. The message names the problem and the next step. */
 export class Failure extends Error {
   override readonly name = "Failure";
@@ -36,10 +40,13 @@ export class Failure extends Error {
    * may still finish it, so it must be followed again and not submitted again.
    */
   job?: { readonly id: JobId; readonly isQueued: boolean };
+  /** Set if a job has failed only because `stop` came before it had any result. */
+  readonly hasNoResult: boolean;
 
-  constructor(kind: FailureKind, message: string, options?: ErrorOptions) {
+  constructor(kind: FailureKind, message: string, options?: FailureOptions) {
     super(message, options);
     this.kind = kind;
+    this.hasNoResult = options?.hasNoResult === true;
   }
 }
 
@@ -48,8 +55,8 @@ export class TrainerFailure extends Failure {
   /** The trainer's exit code, or null if it never ran or was killed by a signal. */
   readonly exitCode: number | null;
 
-  constructor(message: string, exitCode: number | null) {
-    super("job_failed", message);
+  constructor(message: string, exitCode: number | null, options?: FailureOptions) {
+    super("job_failed", message, options);
     this.exitCode = exitCode;
   }
 }

@@ -14,7 +14,6 @@
 import { QUOTA_ADVICE } from "../base/disk_shortage.ts";
 import type { PeerId } from "../base/id.ts";
 import type { MountTable } from "../files/mounts/mount_table.ts";
-import { isAtSmallestBatch } from "../protocol/compat/sentences.ts";
 import { kindTraits } from "../protocol/job/job_kind.ts";
 import type { JobSpec } from "../protocol/job/job_spec.ts";
 import { orderLimits, type RunOrder } from "../protocol/job/run.ts";
@@ -63,7 +62,7 @@ export async function reviewRun(
   if (verdict.type === "done") gpuWatch?.succeeded(slots);
   // A failure in a CPU slot says nothing about the GPUs, and another job may have them.
   const watch = run.isOnCpu ? undefined : gpuWatch;
-  if (verdict.type !== "failed") return verdict;
+  if (verdict.type !== "failed" || verdict.hasNoResult) return verdict;
   const { exitCode, reason } = verdict;
   const outage = await outageDuring(run, verdict, mounts);
   if (outage !== undefined) {
@@ -91,7 +90,7 @@ export async function reviewRun(
     : machineFaultOf(reason, exitCode);
   watch?.failed(slots, fault !== undefined);
   // An error that a full GPU and a broken one share moves the job first.
-  const advised = isOutOfGpuMemory(reason) ? `${memoryAdvice(spec, reason)} ${reason}` : reason;
+  const advised = isOutOfGpuMemory(reason) ? `${memoryAdvice(spec, verdict)} ${reason}` : reason;
   if (fault === undefined) return failed(exitCode, advised);
   const final = failed(exitCode, `${advised} (for the worker's owner: ${fault.advice})`);
   if (spec.run === undefined || spec.run.number >= orderLimits(spec.run).runs_max) {
@@ -140,8 +139,11 @@ function hasMoved({ terms, number, suspects }: RunOrder): boolean {
   return terms === undefined ? number > 1 : suspects !== undefined;
 }
 
-function memoryAdvice(spec: JobSpec, reason: string): string {
-  const size = isAtSmallestBatch(reason) ? 1 : runnerJobOf(spec).batchSize?.();
+function memoryAdvice(
+  spec: JobSpec,
+  { isAtSmallestBatch }: Extract<Verdict, { type: "failed" }>,
+): string {
+  const size = isAtSmallestBatch ? 1 : runnerJobOf(spec).batchSize?.();
   const larger = "a larger GPU with --min-gpu-memory";
   if (size === undefined) return `The GPU ran out of memory. Ask for ${larger}.`;
   const auto = kindTraits(spec.kind).trains ? ", --batch-size auto" : "";

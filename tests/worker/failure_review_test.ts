@@ -16,6 +16,7 @@ import { withFolder } from "../support/condition.ts";
 const ECC = "CUDA error: uncorrectable ECC error";
 const DISK = "OSError: No space left on device";
 const MEMORY = "torch.OutOfMemoryError: CUDA out of memory";
+const AT_SIZE_1 = `${MEMORY} again`;
 const CUDNN = "RuntimeError: cuDNN error: CUDNN_STATUS_EXECUTION_FAILED";
 const CONFIG = `model_config: { backbone_config: unet, head_configs: centroid }
 trainer_config: { train_data_loader: { batch_size: 16 } }`;
@@ -62,7 +63,7 @@ const runs: [string, reason: string, Partial<JobSpec>, wanted: RegExp, isFaulty?
   ["memory or a fault", CUDNN, movable(), /^lost GPU-0/],
   ["memory or a fault, on a sound GPU", CUDNN, MOVED, /^failed .*Try --batch-size 8.*self-test/],
   ["memory at --batch-size 3", MEMORY, { batch_size: 3 }, /size 3. Try --batch-size 1,/],
-  ["memory after all retries", `${MEMORY} (at batch size 1)`, {}, /size 1. Try a smaller input/],
+  ["memory after all retries", AT_SIZE_1, {}, /size 1. Try a smaller input/],
   [
     "memory that no batch size avoids",
     MEMORY,
@@ -79,7 +80,12 @@ for (const [what, reason, spec, wanted, isFaulty = false] of runs) {
       inputs: () => Promise.resolve(undefined),
       slots: [0],
       gpuUuids: ["GPU-0"],
-      verdict: { type: "failed", exitCode: 1, reason },
+      verdict: {
+        type: "failed",
+        exitCode: 1,
+        reason,
+        ...(reason === AT_SIZE_1 && { isAtSmallestBatch: true }),
+      },
       remark: () => {},
     }, {
       self: peerIdSchema.parse("box"),

@@ -4,7 +4,6 @@ import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
-import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
 import { jsonText } from "../../text/terminal_text.ts";
 import type { JobMilestone, Writers } from "../terminal/io.ts";
 
@@ -111,7 +110,7 @@ function printUploadKept(io: Writers): void {
 /** The model may be complete even though a later stage failed, which saves training it again. */
 function printFailed(jobId: JobId, error: unknown, isJson: boolean, io: Writers): void {
   if (isJson) io.out(jsonText({ event: "failed", job_id: jobId }));
-  if (error instanceof Failure && isStoppedWithoutResult(error)) return;
+  if (error instanceof Failure && error.hasNoResult) return;
   io.err(`To download any files that the job wrote: sleap-rtc results ${jobOfRunId(jobId)}`);
 }
 

@@ -5,7 +5,6 @@ import { type Clock, MINUTE_MS, SECOND_MS } from "../../base/time.ts";
 import type { SubmissionEvent } from "../../remote/run/event.ts";
 import type { Timers } from "../../net/link/lifecycle/timers.ts";
 import { systemTimers } from "../../net/link/system_timers.ts";
-import { isStoppedWithoutResult } from "../../protocol/compat/sentences.ts";
 import { cleanText, jsonText } from "../../text/terminal_text.ts";
 import type { Io } from "../terminal/io.ts";
 import { LiveArea } from "../terminal/live_area.ts";
@@ -89,7 +88,7 @@ export class JobScreen {
    */
   printLastLines(error: unknown): void {
     const isFailed = error instanceof Failure && error.kind === "job_failed" &&
-      !isStoppedWithoutResult(error);
+      !error.hasNoResult;
     if (!isFailed || this.#isJson || this.#style.isVerbose || this.#lastLines.length === 0) return;
     this.#io.err("Last lines of the trainer's output:");
     for (const line of this.#lastLines) this.#io.err(`  ${line}`);

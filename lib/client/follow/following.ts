@@ -1,8 +1,8 @@
 /** Sets up the follower and the delivery of a job, and runs them until the job has ended. */
 
-import { Failure, stillQueued } from "../../base/failure.ts";
+import { stillQueued } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
-import { failureReason, type Task, taskState } from "../../keeper/core/task_record.ts";
+import { type Task, taskState } from "../../keeper/core/task_record.ts";
 import { jobOfRunId } from "../../protocol/job/run.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { type JobContext, operationSignal } from "../connection/job_context.ts";
@@ -18,6 +18,7 @@ import { JoinedDelivery } from "./joined_delivery.ts";
 import { partTarget } from "./part_results.ts";
 import type { FollowSettings } from "./task_driver.ts";
 import { checkVanishedFolders } from "./vanished_folder.ts";
+import { taskFailure } from "./core/task_failure.ts";
 
 export interface FollowOptions extends BatchObserver, BatchSelection {
   /** Whether to repeat what an earlier command has shown. */
@@ -123,7 +124,7 @@ export async function followJob(
   const saved = skipsDownloaded ? await Promise.all(fetched.map(isSaved)) : [];
   if (saved.length > 0 && saved.every(Boolean)) {
     const failed = fetched.find((task) => taskState(task) === "failed");
-    if (failed) throw new Failure("job_failed", `The job failed: ${failureReason(failed)}`);
+    if (failed) throw taskFailure(failed);
     return { type: "downloaded", folder: (await context.store.tasks.results(id, target))?.folder };
   }
   if (output === undefined) {

@@ -195,7 +195,7 @@ async function chooseModel(text: string, lookup: Lookup): Promise<LocalModel | J
   const all = !mayBePublished ? [] : await lookup.publishedModels().catch((cause: unknown) => {
     if (!(cause instanceof Failure || cause instanceof ConfigError)) throw cause;
     if (meaning.type === "unusable") return [];
-    // A model of one's own also runs on older workers, and can wait for one.
+    // A model of one's own can wait for a worker.
     if (own !== undefined && cause instanceof Failure && cause.kind === "no_worker") return [];
     if (own !== undefined) throw cause;
     throw new UsageError(

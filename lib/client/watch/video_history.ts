@@ -14,7 +14,6 @@ import type { JobId } from "../../base/id.ts";
 import { MINUTE_MS } from "../../base/time.ts";
 import { failureReason, type Task } from "../../keeper/core/task_record.ts";
 import { infoIfPresent, modifiedMs, pathKind } from "../../os/folder_content.ts";
-import { lacksDependency } from "../../protocol/compat/sentences.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { fingerprintFile } from "../../sleap/labels/fingerprint.ts";
 import type { RoomOptions } from "../connection/job_context.ts";
@@ -164,7 +163,7 @@ export class VideoHistory {
     const taskId = task.info.id;
     if (state === "pending") return { type: "follow", place, taskId };
     const reason = failureReason(task);
-    if (state === "failed" && lacksDependency(task.record.failure)) {
+    if (state === "failed" && task.record.lacks_dependency) {
       return { type: "submit", place, bytes, modelLoss: { taskId, reason } };
     }
     const cause = this.#options.hasReportedFailure(file) ? "" : ` (${reason})`;

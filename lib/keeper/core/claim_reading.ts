@@ -1,6 +1,6 @@
 /**
- * Turns what a worker claims in the room state into facts for a task's record. Claims reveal the runs
- * that a client or keeper of an earlier release has started, and the last state of a worker that has left.
+ * Turns what a worker claims in the room state into facts for a task's record. Claims reveal the last
+ * state of a worker that has left.
  */
 
 import type { PeerId } from "../../base/id.ts";
@@ -15,8 +15,6 @@ export interface OwnRunClaim {
   readonly number: number;
   readonly state: RunState;
   readonly isOnline: boolean;
-  /** Whether this keeper can ask the worker how the run has ended. */
-  readonly canBeAsked: boolean;
 }
 
 /** Returns what a claim adds to the record, if anything. It may add more once the run's end is known. */
@@ -32,7 +30,7 @@ export function claimedChange(
 
 function factsOf(
   task: Task,
-  { worker, number, state, isOnline, canBeAsked }: OwnRunClaim,
+  { worker, number, state, isOnline }: OwnRunClaim,
   wallMs: number,
 ): Partial<TaskRecord> | undefined {
   const known = task.record.runs.find((run) => run.number === number && run.worker === worker);
@@ -46,6 +44,6 @@ function factsOf(
   // `closed` stands for a download or a cancellation, so it is no receipt until the run's end tells
   // which. Only if that cannot be asked does it close the task, which must not run again either way.
   const isFetched = state === "closed" &&
-    (known?.end?.state === "succeeded" || (known?.end === undefined && !canBeAsked));
+    (known?.end?.state === "succeeded" || (known?.end === undefined && !isOnline));
   return runChange(run, isFetched ? { is_fetched: true } : {});
 }

@@ -5,10 +5,16 @@ import type { Instant } from "../../base/time.ts";
 /** Why a task fails if its keeper's folder for it is gone. */
 export const DELETED_INPUTS = "Its stored inputs were deleted. Submit the job again.";
 
-/** Why and when a keeper found that its copy of a task's inputs is unusable. */
-export interface InputLoss {
-  readonly name: "lost";
+/** Why a keeper's copy of a task's inputs is unusable. */
+export interface LossCause {
   readonly reason: string;
+  /** Set if the missing files are the results of another task. */
+  readonly isOfDependency?: true;
+}
+
+/** Why and when a keeper found that. */
+export interface InputLoss extends LossCause {
+  readonly name: "lost";
   readonly at: Instant;
 }
 
@@ -50,9 +56,18 @@ export function afterEviction(state: InputState): InputState {
  * A repeated loss keeps its first time. Otherwise inputs that are sent and lost again and again would
  * postpone the task's failure forever.
  */
-export function afterLoss(state: InputState, reason: string, now: Instant): InputState {
+export function afterLoss(
+  state: InputState,
+  { reason, isOfDependency }: LossCause,
+  now: Instant,
+): InputState {
   if (inputAbsence(state)?.name === "evicted") return state;
-  return withAbsence(state, { name: "lost", reason, at: firstLostAt(state) ?? now });
+  return withAbsence(state, {
+    name: "lost",
+    reason,
+    ...(isOfDependency && { isOfDependency }),
+    at: firstLostAt(state) ?? now,
+  });
 }
 
 function withAbsence({ name }: InputState, absence: InputAbsence): InputState {

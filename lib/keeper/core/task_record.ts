@@ -5,7 +5,6 @@
 
 import type { PeerId, Sha256 } from "../../base/id.ts";
 import { isContainer } from "../../base/shared_parts.ts";
-import { isPresumedEnd, isUnkept } from "../../protocol/compat/sentences.ts";
 import { isPublicationId } from "../../protocol/job/publication.ts";
 import {
   type CopyState,
@@ -54,7 +53,12 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     ? "cancel"
     : one.request ?? other.request;
   const failure = greatest([one.failure, other.failure], (reason) => [reason]);
-  const trouble = greatest([one.trouble, other.trouble], ({ at_ms, reason }) => [at_ms, reason]);
+  const lacksDependency = failure !== undefined &&
+    [one, other].some((record) => record.failure === failure && record.lacks_dependency);
+  const trouble = greatest(
+    [one.trouble, other.trouble],
+    ({ at_ms, reason, is_unkept }) => [at_ms, reason, Number(is_unkept === true)],
+  );
   const jobSize = greatest([one.job_size, other.job_size], (size) => [size]);
   const rejected = greatest([one.job_rejected, other.job_rejected], (count) => [count]);
   const withdrawn = greatest([one.job_withdrawn, other.job_withdrawn], (count) => [count]);
@@ -63,6 +67,7 @@ export function mergeRecords(one: TaskRecord, other: Partial<TaskRecord>): TaskR
     runs: runs.slice(-RECORDED_RUNS_MAX),
     ...(request && { request }),
     ...(failure !== undefined && { failure }),
+    ...(lacksDependency && { lacks_dependency: true }),
     ...(trouble && { trouble }),
     ...(offered.length > 0 && { offered_to: offered.slice(0, HOLDERS_MAX) }),
     ...((one.is_acknowledged ?? other.is_acknowledged) && { is_acknowledged: true }),
@@ -93,7 +98,7 @@ export function runKey({ number, worker }: Pick<Run, "number" | "worker">): stri
 
 /** Returns whether a run is known to have ended, and not only presumed lost. */
 export function hasRunEnded({ end }: Run): boolean {
-  return end !== undefined && !isPresumedEnd(end);
+  return end !== undefined && end.is_presumed !== true;
 }
 
 /**
@@ -247,7 +252,7 @@ export function startFault(task: Task): string | undefined {
   if (trouble === undefined || trouble.at_ms < (newestRun(task.record)?.at_ms ?? 0)) {
     return undefined;
   }
-  return isUnkept(trouble) && keepersOf(task).length > 0 ? undefined : trouble.reason;
+  return trouble.is_unkept && keepersOf(task).length > 0 ? undefined : trouble.reason;
 }
 
 /** The holders that could finish the task or serve its result on their own. */
@@ -279,12 +284,13 @@ function mergeRuns(one: Run, other: Run): Run {
   const origins = String(first) === String(second) ? first : [];
   const end = greatest([one.end, other.end], (end) => [
     END_STATES.indexOf(end.state),
-    Number(!isPresumedEnd(end)),
+    Number(end.is_presumed !== true),
     end.suspect ?? "",
     -end.at_ms,
     end.reason === undefined ? "" : ` ${end.reason}`,
     end.digest ?? "",
     Number(end.stopped_early === true),
+    Number(end.has_no_result === true),
   ]);
   const corrections = mergeBy(
     one.corrections ?? [],
@@ -306,6 +312,8 @@ function mergeRuns(one: Run, other: Run): Run {
         ...(end.suspect !== undefined && { suspect: end.suspect }),
         ...(end.digest && { digest: end.digest }),
         ...(end.stopped_early && { stopped_early: true }),
+        ...(end.is_presumed && { is_presumed: true }),
+        ...(end.has_no_result && { has_no_result: true }),
       },
     }),
     copies: [...new Set([...one.copies, ...other.copies])].toSorted().slice(0, HOLDERS_MAX),

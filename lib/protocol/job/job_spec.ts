@@ -35,7 +35,7 @@ export const jobFields = {
    * is only a hint: the worker reads the labels again.
    */
   videos: z.array(foreignPathSchema).max(VIDEOS_MAX).optional(),
-  /** Replaces `videos`. Older workers refuse it, which keeps them from matching a video by name. */
+  /** Replaces `videos` if a name alone could match the wrong file. */
   video_sources: z.array(videoSourceSchema).max(VIDEOS_MAX).optional(),
   /** Maps prefixes of the video paths to locations on the worker. */
   maps: z.array(pathMapSchema).max(MAPS_MAX).optional(),

@@ -1,6 +1,6 @@
 /**
- * The codes by which a task's stages report. Each accompanies a sentence, which people and earlier
- * releases read. `compat/sentences.ts` derives the codes for the workers of those releases.
+ * The codes by which a task's stages report. Each accompanies a sentence for people.
+ * `compat/sentences.ts` derives the codes for the logs and results that earlier releases have stored.
  *
  * A client refuses a code that it does not know, so a further one needs a new field or a capability.
  */

@@ -1,6 +1,7 @@
 /** Task IDs, and the description and record of a task that keepers and clients exchange. */
 
 import { z } from "zod";
+import { codedEnd, codedRecord, codedTrouble } from "../compat/sentences.ts";
 import { isJobId, type JobId } from "../../base/id.ts";
 import { shownPassSchema } from "../member/pass.ts";
 import { jobIdSchema, peerIdSchema, sha256Schema } from "../name/name.ts";
@@ -71,7 +72,11 @@ const runEndSchema = z.object({
   /** The digest of the results' manifest, if it succeeded. */
   digest: sha256Schema.exactOptional(),
   stopped_early: z.literal(true).exactOptional(),
-});
+  /** Set if a keeper has only presumed it lost. The worker's own report replaces such an end. */
+  is_presumed: z.literal(true).exactOptional(),
+  /** Set if it failed only because `stop` came before it had any result. */
+  has_no_result: z.literal(true).exactOptional(),
+}).overwrite(codedEnd);
 /** How a run ended. */
 export type RunOutcome = z.infer<typeof runEndSchema>;
 
@@ -95,7 +100,7 @@ const runSchema = z.object({
   end: runEndSchema.exactOptional(),
   /** The holders that have ever stored its log and results. */
   copies: z.array(peerIdSchema).max(HOLDERS_MAX),
-  /** Overrides what `worker` and `copies` imply. Earlier releases drop it. */
+  /** Overrides what `worker` and `copies` imply. */
   corrections: z.array(correctionSchema).max(HOLDERS_MAX).exactOptional(),
   is_fetched: z.literal(true).exactOptional(),
 });
@@ -120,8 +125,15 @@ export const taskRecordSchema = z.object({
   request: z.enum(["stop", "cancel"]).exactOptional(),
   /** Why it can never start. */
   failure: reasonSchema.exactOptional(),
+  /** Set if `failure` is that the model or results that it depends on are out of reach. */
+  lacks_dependency: z.literal(true).exactOptional(),
   /** Why the last attempt to start it failed. */
-  trouble: z.object({ at_ms: timeSchema, reason: reasonSchema }).exactOptional(),
+  trouble: z.object({
+    at_ms: timeSchema,
+    reason: reasonSchema,
+    /** Set if no worker could store it. That trouble ends when one does. */
+    is_unkept: z.literal(true).exactOptional(),
+  }).overwrite(codedTrouble).exactOptional(),
   /** The workers that were sent the inputs and are no holders. Their answer may have been lost. */
   offered_to: z.array(peerIdSchema).max(HOLDERS_MAX).exactOptional(),
   /** Set once the submitting computer has deleted its copy of the order, and so cannot start a run. */
@@ -134,6 +146,6 @@ export const taskRecordSchema = z.object({
   job_rejected: z.int().min(1).max(TASKS_MAX).exactOptional(),
   /** How many tasks of its job were cancelled before any worker had them. */
   job_withdrawn: z.int().min(1).max(TASKS_MAX).exactOptional(),
-});
+}).overwrite(codedRecord);
 /** All that has happened to a task. */
 export type TaskRecord = z.infer<typeof taskRecordSchema>;

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { codedRefusal } from "../compat/sentences.ts";
+import { codedFailure, codedRefusal } from "../compat/sentences.ts";
 import { jobSpecSchema } from "../job/job_spec.ts";
 import { LIVE_MODELS_MAX, liveModelSchema, previewIdSchema } from "../job/live_folder.ts";
 import { FILES_MAX, manifestSchema, relativePathSchema } from "../job/manifest.ts";
@@ -117,7 +117,9 @@ export const jobEventSchema = z.discriminatedUnion("type", [
     duration_ms: z.number().min(0),
     exit_code: z.int().nullable(),
     reason: z.string().max(1_000),
-  }),
+    /** Set if it failed only because `stop` came before it had any result. */
+    has_no_result: z.literal(true).exactOptional(),
+  }).overwrite(codedFailure),
   /** The job was cancelled on request. */
   z.object({
     type: z.literal("job_cancelled"),
@@ -239,7 +241,7 @@ export const jobFromWorkerSchema = z.discriminatedUnion("type", [
     type: z.literal("job_suitable"),
     request_id: requestIdSchema,
     ...job,
-    /** Bytes of the inputs that the worker already has. Earlier releases omit it. */
+    /** Bytes of the inputs that the worker already has, if it could tell. */
     had_bytes: z.int().min(0).exactOptional(),
     /** For a prediction, identifies the content of the mounted videos that the client lacks. */
     video_digest: z.string().max(64).exactOptional(),
@@ -250,7 +252,7 @@ export const jobFromWorkerSchema = z.discriminatedUnion("type", [
     request_id: requestIdSchema,
     ...job,
     after_sequence: z.int().min(0),
-    /** The last event so far, in answer to `job_follow`. Earlier releases omit it. */
+    /** The last event so far, in answer to `job_follow`. */
     last_sequence: z.int().min(0).exactOptional(),
   }),
   /** The worker has stored a `job_stop_model` request. */

@@ -78,7 +78,7 @@ const AVAILABILITY = {
   held_until_ms: ["number", "When that hold ends, since 1970"],
   cpu_jobs: ["list", "The jobs that have released their GPUs, each as JSON"],
   has_tasks: ["boolean", "It stores task records"],
-  runs: ["list", "Its runs for earlier releases, as `JOB STATE NUMBER WORKER KEEPER MAC`"],
+  runs: ["list", "Its latest runs, as `JOB STATE NUMBER WORKER KEEPER MAC`"],
 } as const satisfies Declarations;
 
 const POOL = {

@@ -33,7 +33,9 @@ export function toProgressEvent(event: JobEvent): JobProgressEvent | Failure {
     case "job_done":
       return { type: "trained", durationMs: event.duration_ms };
     case "job_failed":
-      return new TrainerFailure(event.reason, event.exit_code);
+      return new TrainerFailure(event.reason, event.exit_code, {
+        hasNoResult: event.has_no_result,
+      });
     case "job_cancelled": {
       const left = event.reason === undefined ? "" : `; ${event.reason}`;
       const message = `The job was cancelled with \`sleap-rtc cancel\`${left}`;

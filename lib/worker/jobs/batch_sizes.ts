@@ -6,15 +6,10 @@
 import { setNewest } from "../../base/bounded_map.ts";
 import type { JobFolder } from "../../files/jobs/job_folder.ts";
 import { outlastHiccup } from "../../os/disk/hiccup.ts";
-import { AT_SMALLEST_BATCH, isAtSmallestBatch } from "../../protocol/compat/sentences.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import type { StageOutcome } from "../../protocol/job/stage_outcome.ts";
-import {
-  batchSizeArgs,
-  inheritedWarning,
-  isOutOfGpuMemory,
-} from "../../sleap/runner/out_of_memory.ts";
+import { batchSizeArgs, inheritedWarning } from "../../sleap/runner/out_of_memory.ts";
 import type { Stage } from "../../sleap/runner/runner.ts";
 import type { Verdict } from "../core/slot/slot_input.ts";
 import { appendOutcome } from "../trainer/outcome_file.ts";
@@ -22,8 +17,6 @@ import { addWarning } from "./result_paths.ts";
 
 /** Maximum pairs of a job and a GPU. Lower: a job that takes turns with many others runs out again. */
 export const SIZES_MAX = 256;
-/** Leaves room in a verdict's reason for {@linkcode AT_SMALLEST_BATCH}. */
-const REASON_LENGTH_MAX = 500;
 
 /** A task, and where it runs. */
 export interface PlacedTask {
@@ -72,12 +65,10 @@ export async function reduceBatches(
   });
 }
 
-/** A task that starts at size 1 has no retry to add this mark, without which the advice names the job's size. */
+/** Marks a failure at a batch size of 1. Without the mark, the advice on memory names the job's size. */
 export function markSmallestBatch(verdict: Verdict, outcomes: readonly StageOutcome[]): Verdict {
-  if (verdict.type !== "failed" || smallestSize(outcomes) > 1) return verdict;
-  const { reason } = verdict;
-  if (!isOutOfGpuMemory(reason) || isAtSmallestBatch(reason)) return verdict;
-  return { ...verdict, reason: `${reason.slice(0, REASON_LENGTH_MAX)} ${AT_SMALLEST_BATCH}` };
+  const isAtSmallestBatch = verdict.type === "failed" && smallestSize(outcomes) === 1;
+  return isAtSmallestBatch ? { ...verdict, isAtSmallestBatch } : verdict;
 }
 
 function smallestSize(outcomes: readonly StageOutcome[]): number {

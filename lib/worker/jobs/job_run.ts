@@ -442,9 +442,7 @@ export class JobRun {
       if (judged.type === "finished") return this.#lost(reason);
       this.#options.handlers.warned(reason);
     }
-    if (judged.type !== "finished") {
-      return kindTraits(spec.kind).predicts ? markSmallestBatch(judged, outcomes) : judged;
-    }
+    if (judged.type !== "finished") return markSmallestBatch(judged, outcomes);
     // A model is useful with any paths, but SLEAP cannot open predictions without their video.
     if (crash !== undefined && kindTraits(spec.kind).predicts && request === undefined) {
       return failedToRead(crash);
@@ -466,7 +464,12 @@ export class JobRun {
           );
           return lacks === undefined ? [] : `${lacks} for ${name}`;
         })[0];
-      const verdict = verdictByResults({ ...judged, isStoppedEarly }, results, lacking);
+      const verdict = verdictByResults(
+        { ...judged, isStoppedEarly },
+        results,
+        lacking,
+        unfinished !== undefined,
+      );
       const devices = await outlastHiccup(() => this.#folder.run.devices());
       const device = devices.slice(0, DEVICES_MAX).join("+");
       if (verdict.type !== "done") return verdict;

@@ -14,7 +14,6 @@ import { removeTree } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
 import { PLATFORM } from "../../os/platform/platform.ts";
 import { signalTree } from "../../os/platform/process_group.ts";
-import { AT_SMALLEST_BATCH } from "../../protocol/compat/sentences.ts";
 import { announcement } from "../../protocol/job/stage_outcome.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
 import { ALONE_VARIABLE } from "../../sleap/runner/memory_request.ts";
@@ -186,7 +185,7 @@ async function runStage(
     const status = await child.status;
     if (memoryError === undefined) return status;
     if (size === 1) {
-      output.err(`${memoryError.slice(0, ERROR_LENGTH_MAX)} ${AT_SMALLEST_BATCH}`);
+      output.err(`${memoryError.slice(0, ERROR_LENGTH_MAX)} (at batch size 1)`);
       return status;
     }
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));

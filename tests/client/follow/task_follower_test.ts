@@ -20,7 +20,6 @@ import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { LAPTOP_ROLE } from "../../../lib/keeper/core/keeper_role.ts";
 import { TaskScheduler } from "../../../lib/keeper/core/scheduler.ts";
 import { resultRuns, runKey, type Task } from "../../../lib/keeper/core/task_record.ts";
-import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema, sha256Schema } from "../../../lib/protocol/name/name.ts";
 import { SchedulerBench } from "../../keeper/core/scheduler_bench.ts";
@@ -122,7 +121,7 @@ const CASES: [string, Scene, RegExp][] = [
     "a run that is presumed lost, and may have read other results than the downloaded ones",
     {
       record: {
-        runs: [run(1, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } })],
+        runs: [run(1, undefined, { end: { state: "lost", at_ms: 0, is_presumed: true } })],
         failure: "Its workers no longer have it",
       },
       dependency: task({
@@ -302,7 +301,7 @@ Deno.test("follower: it waits for the run that replaces the result of a wiped wo
 });
 
 Deno.test("follower: a download replaces a loss that was presumed meanwhile", () => {
-  const presumed = run(3, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
+  const presumed = run(3, undefined, { end: { state: "lost", at_ms: 0, is_presumed: true } });
   const { task: after } = follow({ record: { runs: [presumed] } });
   assert.ok(after);
   assert.equal(resultRuns(after.record)[0]?.is_fetched, true);

@@ -12,7 +12,6 @@ import {
   taskState,
   TEMPORARY_RANK,
 } from "../../../lib/keeper/core/task_record.ts";
-import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import type { TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, INFO, keeper, run, task } from "./tasks.ts";
@@ -62,13 +61,13 @@ Deno.test("endings: learning late that a run was lost does not make a forgotten 
 
 Deno.test("endings: neither does the claim of a further run that was lost long ago", () => {
   const lost = run(1, undefined, { end: { state: "lost", at_ms: 30 * DAY_MS } });
-  const claim = { worker: B.peer_id, number: 2, isOnline: true, canBeAsked: true };
+  const claim = { worker: B.peer_id, number: 2, isOnline: true };
   const change = claimedChange(task({ runs: [lost] }), { ...claim, state: "lost" }, 30 * DAY_MS);
   assert.equal(change?.runs?.[0]?.at_ms, lost.at_ms);
 });
 
 Deno.test("endings: a presumed loss is final once the run's worker says that it does not know the run", () => {
-  const presumed = run(1, undefined, { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
+  const presumed = run(1, undefined, { end: { state: "lost", at_ms: 0, is_presumed: true } });
   const bench = new SchedulerBench(A.peer_id, [task({ runs: [presumed], request: "cancel" })]);
   assert.equal(bench.scheduler.operationsOf(INFO.id)[0]?.type, "end");
   bench.step({ type: "run_unknown", id: INFO.id, run: presumed, worker: A.peer_id });
@@ -270,14 +269,13 @@ Deno.test("endings: a claim is a receipt only if the run is known to have succee
     number: 1,
     state: "closed",
     isOnline: true,
-    canBeAsked: true,
   };
   const closes = (before: Task, changes: Partial<OwnRunClaim> = {}) =>
     isClosedTask(task(claimedChange(before, { ...claim, ...changes }, 0)));
   const isFetched = (before: Task) =>
     claimedChange(before, claim, 0)?.runs?.[0]?.is_fetched === true;
   assert.equal(closes(task({ runs: [run(1)] })), false);
-  assert.equal(closes(task({ runs: [run(1)] }), { canBeAsked: false }), true);
+  assert.equal(closes(task({ runs: [run(1)] }), { isOnline: false }), true);
   assert.equal(isFetched(task({ runs: [run(1, "cancelled")] })), false);
   assert.equal(isFetched(task({ runs: [run(1, "succeeded")] })), true);
 });

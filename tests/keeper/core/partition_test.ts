@@ -5,7 +5,6 @@ import { MINUTE_MS } from "../../../lib/base/time.ts";
 import type { SeenWorker } from "../../../lib/keeper/core/presence.ts";
 import { sourcesOf } from "../../../lib/keeper/core/run_sources.ts";
 import { taskState } from "../../../lib/keeper/core/task_record.ts";
-import { OFFLINE } from "../../../lib/protocol/compat/sentences.ts";
 import type { Run, TaskRecord } from "../../../lib/protocol/job/task.ts";
 import { SchedulerBench } from "./scheduler_bench.ts";
 import { held, keeper, run, task } from "./tasks.ts";
@@ -13,7 +12,7 @@ import { held, keeper, run, task } from "./tasks.ts";
 const A = keeper("a");
 const B = keeper("b");
 const ON_B = { worker: B.peer_id };
-const WRITTEN_OFF = { end: { state: "lost", at_ms: 0, reason: OFFLINE } } as const;
+const WRITTEN_OFF = { end: { state: "lost", at_ms: 0, is_presumed: true } } as const;
 
 function benchOf(self: SeenWorker | undefined, record: Partial<TaskRecord>, online: SeenWorker[]) {
   const holders = held("inputs", A, B);

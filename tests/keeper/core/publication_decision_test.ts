@@ -83,6 +83,7 @@ Deno.test("publication: a withdrawal deletes the files, fails waiting tasks, and
   equal(bench.scheduler.get(ID)?.hasInputs, false);
   equal(taskState(bench.task), "failed");
   match(failureReason(bench.task), /the model flies, which was withdrawn/);
+  equal(bench.task.record.lacks_dependency, true);
   bench.workers = [A, B];
   bench.wait(0);
   deepEqual(offers(bench), [["record", B.peer_id]]);

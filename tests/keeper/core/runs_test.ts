@@ -24,6 +24,7 @@ Deno.test("runs: a failed task stops waiting for a run whose worker is gone", ()
   const bench = new SchedulerBench(A.peer_id, [task({ runs, failure: "An input has changed" })]);
   bench.wait(2 * INFO.grace_ms);
   assert.equal(bench.task.record.runs[0]?.end?.reason, OFFLINE);
+  assert.equal(bench.task.record.runs[0]?.end?.is_presumed, true);
 });
 
 Deno.test("runs: a result counts only if it was made from the result that was downloaded", () => {

@@ -31,6 +31,8 @@ const anyEnd = fc.record({
   reason,
   digest,
   stopped_early: fc.constant(true),
+  is_presumed: fc.constant(true),
+  has_no_result: fc.constant(true),
 }, { requiredKeys: ["state", "at_ms"] });
 const anyRun = fc.record({
   number: small,
@@ -51,7 +53,10 @@ const anyRecord = fc.record({
   runs: fc.array(anyRun, { maxLength: 4 }),
   request: fc.constantFrom("stop", "cancel"),
   failure: reason,
-  trouble: fc.record({ at_ms: small, reason }),
+  lacks_dependency: fc.constant(true),
+  trouble: fc.record({ at_ms: small, reason, is_unkept: fc.constant(true) }, {
+    requiredKeys: ["at_ms", "reason"],
+  }),
   offered_to: fc.array(worker, { maxLength: 2 }),
   job_size: small,
   job_withdrawn: small,
@@ -80,7 +85,7 @@ Deno.test("a run that two keepers have recorded with different origins has none"
 });
 
 Deno.test("a worker's report replaces a presumed loss", () => {
-  const presumed = run(1, "lost", { end: { state: "lost", at_ms: 0, reason: OFFLINE } });
+  const presumed = run(1, "lost", { end: { state: "lost", at_ms: 0, is_presumed: true } });
   const end = { state: "lost", at_ms: 5, reason: "power cut" } as const;
   assert.deepEqual(task({ runs: [presumed, run(1, "lost", { end })] }).record.runs[0]?.end, end);
 });

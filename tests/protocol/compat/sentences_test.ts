@@ -2,6 +2,8 @@
 
 import { deepEqual, ok } from "node:assert/strict";
 import * as sentences from "../../../lib/protocol/compat/sentences.ts";
+import { lazilyCompiled } from "../../../lib/protocol/decoding/decode.ts";
+import { taskRecordSchema } from "../../../lib/protocol/job/task.ts";
 import { readFromWorker } from "../../../lib/protocol/link/link_message.ts";
 
 Deno.test("the sentences that earlier releases compare are unchanged", () => {
@@ -13,12 +15,6 @@ Deno.test("the sentences that earlier releases compare are unchanged", () => {
     "The room's owner has revoked this invite",
     "This worker has no record that the server admitted this computer with its invite",
   ]);
-});
-
-Deno.test("a presumed end and an unkept task are told from others", () => {
-  const reasons = [sentences.OFFLINE, `${sentences.UNKEPT}gpu1: its disk is full`, "It failed"];
-  deepEqual(reasons.map((reason) => sentences.isPresumedEnd({ reason })), [true, false, false]);
-  deepEqual(reasons.map((reason) => sentences.isUnkept({ reason })), [false, true, false]);
 });
 
 /** Decodes a worker's message about a job, and returns one of its fields. */
@@ -38,21 +34,50 @@ Deno.test("a refusal of 0.7.0 gets its code when it is decoded", () => {
   deepEqual(found, [true, true, undefined]);
 });
 
-Deno.test("a failure for lack of a dependency is told from others", () => {
-  const failures = [
-    "It needs the results of job-aaaaaaaaaaaa, which have expired or were lost. Submit it again",
-    "It needs the model mice-v1, which was withdrawn",
-    "The trainer exited with code 1",
-    undefined,
-  ];
-  deepEqual(failures.map(sentences.lacksDependency), [true, true, false, false]);
+Deno.test("a stop without any result is told from one that leaves a model", () => {
+  const failed = { type: "job_failed", attempt: 1, sequence: 1, duration_ms: 0, exit_code: 1 };
+  const found = ["file", "complete result", "model (best.ckpt) for centroid"].map((what) =>
+    decodedField(
+      { ...failed, reason: `The trainer was stopped before it wrote a ${what}` },
+      "has_no_result",
+    )
+  );
+  deepEqual(found, [true, true, undefined]);
 });
 
-Deno.test("a stop without any result is told from one that leaves a model", () => {
-  const found = ["file", "complete result", "model (best.ckpt) for centroid"].map((what) =>
-    sentences.isStoppedWithoutResult({
-      message: `The trainer was stopped before it wrote a ${what}`,
-    })
-  );
-  deepEqual(found, [true, true, false]);
+Deno.test("a record without codes gets them when it is decoded, also by the compiled schema", () => {
+  const ended = (end: object) => ({
+    runs: [{
+      number: 1,
+      worker: "gpu",
+      at_ms: 0,
+      copies: [],
+      end: { state: "lost", at_ms: 0, ...end },
+    }],
+  });
+  const troubled = (trouble: object) => ({ trouble: { at_ms: 0, ...trouble } });
+  const failed = (fields: object) => fields;
+  const table = [
+    [ended, { reason: "its worker is offline" }, { is_presumed: true }],
+    [ended, { reason: "The trainer was stopped before it wrote a file" }, { has_no_result: true }],
+    [ended, { reason: "its worker stopped" }, {}],
+    [troubled, { reason: "No worker can store it now. gpu1: its disk is full" }, {
+      is_unkept: true,
+    }],
+    [troubled, { reason: "gpu1: its disk is full" }, {}],
+    [failed, { failure: "It needs the model mice-v1, which was withdrawn" }, {
+      lacks_dependency: true,
+    }],
+    [failed, { failure: "It needs the results of job-aaaaaaaaaaaa, which has failed" }, {
+      lacks_dependency: true,
+    }],
+    [failed, { failure: "The trainer exited with code 1" }, {}],
+  ] as const;
+  const empty = { holders: [], runs: [] };
+  for (const schema of [taskRecordSchema, lazilyCompiled(taskRecordSchema)()]) {
+    for (const [place, sentence, code] of table) {
+      const expected = { ...empty, ...place({ ...sentence, ...code }) };
+      deepEqual(schema.parse({ ...empty, ...place(sentence) }), expected);
+    }
+  }
 });

@@ -37,10 +37,9 @@ Deno.test("batch sizes: the oldest job is forgotten", () => {
   deepEqual(["0", "1"].map((job) => sizes.sizeFor({ ...TASK, job })), [undefined, 8]);
 });
 
-Deno.test("batch sizes: a lack of memory at an inherited size of 1 says so once", () => {
+Deno.test("batch sizes: a lack of memory at an inherited size of 1 is marked", () => {
   const full = failed(1, "CUDA out of memory");
-  const marked = failed(1, "CUDA out of memory (at batch size 1)");
+  const marked = { ...full, isAtSmallestBatch: true };
   deepEqual(markSmallestBatch(full, reducedTo(1)), marked);
-  deepEqual(markSmallestBatch(marked, reducedTo(1)), marked);
   deepEqual(markSmallestBatch(full, reducedTo(2)), full);
 });

@@ -100,7 +100,7 @@ Deno.test({
       await until("the half-written file", () => existsSync(half));
       run.end("stop");
       const reason = "The trainer was stopped before it wrote a complete result";
-      deepEqual(await run.verdict, { type: "failed", exitCode: 130, reason });
+      deepEqual(await run.verdict, { type: "failed", exitCode: 130, reason, hasNoResult: true });
     }),
 });
 

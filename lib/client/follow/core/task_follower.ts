@@ -71,6 +71,7 @@ import {
 import { workerName } from "../../../protocol/name/peer_name.ts";
 import type { JobState } from "../../../remote/core/job_state.ts";
 import { lossVerdict, waitVerdict } from "./loss_rules.ts";
+import { taskFailure } from "./task_failure.ts";
 
 /** Connectivity failures, which imply nothing about the task. */
 const OUTAGES: readonly FailureKind[] = ["server_unreachable", "room_full"];
@@ -576,7 +577,7 @@ export class TaskFollower<Result extends { readonly folder: string }> {
       }
       case "failed":
         return (isLostTask(task) ? this.#loss?.failure : undefined) ??
-          new Failure("job_failed", `The job failed: ${failureReason(task)}`);
+          taskFailure(task);
       case "overdue": {
         const reason = nextStepText(this.#id, step, now.wallMs);
         return new Failure("job_failed", `${this.#id} has waited too long. ${reason}`);

@@ -7,12 +7,7 @@ import type { FinishedRun } from "../../../remote/run/following.ts";
 import type { RequestInfo } from "../../../remote/run/provenance.ts";
 import { wasStopped } from "../../../keeper/core/job_summary.ts";
 import type { KeptTask } from "../../../keeper/core/task_decision.ts";
-import {
-  failureReason,
-  isFinished,
-  type Task,
-  taskState,
-} from "../../../keeper/core/task_record.ts";
+import { isFinished, type Task, taskState } from "../../../keeper/core/task_record.ts";
 import { kindTraits } from "../../../protocol/job/job_kind.ts";
 import type { TaskInfo } from "../../../protocol/job/task.ts";
 import { PREDICTION_TITLE, trainingTitle } from "../../../sleap/runner/stage_title.ts";
@@ -29,6 +24,7 @@ import type { TaskDriver, TaskOutcome } from "../task_driver.ts";
 import { isCancellation, withIncomplete } from "./incomplete_job.ts";
 import type { JoinedJob, ShapeDelivery } from "./job_shape.ts";
 import { type NamedOutcome, TaskOutcomes } from "./task_outcomes.ts";
+import { taskFailure } from "../core/task_failure.ts";
 
 /** The outcomes of a job of which at least one part has results. */
 export interface EndedParts {
@@ -125,7 +121,7 @@ export abstract class SplitDelivery implements ShapeDelivery {
     const { name } = task.info;
     if (!isFinished(taskState(task))) return new Failure("job_refused", `${name} has not finished`);
     return taskState(task) === "failed"
-      ? new Failure("job_failed", `The job failed in ${name}: ${failureReason(task)}`)
+      ? taskFailure(task, `The job failed in ${name}`)
       : new Failure("job_cancelled", "The job was cancelled with `sleap-rtc cancel`");
   }
 

@@ -91,13 +91,17 @@ export function verdictByEnd(
  * Returns the verdict of a finished trainer.
  *
  * @param lacking The required output that is missing, if any.
+ * @param isUnfinished Whether its files are useless, because it did not exit cleanly.
  */
 export function verdictByResults(
   { exitCode, isStoppedEarly }: Finished,
   results: Manifest,
   lacking: string | undefined,
+  isUnfinished = false,
 ): Verdict {
   if (lacking === undefined) return { type: "done", results, isStoppedEarly };
   const how = isStoppedEarly ? "was stopped before it wrote a" : "finished but wrote no";
-  return failed(exitCode, `The trainer ${how} ${lacking}`);
+  const failure = failed(exitCode, `The trainer ${how} ${lacking}`);
+  const isEmpty = isUnfinished || results.files.length === 0;
+  return isStoppedEarly && isEmpty ? { ...failure, hasNoResult: true } : failure;
 }

@@ -38,6 +38,10 @@ export type Verdict =
     readonly isReaderCrash?: true;
     /** Set if the trainer died of SIGKILL, which the system also sends when memory runs out. */
     readonly isKilled?: true;
+    /** Set if `stop` came before it had any result. */
+    readonly hasNoResult?: true;
+    /** Set if its batch size had been reduced to 1. */
+    readonly isAtSmallestBatch?: true;
   }
   /** The system ended it, its exit was not observed, or the GPU or worker `suspect` seems at fault. */
   | { readonly type: "lost"; readonly reason: string; readonly suspect?: string };

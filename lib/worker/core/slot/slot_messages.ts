@@ -62,8 +62,13 @@ export function verdictFields(verdict: Verdict, version?: string): Unstamped<End
       return { type: "job_lost", reason, ...(suspect && { suspect }) } as const;
     }
     case "failed": {
-      const { exitCode: exit_code, reason } = verdict;
-      return { type: "job_failed", exit_code, reason } as const;
+      const { exitCode: exit_code, reason, hasNoResult } = verdict;
+      return {
+        type: "job_failed",
+        exit_code,
+        reason,
+        ...(hasNoResult && { has_no_result: true }),
+      } as const;
     }
     default:
       return verdict satisfies never;

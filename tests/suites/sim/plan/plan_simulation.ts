@@ -10,7 +10,6 @@ import { DAY_MS, HOUR_MS, SECOND_MS } from "../../../../lib/base/time.ts";
 import { SPARE_DAYS } from "../../../../lib/files/core/retention.ts";
 import { ENDING_DAYS } from "../../../../lib/keeper/core/task_expiry.ts";
 import { isClosedTask, isFinished, taskState } from "../../../../lib/keeper/core/task_record.ts";
-import { OFFLINE } from "../../../../lib/protocol/compat/sentences.ts";
 import { taskIdIn, type TaskInfo } from "../../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../../lib/protocol/name/name.ts";
 import type { SimTime } from "../base/timeline.ts";
@@ -639,7 +638,7 @@ class PlanWorld implements ReplacedWorld {
         if (!task.info.model && this.referee.isStranded(this.referee.of(task.info))) continue;
         // A run that is only presumed lost may still turn up at its pool.
         const operation = scheduler.operationsOf(id).find((one) =>
-          one.type !== "collect" || one.run.end?.reason !== OFFLINE
+          one.type !== "collect" || one.run.end?.is_presumed !== true
         );
         if (operation) return `${host.name} still wants to ${operation.type} ${id}`;
         if (isClosedTask(task) && host.inputs.has(id)) return `${host.name} keeps inputs of ${id}`;

@@ -372,7 +372,7 @@ export class SimKeeper implements Member {
       if (alive && host && this.sight.isCurrent(host)) this.#claims.set(worker, claimsOf(host));
       for (const { id, ...claim } of this.#claims.get(worker) ?? []) {
         const task = this.scheduler.get(id);
-        const own = { ...claim, worker, isOnline: alive, canBeAsked: alive };
+        const own = { ...claim, worker, isOnline: alive };
         const change = task && this.#stage.code.claimedChange(task, own, room.wallMs);
         if (change !== undefined) this.#record(id, change);
       }
