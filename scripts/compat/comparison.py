@@ -18,10 +18,6 @@ BY_CHANCE = re.compile(
 )
 
 
-def same(before: object, now: object) -> list[str]:
-    return [] if before == now else [f"was {before}, is {now}"]
-
-
 def gone(before: Iterable[str], now: Iterable[str]) -> list[str]:
     assert before, "found none in the old version"
     return [f"{name} is gone" for name in sorted(set(before) - set(now))]
@@ -90,29 +86,6 @@ def differences(before: Json, now: Answer | None) -> list[str]:
                 f"{path} was {'/'.join(sorted(old[path]))}, is {'/'.join(sorted(new[path]))}"
             )
     return faults
-
-
-def kept(before: object, now: object) -> list[str]:
-    """Every value of `before` is in `now`."""
-
-    def values(tree: object) -> set[str]:
-        return {
-            f"{path}={leaf}" for path, leaf in leaves(tree) if not isinstance(leaf, (dict, list))
-        }
-
-    return gone(values(before), values(now))
-
-
-def members_kept(before: Json, now: Json) -> list[str]:
-    """More machines may have joined since, and others may be present."""
-
-    def by_name(answer: Json) -> Json:
-        return {
-            each["name"]: {**each, "here": [], "machines": list(range(each["machines"]))}
-            for each in answer["members"]
-        }
-
-    return kept(by_name(before), by_name(now))
 
 
 def digests(folder: Path) -> dict[str, str]:

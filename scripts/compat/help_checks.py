@@ -6,12 +6,15 @@ import functools
 
 from comparison import gone
 from interface import SOURCES, Interface, variables
-from release import Checkout, Release
+from machines import Json
+from recording import SCRIPTS
+from release import Release, Version
+from verdict import check
 
 
-def command_faults(old: Release, new: Interface, command: str) -> list[str]:
+def command_faults(old: Json, new: Interface, command: str) -> list[str]:
     assert new.help(command).code == 0, "the command is gone"
-    before, now = old.terms(command), new.terms(command)
+    before, now = old["terms"], new.terms(command)
     faults: list[str] = []
     assert before or command == "completion", "cannot read the old help"
     for name, (has_value, choices) in before.items():
@@ -29,21 +32,24 @@ def command_faults(old: Release, new: Interface, command: str) -> list[str]:
                 for word in choices
                 if word not in now[name][1] and not ("--room-id" in now and new.knows(word, choose))
             ]
-    added = set(new.required(command)) - set(old.required(command))
+    added = set(new.required(command)) - set(old["required"])
     return faults + [f"{flag} is now required" for flag in added]
 
 
-def help_checks(releases: list[Release], current: Checkout) -> None:
-    new = current.interface
+def help_checks(release: Release, current: Version) -> None:
+    recording = release.recording("help", [SCRIPTS / "interface.py"])
+    old = recording.read() or recording.write(
+        Interface(release.name, release.program).describe(release.tree)
+    )
+    new = Interface(current.name, current.program)
     listed, used = new.settings(), variables(current.tree, *SOURCES)
 
     def lost_settings(keys: list[str]) -> list[str]:
         known = [key for key in keys if key in listed or new.knows(key, new.with_setting)]
         return gone(keys, known)
 
-    for old in releases:
-        for command in old.commands:
-            old.check(f"command and flags of {command}", command_faults, old, new, command)
-        old.check("TOML keys", lost_settings, old.settings)
-        title = "documented environment variables are still in the source"
-        old.check(title, gone, old.variables, used)
+    for command in old["commands"]:
+        title = f"command and flags of {command}"
+        check(title, command_faults, old[f"{command} --help"], new, command)
+    check("TOML keys", lost_settings, old["settings"])
+    check("documented environment variables are still in the source", gone, old["variables"], used)

@@ -35,7 +35,6 @@ class Interface:
         for entry in re.split(r"\n  (?=\S)", self.help(command).out.split("\nExamples:")[0])[1:]:
             head = re.split(r"  |\n", entry)[0]
             listed = re.search(r"\(choices:([^)]*)\)", entry)
-            # Earlier releases end a long list with "...", which is no choice.
             choices = re.findall(r"\w[\w.-]*", listed[1]) if listed else []
             for name in re.findall(r"(?<![\w-])--?[a-zA-Z][\w-]*", head) or (
                 [""] if choices else []
@@ -45,9 +44,6 @@ class Interface:
 
     def required(self, command: str) -> list[str]:
         return re.findall(r" (--[\w-]+)", re.findall(r"Usage:.*", self.help(command).out)[0])
-
-    def protocol(self) -> int:
-        return int(self.bare.ask("version")["protocol"])
 
     def knows(self, word: str, run: Callable[[str], Process]) -> bool:
         """Whether run(word) gets another complaint than a word that nobody knows."""
@@ -73,7 +69,6 @@ class Interface:
         assert "train" in commands, "cannot read the old list of commands"
         documented = variables(tree, "*.md", "docs/**/*.md")
         return {
-            "protocol": self.protocol(),
             "settings": self.settings(),
             "variables": sorted(documented & variables(tree, *SOURCES)),
             "commands": commands,

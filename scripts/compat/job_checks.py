@@ -1,8 +1,7 @@
-"""Runs each scenario on each old release and on rooms with the new one, and compares the two."""
+"""Runs each scenario on the last release and on rooms with the new one, and compares the two."""
 
 from __future__ import annotations
 
-import itertools
 import json
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -16,12 +15,8 @@ from machines import Json, wait_for
 from recording import SCRIPTS
 from release import Release, Version
 from stand_in import FIXTURES, INPUTS, PROGRAMS
-from stored_access import rotated_room
-from stored_data import STAND_INS, InstalledRoom, stored
-from stored_records import QUALITY, STAGES, ProofreadingRoom, records
-from stored_study import exported_study
 from transcript import Entry, Transcript, entry_changes, type_name
-from verdict import FAULTS, fault_text
+from verdict import FAULTS, check, fault_text
 
 Scenario = Callable[[JobRoom], None]
 
@@ -31,25 +26,17 @@ SCENARIO_SOURCES = (
     *sorted(path for path in PROGRAMS.iterdir() if path.is_file()),
     *(FIXTURES / name for name in INPUTS),
 )
-# A room is idle about half of the time, so this many fill two cores.
-ROOMS_AT_ONCE = 4
 PATCH_NOTICE = "[patch_skipped] "
 
 
 class Group(NamedTuple):
-    """`needs` are commands with flags, or files. `rooms` are the versions of laptop, a and b.
-
-    `sources` are further files on which the answers depend. `wrong_in` are the releases whose answers
-    were wrong, and so bind nobody.
-    """
+    """`rooms` are the versions of laptop, a and b. `sources` are further files that the answers depend on."""
 
     scenario: Scenario
-    needs: tuple[str, ...]
     rooms: tuple[str, ...] = ("new new new",)
     gpus: int = 1
     room_type: type[JobRoom] = JobRoom
     sources: tuple[Path, ...] = ()
-    wrong_in: tuple[str, ...] = ()
 
 
 class RequeuingRoom(JobRoom):
@@ -64,52 +51,19 @@ class RequeuingRoom(JobRoom):
         )
 
 
-SPLIT_JOBS = ("track --shards --after", "train --sweep --sequential")
 # The slowest come first.
 GROUPS = {
-    "detached": Group(scenarios.detached, (*SPLIT_JOBS, "logs")),
-    "upgraded": Group(
-        scenarios.upgraded, SPLIT_JOBS, ("old old old",), gpus=4, room_type=RequeuingRoom
-    ),
-    "stored": Group(
-        stored,
-        ("models", "trainer", "top --share", "track --watch"),
-        ("old old old",),
-        room_type=InstalledRoom,
-        sources=(SCRIPTS / "stored_data.py", *sorted(STAND_INS.glob("*.*"))),
-    ),
-    "records": Group(
-        records,
-        ("review --swaps",),
-        ("old old old",),
-        room_type=ProofreadingRoom,
-        sources=(SCRIPTS / "stored_records.py", STAGES, QUALITY),
-    ),
-    "study": Group(
-        exported_study,
-        ("export --combined",),
-        ("old old old",),
-        room_type=ProofreadingRoom,
-        sources=(SCRIPTS / "stored_study.py", STAGES, QUALITY),
-    ),
-    # `--output` is that of `room rotate`. Releases before `mod.ts` cannot run a `JobRoom`.
-    "rotated": Group(
-        rotated_room,
-        ("room --output", "mod.ts"),
-        ("old old old",),
-        sources=(SCRIPTS / "stored_access.py",),
-    ),
-    "typescript": Group(scenarios.typescript_api, ("mod.ts",)),
-    "cancelled": Group(scenarios.cancelled, (*SPLIT_JOBS, "rerun")),
-    "followed": Group(scenarios.followed, SPLIT_JOBS),
-    "mixed": Group(scenarios.followed, SPLIT_JOBS, ("old new new", "new old old")),
-    "python": Group(scenarios.python_api, (*SPLIT_JOBS, "logs", "rerun")),
-    "stopped": Group(scenarios.stopped, SPLIT_JOBS),
-    "failed": Group(scenarios.failed, (*SPLIT_JOBS, "rerun")),
-    "keepers": Group(scenarios.failover, ("track --after",), ("new old new", "new new old")),
-    "fault": Group(
-        machine_fault, SPLIT_JOBS, sources=(SCRIPTS / "machine_fault.py",), wrong_in=("c3b8740e",)
-    ),
+    "detached": Group(scenarios.detached),
+    "upgraded": Group(scenarios.upgraded, ("old old old",), gpus=4, room_type=RequeuingRoom),
+    "typescript": Group(scenarios.typescript_api),
+    "cancelled": Group(scenarios.cancelled),
+    "followed": Group(scenarios.followed),
+    "mixed": Group(scenarios.followed, ("old new new", "new old old")),
+    "python": Group(scenarios.python_api),
+    "stopped": Group(scenarios.stopped),
+    "failed": Group(scenarios.failed),
+    "keepers": Group(scenarios.failover, ("new old new", "new new old")),
+    "fault": Group(machine_fault, sources=(SCRIPTS / "machine_fault.py",)),
 }
 
 
@@ -182,47 +136,29 @@ def step_changes(old: Entry, new: Entry | None) -> list[str]:
     return entry_changes(comparable(old), comparable(new) if new else None)
 
 
-def compare(release: Release, title: str, old: Outcome, new: Outcome) -> None:
-    if not release.check(f"{title}: the old release runs the scenario", lambda: old.faults):
+def compare(title: str, old: Outcome, new: Outcome) -> None:
+    if not check(f"{title}: the old release runs the scenario", lambda: old.faults):
         return
-    is_whole = release.check(f"{title}: the scenario runs to its end", lambda: new.faults)
+    is_whole = check(f"{title}: the scenario runs to its end", lambda: new.faults)
     for step, entry in old.transcript.items():
         if is_whole or step in new.transcript:
-            release.check(f"{title}: {step}", step_changes, entry, new.transcript.get(step))
+            check(f"{title}: {step}", step_changes, entry, new.transcript.get(step))
 
 
-def has(release: Release, need: str) -> bool:
-    return (release.tree / need).is_file() or release.has(*need.split())
-
-
-def job_checks(names: list[str], releases: list[Release], current: Version) -> None:
-    references: dict[tuple[Scenario, Release], Future[Outcome]] = {}
-    # A room without an old machine is the same for all releases, so it is played once.
-    plays: dict[tuple[Scenario, Versions], Future[Outcome]] = {}
-    comparisons: list[tuple[Release, str, Future[Outcome], Future[Outcome]]] = []
-    with ThreadPoolExecutor(ROOMS_AT_ONCE) as pool:
-        for name, old in itertools.product(names, releases):
-            group, versions = GROUPS[name], {"old": old, "new": current}
-            scenario = group.scenario
-            if lacking := [need for need in group.needs if not has(old, need)]:
-                print(f"skip   {old.name} {name}: the old release has no `{lacking[0]}`")
-                continue
-            if old.name in group.wrong_in:
-                print(f"skip   {old.name} {name}: the old release answers wrongly")
-                continue
-            if (scenario, old) not in references:
-                references[scenario, old] = pool.submit(reference, group, old)
-            for machines in group.rooms:
-                laptop, a, b = machines.split()
-                mix = Versions(versions[laptop], versions[a], versions[b])
-                if (scenario, mix) not in plays:
-                    room = group.room_type(f"{name}-{len(plays)}", mix, old, current)
-                    plays[scenario, mix] = pool.submit(play, group, room)
-                title = (
-                    f"{name} ({laptop} laptop, {a} and {b} worker)"
-                    if len(group.rooms) > 1
-                    else name
-                )
-                comparisons.append((old, title, references[scenario, old], plays[scenario, mix]))
-        for old, title, before, now in comparisons:
-            compare(old, title, before.result(), now.result())
+def job_checks(names: list[str], old: Release, current: Version, pool: ThreadPoolExecutor) -> None:
+    versions = {"old": old, "new": current}
+    references: dict[Scenario, Future[Outcome]] = {}
+    comparisons: list[tuple[str, Future[Outcome], Future[Outcome]]] = []
+    for name in names:
+        group = GROUPS[name]
+        if group.scenario not in references:
+            references[group.scenario] = pool.submit(reference, group, old)
+        for machines in group.rooms:
+            laptop, a, b = machines.split()
+            mix = Versions(versions[laptop], versions[a], versions[b])
+            room = group.room_type(f"{name}-{len(comparisons)}", mix, old, current)
+            is_one = len(group.rooms) == 1
+            title = name if is_one else f"{name} ({laptop} laptop, {a} and {b} worker)"
+            comparisons.append((title, references[group.scenario], pool.submit(play, group, room)))
+    for title, before, now in comparisons:
+        compare(title, before.result(), now.result())

@@ -24,8 +24,10 @@ DENO = (
     os.environ.get("DENO") or shutil.which("deno") or sys.exit("Run this with `deno task compat`.")
 )
 DENO_DIR = json.loads(subprocess.check_output([DENO, "info", "--json"]))["denoDir"]
-TEMP = Path(tempfile.mkdtemp(prefix="rtc-"))
-(TEMP / "logs").mkdir()
+# A script that runs in the namespaces of frozen_lab.py gets its folder from the one outside.
+GIVEN_FOLDER = os.environ.get("TEST_LAB_FOLDER")
+TEMP = Path(GIVEN_FOLDER or tempfile.mkdtemp(prefix="rtc-"))
+(TEMP / "logs").mkdir(exist_ok=True)
 PATIENCE = 300  # Seconds for one step. It only guards against a hang, also on a busy machine.
 _numbers = itertools.count()
 
@@ -33,12 +35,8 @@ _numbers = itertools.count()
 def build_program(tree: Path, bundle: Path) -> list[str]:
     """Returns the command that runs a source tree's bundle, which it builds at `bundle`.
 
-    That is what users install, and it starts in less than half the time. Early releases have no
-    bundle, and run from their source.
+    That is what users install, and it starts in less than half the time.
     """
-    if not (tree / "scripts/bundle.ts").exists():
-        subprocess.run([DENO, "cache", "--quiet", "main.ts"], cwd=tree, check=True)
-        return [DENO, "run", "-A", str(tree.resolve() / "main.ts")]
     subprocess.run(
         [DENO, "run", "-A", "--quiet", "scripts/bundle.ts", bundle], cwd=tree, check=True
     )
@@ -203,6 +201,8 @@ class Machine:
 @atexit.register
 def _clean_up() -> None:
     kill(descendants)
+    if GIVEN_FOLDER:
+        return
     if os.environ.get("KEEP"):
         print(f"Kept {TEMP}", file=sys.stderr)
     else:

@@ -106,27 +106,7 @@ def normalize(entry: Entry, names: dict[str, str]) -> Entry:
     return Entry(entry.code, json.loads(text))
 
 
-def corrected(old: object, new: object) -> object:
-    """Replaces the values that a release had wrong. The changelog lists each correction."""
-    if not isinstance(old, dict) or not isinstance(new, dict):
-        return old
-    if event_of(old) == "saved" and "video" in old and old["folder"] != new.get("folder"):
-        # It named the temporary folder that a batch's results were then moved out of.
-        # In a mixed room, the old laptop still does.
-        folder, _, stem = old["folder"].removesuffix(".predictions").rpartition("/")
-        files = [{**file, "path": f"{stem}.{file['path']}"} for file in old["files"]]
-        return {**old, "folder": folder, "files": files}
-    if old.get("tasks") and old.get("waits_for") == [] and old.get("state") == "queued":
-        # A job of several tasks never named the tasks that it waited for.
-        return {**old, "waits_for": new.get("waits_for") or []}
-    if old.get("state") == "cancelled" and old.get("downloaded") and not new.get("downloaded"):
-        # A worker's claim that a run was closed was taken for a download.
-        return {**old, "downloaded": False, "keepers": [], "expires_at_ms": None}
-    return old
-
-
 def value_changes(path: str, old: object, new: object) -> Iterator[str]:
-    old = corrected(old, new)
     if isinstance(old, dict) and isinstance(new, dict):
         for key, part in old.items():
             if key in new:

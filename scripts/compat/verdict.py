@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import os
+import sys
 from collections.abc import Callable
+from typing import NoReturn
 
+from accepted import is_accepted
 from machines import TEMP
 
 # What a missing or changed answer raises in the code that reads it.
@@ -21,7 +25,8 @@ def check(title: str, test: Callable[..., object], *args: object) -> bool:
     """The test fails by raising, or by returning a list of faults that is not empty."""
     try:
         result = test(*args)
-        faults = result if isinstance(result, list) else []
+        found = result if isinstance(result, list) else []
+        faults = [fault for fault in found if not is_accepted(title, fault)]
     except FAULTS as error:
         faults = [fault_text(error)]
     lines = [f"BROKEN {title}" if faults else f"ok     {title}"]
@@ -31,3 +36,12 @@ def check(title: str, test: Callable[..., object], *args: object) -> bool:
     if faults:
         broken.append("\n".join(lines))
     return not faults
+
+
+def finish() -> NoReturn:
+    """Repeats the failures, keeps their logs, and exits."""
+    if broken:
+        os.environ["KEEP"] = "1"
+        print("Failed tests:", *broken, sep="\n")
+    print(f"{sum(verdicts)} of {len(verdicts)} hold")
+    sys.exit(0 if all(verdicts) else 1)

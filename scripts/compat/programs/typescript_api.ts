@@ -1,5 +1,5 @@
 /**
- * A program for the TypeScript API of release 35c93254. It prints what each call returns. Do not
+ * A program for the TypeScript API of the last release. It prints what each call returns. Do not
  * adapt it to a later release. Its argument is the file that holds the stand-in trainer.
  */
 
