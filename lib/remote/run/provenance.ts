@@ -89,6 +89,8 @@ export const requestFactsSchema = z.object({
   extracted_frames: z.boolean().exactOptional(),
   /** Videos that only the worker has, as the labels name them. */
   worker_videos: z.array(z.string()),
+  /** Identifies their content, if a worker could read them when a prediction was submitted. */
+  worker_videos_digest: z.string().exactOptional(),
   options: z.record(z.string(), z.unknown()),
   /** Absent if an earlier release submitted the job. It is never written to the record. */
   records_completion: z.literal(true).exactOptional(),

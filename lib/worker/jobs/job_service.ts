@@ -431,9 +431,14 @@ export class JobService {
         refused = { ...refused, reason: refused.reason + await this.#cleaner.describeUnfetched() };
       }
       const hadBytes = await this.#examination.hadBytes(request);
+      const videoDigest = await this.#examination.videoDigest(client, request);
       // The link may have closed without a notification yet. A departed client must get no slot.
       if (link !== undefined && link.hello === undefined) this.leave(client, link);
-      const conditions = { ...this.#examination.conditionsFor(client, request), hadBytes };
+      const conditions = {
+        ...this.#examination.conditionsFor(client, request),
+        hadBytes,
+        videoDigest,
+      };
       this.#push({ type: "examined", asked, conditions, refused });
     });
   }
