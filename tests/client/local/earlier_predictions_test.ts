@@ -74,6 +74,28 @@ Deno.test("earlier predictions are checked by content", (test) =>
       );
     });
 
+    await test.step("a worker must confirm the content of a video that only it has", async () => {
+      const saved = { files: [{ path: "p.slp", ...await digestFile(predictions) }] };
+      const verify = async (recorded: string | undefined, current: string | undefined) => {
+        const videos = [{ files: ["/mnt/a.mp4"], isNeeded: true, local: undefined }];
+        const original = { ...request, videos, workerVideosDigest: recorded };
+        const remote = { ...request, original };
+        const path = join(folder, "remote.slp");
+        await Deno.copyFile(predictions, path);
+        const facts = await describeRequest(remote, await describeInputs(remote));
+        const record = { format: 1, job_id: "job-a", worker: { id: "" }, results: saved.files };
+        await Deno.writeTextFile(
+          `${path}.provenance.json`,
+          JSON.stringify({ ...record, request: facts }),
+        );
+        return await earlier.verify(path, remote, undefined, () => Promise.resolve(current));
+      };
+      equal(await verify("one", "one"), undefined);
+      await rejects(verify("one", "two"), /different video on a worker's storage .*a\.mp4/);
+      await rejects(verify("one", undefined), /no worker can read now/);
+      match(await verify(undefined, "one") ?? "", /lacks the content of \/mnt\/a\.mp4/);
+    });
+
     await test.step("a swapped folder is noticed, although its files have the same sizes and dates", async () => {
       const one = join(folder, "one");
       const other = join(folder, "other");

@@ -205,6 +205,21 @@ test("path mappings learned from one key do not apply to another key's jobs", as
   deepEqual(unsure?.missing?.map(({ map }) => map), [{ from: files[0], to: "lab:moved/clip.mp4" }]);
 });
 
+test("the digest of a prediction's mounted video follows its content", async ({ mount, preparation }) => {
+  const files = ["/home/ann/clip.mp4"];
+  const video_sources = [
+    { labels: "labels.slp", index: 0, scope: 0, from: "mount", files } as const,
+  ];
+  const digest = () => preparation.videoDigest(ANN, { ...SPEC, kind: "track", video_sources });
+  equal(await digest(), undefined);
+  const digests = [];
+  for (const content of ["one", "other", "one"]) {
+    await Deno.writeTextFile(join(mount, "clip.mp4"), content);
+    digests.push(await digest());
+  }
+  deepEqual(digests.map((one) => one === digests[0]), [true, false, true]);
+});
+
 test("a newer mapping replaces an older one, and a corrupt file is reported", async ({ folder }) => {
   const memory = new MapMemory(folder);
   await memory.learn(ANN, [{ from: "/a", to: "/1" }, { from: "/b", to: "/2" }]);
