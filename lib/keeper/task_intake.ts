@@ -245,7 +245,6 @@ export class TaskIntake {
         jobId: job_id,
         purpose: "copy",
         manifest,
-        hasChunks: true,
         folder,
         partsFolder,
         reserveBytes: SPARE_BYTES,

@@ -36,8 +36,6 @@ export interface ReceiveOptions extends FileDestinationOptions {
   readonly jobId: JobId;
   readonly purpose: TransferPurpose;
   readonly manifest: Manifest;
-  /** Whether the sender can list its files' chunks. */
-  readonly hasChunks?: boolean;
   /** Files that may share chunks with the incoming ones. Default: the cache. */
   readonly chunkSource?: ChunkSource | undefined;
   /** Resolves when the folders may be used. If it rejects, the transfer fails. */
@@ -197,7 +195,7 @@ export class FileReceiver {
     await this.#options.ready;
     if (this.#isEnded) return;
     await this.#files.prepare(() => this.#isEnded);
-    const indexes = this.#options.hasChunks === true ? [...await this.#reuse.begin()] : [];
+    const indexes = [...await this.#reuse.begin()];
     if (this.#isEnded) return;
     if (indexes.length === 0) return this.#startRequests();
     sendToPeer(this.#link, { type: "transfer_chunks_want", ...this.#transfer, indexes });

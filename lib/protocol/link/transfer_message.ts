@@ -43,7 +43,7 @@ export const blockRunSchema = z.object({
   count: z.int().min(1),
   /**
    * The parts of each block to send, as ordered `[offset, length]` pairs in bytes. Absent for whole
-   * blocks. Used only if the offer had `has_chunks`.
+   * blocks.
    */
   pieces: z.array(z.tuple([z.int().min(0), z.int().min(1)])).max(PIECES_MAX).optional(),
 });
@@ -67,8 +67,6 @@ export const transferMessageSchema = z.discriminatedUnion("type", [
     manifest: manifestSchema,
     /** Set to bypass the receiver's cache. */
     is_fresh: z.boolean().optional(),
-    /** Set if the sender can list chunks and send pieces of blocks. */
-    has_chunks: z.boolean().optional(),
   }),
   /**
    * From the receiver: requests the chunk lists of these files. Sent once, before the first

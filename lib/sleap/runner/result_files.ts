@@ -2,10 +2,7 @@
 
 import { exportFormatOf, isRendered } from "./prediction_export.ts";
 
-/**
- * The file that says where a job that succeeded differs from its request. It sorts after the
- * predictions, because clients up to 0.6.0 name the provenance record after the first file.
- */
+/** The file that says where a job that succeeded differs from its request. */
 export const WARNINGS_NAME = "sleap-rtc-warnings.txt";
 
 /** Returns whether the file is a job's {@linkcode WARNINGS_NAME}, under the name that it was saved as. */

@@ -39,8 +39,6 @@ export interface ExpectedInputs {
   readonly folder: string;
   /** Whether to upload them even if the worker has them cached. */
   readonly isFresh: boolean;
-  /** Whether the client can list their chunks. */
-  readonly hasChunks: boolean;
   /** Resolves when the folder exists, and rejects if it cannot be created. */
   readonly ready: Promise<void>;
 }
@@ -149,7 +147,7 @@ export class ClientSessions {
    * @throws {Error} If the upload fails.
    */
   async receive(linkId: LinkId, inputs: ExpectedInputs): Promise<void> {
-    const { jobId, manifest, folder, isFresh, hasChunks, ready } = inputs;
+    const { jobId, manifest, folder, isFresh, ready } = inputs;
     const { partsFolder, cache, tasks, log } = this.#options;
     const session = this.#sessions.get(linkId);
     if (session === undefined) throw new Error("The connection to the client closed");
@@ -159,7 +157,6 @@ export class ClientSessions {
       jobId,
       purpose: "inputs",
       manifest,
-      hasChunks,
       folder,
       partsFolder,
       ...(isFresh ? {} : { cache, locate: (file: FileEntry) => this.#locate(jobId, file) }),

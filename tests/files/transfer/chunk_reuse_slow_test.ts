@@ -52,7 +52,7 @@ async function withRevision(name: string, use: (scene: Scene) => Promise<void>):
     await write(from, { [name]: revised() });
     const cache = new FileCache(join(folder, "cache"), 1e9);
     const earlier = await describeFolder(old);
-    const receive = { cache, hasChunks: true };
+    const receive = { cache };
     const first = await begin(earlier, { from: old, to: join(folder, "first"), receive });
     deepEqual(await outcome(first), ["done", "done"]);
     equal(first.arrived(), BYTES);
@@ -86,10 +86,7 @@ Deno.test("reuse: only the inserted part of an edited package is sent", () =>
   }));
 
 const whole: [string, string, Partial<Beginning>][] = [
-  ["an older sender is not asked for chunks", "v.pkg.slp", { receive: {} }],
-  ["no chunks are searched if the cache is bypassed", "v.pkg.slp", {
-    receive: { hasChunks: true },
-  }],
+  ["no chunks are searched if the cache is bypassed", "v.pkg.slp", { receive: {} }],
   ["a video is sent as it is", "v.mp4", {}],
 ];
 for (const [what, name, beginning] of whole) {

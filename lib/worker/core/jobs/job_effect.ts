@@ -73,8 +73,6 @@ export type JobEffect =
     readonly inputs: Manifest;
     /** Whether to upload them even if the worker has them cached. */
     readonly isFresh: boolean;
-    /** Whether the client can list their chunks. */
-    readonly hasChunks: boolean;
   }
   /** The job will not run: abort its upload and remove what was prepared. */
   | { readonly type: "discard"; readonly jobId: JobId }

@@ -232,7 +232,7 @@ export class WorkerJobs {
   }
 
   #receive(client: PeerId, offer: Extract<NonInquiryMessage, { type: "transfer_offer" }>): void {
-    const { job_id, purpose, manifest, is_fresh: isFresh, has_chunks: hasChunks } = offer;
+    const { job_id, purpose, manifest, is_fresh: isFresh } = offer;
     const linkId = this.#clients.linkOf(client);
     const inputs = purpose === "inputs" ? this.#slots.inputsFrom(client, job_id) : undefined;
     if (linkId === undefined) return;
@@ -240,7 +240,7 @@ export class WorkerJobs {
       const reason = "The worker only accepts inputs for a reserved job";
       return this.#clients.send(client, { type: "transfer_failed", job_id, purpose, reason });
     }
-    const files = { inputs, isFresh: isFresh === true, hasChunks: hasChunks === true };
+    const files = { inputs, isFresh: isFresh === true };
     this.#effects.push({ type: "receive", linkId, jobId: job_id, ...files });
   }
 

@@ -10,7 +10,8 @@ import { compareProjects } from "./comparison.ts";
  * an earlier picture. In 61088, a split reverses the videos of a package. In 880005, the split of a
  * model that is then resumed leaves a frame out. 2 and 57 are trainings, 167 is one on a `.seq`
  * video, and 1575 is one on an uploaded HDF5 recording with `channels_first`. 154, 308 and 462 vary
- * the size and colour of the pictures, one for each pipeline. 10 continues an identity model.
+ * the size and colour of the pictures, one for each pipeline. 10 continues an identity model, and 40
+ * has damaged frames.
  */
 const SEEDS = [
   1,
@@ -23,6 +24,7 @@ const SEEDS = [
   12,
   16,
   18,
+  40,
   57,
   154,
   167,

@@ -122,10 +122,7 @@ shard() {
 merge() {
   begin "$2" merge
   stage merge
-  output=$3
-  # Earlier releases name each shard's folder, instead of the one that holds them.
-  if [ -d "$4/1" ]; then set -- "$4/1" "$4/2"; else shift 3; fi
-  save_predictions "$output" "$(cat "$1/shard.json") $(cat "$2/shard.json")"
+  save_predictions "$3" "$(cat "$4/1/shard.json") $(cat "$4/2/shard.json")"
 }
 
 run() {
@@ -135,18 +132,16 @@ run() {
 }
 
 # `-c PROGRAM` comes first. The real client of the warm process finds no server, and starts this
-# script for each stage. In earlier releases, PROGRAM is the client's source.
+# script for each stage.
 if [ "$1" = -c ] || [ "$1" = -Sc ]; then
   program=$2
   shift 2
-  case $program in *".warm_client import"* | *"def run_in_new_python"*)
+  case $program in *".warm_client import"*)
     exec python3 -B -c "import sys; sys.executable = sys.argv.pop(1)
 $program" "$0" "$@" ;;
   esac
 fi
-# In earlier releases, these programs are files of the job.
-case $1 in */predict_and_track.py | */predict_shard.py | */merge_shards.py | */measure_quality.py) shift ;; esac
-# Earlier releases pass the files as arguments, which an order is converted to here.
+# An order's files become arguments.
 order=$1
 field() {
   value=${order#*\""$1"\":\"}
