@@ -312,8 +312,7 @@ class Bench {
     const { code, output } = await this.#runRemotely(
       [...remote, ...isDropIn ? models("-m") : [...models("--model"), "--worker", "current"]],
     );
-    const wantedCode = existsSync(this.path("failed_export")) ? 1 : 0;
-    if (code !== wantedCode) return { ...info, outcome: "failed", detail: output };
+    if (code !== 0) return { ...info, outcome: "failed", detail: output };
     const wanted = await this.#summarize("reference");
     const got = await this.#summarize("laptop");
     const hasAnimals = wanted.some((line) => /\.slp \d+: video \d+ \[\(/.test(line));
