@@ -210,9 +210,11 @@ test("the digest of a prediction's mounted video follows its content", async ({ 
   const video_sources = [
     { labels: "labels.slp", index: 0, scope: 0, from: "mount", files } as const,
   ];
-  const digest = () => preparation.videoDigest(ANN, { ...SPEC, kind: "track", video_sources });
+  const { config_content: _, ...common } = SPEC;
+  const spec: JobSpec = { ...common, kind: "track", models: ["models/1"], video_sources };
+  const digest = () => preparation.videoDigest(ANN, spec);
   equal(await digest(), undefined);
-  const digests = [];
+  const digests: (string | undefined)[] = [];
   for (const content of ["one", "other", "one"]) {
     await Deno.writeTextFile(join(mount, "clip.mp4"), content);
     digests.push(await digest());

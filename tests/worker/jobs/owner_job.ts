@@ -32,7 +32,7 @@ export interface OwnersJob {
 
 /**
  * Runs `body` with a job that predicts on the first of `inputs`. `mounted` lists files on the
- * worker's mount.
+ * worker's mount, which the owner knows as `Z:\lab` or `/m`.
  */
 export async function withOwnersJob(
   inputs: readonly OwnersFile[],
@@ -65,7 +65,7 @@ export async function withOwnersJob(
     await Deno.rename(sent, folder.inputs);
     const preparation = new JobPreparation(root, {
       mounts: await MountTable.open([{ label: "lab", path: mount }]),
-      maps: [],
+      maps: ["Z:\\lab", "/m"].map((from) => ({ from, to: "lab:" })),
       programs: {},
       spareableBytes: () => 0,
     });

@@ -7,6 +7,7 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
+import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { rewriteResultPaths } from "../../../lib/worker/jobs/result_paths.ts";
 import { withFolder } from "../../support/condition.ts";
 import { writeOutsideLabels } from "../../support/outside_labels.ts";
@@ -57,7 +58,7 @@ for (const [what, videos, isPackage] of projects) {
         } else await writeOutsideLabels(project, places);
         const inputs = [
           { path, place: project, write: (to: string) => Deno.copyFile(project, to) },
-          ...videos.map((video) => ({ path: `videos/${video}`, place: join(home, video) })),
+          ...places.map((place) => ({ path: uploadName(place), place })),
         ];
         const predictions = join(home, "predictions.slp");
         await withOwnersJob(inputs, [], async ({ data, folder }) => {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
 import { isLabels } from "../../../lib/sleap/labels/training_package/signature.ts";
 import { listVideos } from "../../../lib/sleap/labels/training_package/video_list.ts";
+import { uploadName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { rewriteResultPaths } from "../../../lib/worker/jobs/result_paths.ts";
 import { videosSeenByTrainer, writeOutsideLabels } from "../../support/outside_labels.ts";
 import { failWrites, QUOTA_ERROR } from "../../support/quota.ts";
@@ -23,7 +24,7 @@ interface Situation {
 const labelsOf = (...videos: (string | string[])[]) => (path: string) =>
   writeOutsideLabels(path, videos);
 
-const LONG = `/Volumes/Ann’s disk/${"a folder within/".repeat(30)}`;
+const LONG = `/m/Ann’s disk/${"a folder within/".repeat(30)}`;
 const situations: Situation[] = [
   {
     what: "a video",
@@ -39,7 +40,7 @@ const situations: Situation[] = [
     what: "labels whose video has moved and was uploaded",
     inputs: [
       { path: "fly.slp", place: "C:/flies/fly.slp", write: labelsOf("D:\\old\\videos\\a.mp4") },
-      { path: "videos/a.mp4", place: "C:/flies/videos/a.mp4" },
+      { path: uploadName("D:\\old\\videos\\a.mp4"), place: "C:/flies/videos/a.mp4" },
     ],
     named: ["C:/flies/videos/a.mp4"],
   },
@@ -56,7 +57,7 @@ const situations: Situation[] = [
   {
     what: "labels of a video with a long path",
     inputs: [{ path: "fly.slp", place: `${LONG}fly.slp`, write: labelsOf(`${LONG}flies/a.mp4`) }],
-    mounted: ["flies/a.mp4"],
+    mounted: [`${LONG.slice("/m/".length)}flies/a.mp4`],
     named: [`${LONG}flies/a.mp4`],
   },
   {
