@@ -222,17 +222,16 @@ Deno.test("e2e: no job names a version of sleap-nn that was replaced under its w
     const train = (output: string, ...args: string[]) =>
       onLaptop(stage, "train", ...job, "--output", path(output), ...args);
 
-    await test.step("a training that was running runs again on a worker with one version", async () => {
+    await test.step("a training that was running does not count", async () => {
       const release = await holdTrainings({ folder: path("busy/bin") });
       const running = train("during", "--worker", "busy");
       await said(running, "epoch");
       await upgrade("busy");
       await release();
-      const { stdout, stderr } = await endsWith(running, 0, HANG_MS);
-      assert.match(stdout + stderr, /changed from 0\.3\.4 to 0\.3\.5, so this run does not count/);
-      const { worker } = await readProvenance(path("during/provenance.json")) ?? {};
-      assert.match(worker?.id ?? "", /^(idle|spare)/);
-      assert.equal(await recordedVersion(path("during")), "0.3.4");
+      // A job that names its worker is not repeated.
+      const { stdout } = await endsWith(running, 1, HANG_MS);
+      assert.match(stdout, /was lost: .* changed from 0\.3\.4 to 0\.3\.5\. Submit the job again/);
+      assert.equal(await readProvenance(path("during/provenance.json")), undefined);
     });
     await test.step("a job right after the change runs elsewhere", async () => {
       await upgrade("idle");
