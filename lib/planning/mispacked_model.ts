@@ -18,7 +18,8 @@ export async function refuseMispackedModels(models: readonly TrainedModelFolder[
     if (damage === undefined) continue;
     throw badInput(
       `${model.folder} was trained by sleap-rtc 0.4.0 or earlier, which ${damage} when it ` +
-        "extracted frames. Train it again. If the worker read the videos from a mount instead, add " +
+        "extracted frames. Train it again. If the worker read the videos from a mount, or they " +
+        "are HDF5 or TIFF files of unsigned integers, add " +
         '`"extracted_frames": false,` under "request" in the model\'s provenance.json.',
     );
   }
@@ -33,9 +34,8 @@ async function damageTo(model: TrainedModelFolder): Promise<string | undefined> 
   if (hasPng && trainedColour(await readModelConfig(model)) === "colour") {
     return "exchanged red and blue in its PNG pictures";
   }
-  for (
-    const path of paths.filter((path) => /\.(h5|hdf5|tiff?)$/i.test(path) && isVisibleSync(path))
-  ) {
+  for (const path of paths.filter((path) => /\.(h5|hdf5|tiff?)$/i.test(path))) {
+    if (!isVisibleSync(path)) return `may have reduced the pixels of the missing ${path} to 8 bits`;
     const { hasSignedPixels } = await import("../sleap/labels/videos/pixel_type.ts");
     if (await hasSignedPixels(path)) return `reduced the pixels of ${path} to 8 bits`;
   }

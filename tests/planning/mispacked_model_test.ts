@@ -52,7 +52,6 @@ Deno.test("mispacked models: only colour PNG pictures that were neither uploaded
       { video: "0.png", extracted_frames: true },
       { video: "0.png", extracted_frames: false },
       { video: "0.jpg" },
-      { video: "missing.h5" },
     ];
     for (const training of harmless) await check(folder, training);
   }));
@@ -69,4 +68,5 @@ Deno.test("mispacked models: only HDF5 recordings of floats or signed integers",
       const checking = check(folder, { video, channels: 1 });
       await (video.startsWith("Uint") ? checking : rejects(checking, /to 8 bits/));
     }
+    await rejects(check(folder, { video: "archived.h5" }), /may have reduced .*archived\.h5/);
   }));
