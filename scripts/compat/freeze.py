@@ -1,0 +1,92 @@
+"""Lets a release write a lab's folders, and saves them with their facts in tests/fixtures/stored.
+
+Usage: deno task freeze COMMIT
+"""
+
+from __future__ import annotations
+
+import json
+import lzma
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from frozen_lab import FROZEN, archive, given_program, run_inside
+from machines import DENO, DENO_DIR, GIVEN_FOLDER, ROOT, TEMP
+from release import Release, Version
+from stored_parts import PARTS
+from stored_room import StoredRoom
+
+BOOT_ID = "00000000-0000-4000-8000-000000000001"
+
+# Beside the basic parts, these releases write those whose format they have introduced or changed.
+LATER = {
+    "35c93254": ["ended jobs", "batch", "rotation", "open jobs"],
+    "a89c847a": ["batch", "published models", "dashboard", "watch", "open jobs"],
+    "c3b8740e": ["published models", "watch"],
+    "a2652985": ["ended jobs", "batch", "watch"],
+    "5f49df7c": ["proofreading copies", "exports", "lost copy"],
+    "173351a1": ["exports", "unexported study"],
+    "c23e14d4": ["study"],
+    "102af9e6": ["study", "rotation", "open jobs"],
+}
+
+
+def write_lab(release: str) -> None:
+    room = StoredRoom(Version(release, TEMP, given_program()), {})
+    created = room.create()
+    parts = {}
+    for name, part in PARTS.items():
+        if release in LATER and name not in [
+            "identities",
+            "demo jobs",
+            "members",
+            "answers",
+            *LATER[release],
+        ]:
+            continue
+        if room.has(*part.needs):
+            print(release, name, flush=True)
+            parts[name] = part.write(room)
+    invites = {name: each.env["SLEAP_RTC_INVITE"] for name, each in room.machines.items()}
+    room.shut_down()
+    facts = {"frozen_at_ms": int(time.time() * 1000), **created, "invites": invites, "parts": parts}
+    (FROZEN / f"{release}.json").write_text(json.dumps(facts, indent=2) + "\n")
+    archive(release, [machine.home for machine in room.machines.values()])
+
+
+def traces(release: str) -> list[str]:
+    """Returns the paths of this computer that the fixture contains."""
+    packed = lzma.decompress((FROZEN / f"{release}.tar.xz").read_bytes())
+    contents = packed + (FROZEN / f"{release}.json").read_bytes()
+    own = map(str, (ROOT, TEMP, f"{Path.home()}/", DENO, DENO_DIR))
+    return [path for path in own if path.encode() in contents]
+
+
+def freeze(commit: str) -> None:
+    release = Release(commit)
+    # The first two releases cannot turn off werift's default STUN server.
+    for door in release.tree.glob("lib/rtc/**/werift.ts"):
+        if "delete connection.stunServer" not in (source := door.read_text()):
+            call = "await this.#peer.setLocalDescription("
+            assert call in source
+            off = "for (const { connection } of this.#peer.iceTransports) delete connection.stunServer;\n"
+            door.write_text(source.replace(call, off + call))
+    if (release.tree / "scripts/bundle.ts").exists():
+        program = release.program
+    else:
+        subprocess.run([DENO, "cache", "--quiet", "main.ts"], cwd=release.tree, check=True)
+        program = [DENO, "run", "-A", str(release.tree / "main.ts")]
+    FROZEN.mkdir(exist_ok=True)
+    if run_inside(__file__, commit, program, BOOT_ID) != 0:
+        sys.exit(f"{commit} could not write its folders.")
+    if found := traces(commit):
+        sys.exit(f"Do not commit the fixture: it contains {', '.join(found)}.")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or not re.fullmatch(r"[\w.]+", sys.argv[1]):
+        sys.exit(__doc__)
+    (write_lab if GIVEN_FOLDER else freeze)(sys.argv[1])
