@@ -18,7 +18,12 @@ class Difference(NamedTuple):
     upgrade_step: str
 
 
-ACCEPTED: list[Difference] = []
+ACCEPTED: list[Difference] = [
+    Difference(
+        r'\.expires_at_ms was "<number>", is null$',
+        "Check scripts that read `expires_at_ms` of `jobs`, `why` or `clean`",
+    ),
+]
 _seen: set[Difference] = set()
 
 

@@ -20,10 +20,10 @@ from verdict import FAULTS, check, fault_text
 
 Scenario = Callable[[JobRoom], None]
 
-SCENARIO_SCRIPTS = "job_room.py", "machines.py", "scenarios.py", "stand_in.py", "transcript.py"
+# The stand-ins for SLEAP's libraries are not listed. They follow our patches, and decide no answer.
 SCENARIO_SOURCES = (
-    *(SCRIPTS / name for name in SCENARIO_SCRIPTS),
-    *sorted(path for path in PROGRAMS.iterdir() if path.is_file()),
+    *(SCRIPTS / name for name in ("job_room.py", "scenarios.py", "transcript.py")),
+    *(PROGRAMS / name for name in ("python_api.py", "trainer.py", "typescript_api.ts")),
     *(FIXTURES / name for name in INPUTS),
 )
 PATCH_NOTICE = "[patch_skipped] "
