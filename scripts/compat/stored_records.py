@@ -72,10 +72,10 @@ def write_copies(room: StoredRoom) -> Json:
 def check_copies(room: StoredRoom, facts: Json) -> None:
     folder = Path(facts["folder"])
     (folder / "study/day2").mkdir()
-    write_video(folder / "study/day2/one.mp4", "second day")
+    write_video(folder / "study/day2/four.mp4", "second day")
     track_and_review(room, folder, "--resume")
     copies = digests_in(folder / "proofread", "*.slp")
-    expect("the copies", list(copies), ["day2/one.predictions.slp", *facts["copies"]])
+    expect("the copies", list(copies), ["day2/four.predictions.slp", *facts["copies"]])
     expect("the earlier copies", {name: copies[name] for name in facts["copies"]}, facts["copies"])
 
 
