@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import lzma
 import re
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -21,35 +20,11 @@ from stored_room import StoredRoom
 
 BOOT_ID = "00000000-0000-4000-8000-000000000001"
 
-# Beside the basic parts, these releases write those whose format they have introduced or changed.
-LATER = {
-    "35c93254": ["ended jobs", "batch", "rotation", "open jobs"],
-    "a89c847a": ["batch", "published models", "dashboard", "watch", "open jobs"],
-    "c3b8740e": ["published models", "watch"],
-    "a2652985": ["ended jobs", "batch", "watch"],
-    "5f49df7c": ["proofreading copies", "exports", "lost copy"],
-    "173351a1": ["exports", "unexported study"],
-    "c23e14d4": ["study"],
-    "102af9e6": ["study", "rotation", "open jobs"],
-}
-
 
 def write_lab(release: str) -> None:
     room = StoredRoom(Version(release, TEMP, given_program()), {})
     created = room.create()
-    parts = {}
-    for name, part in PARTS.items():
-        if release in LATER and name not in [
-            "identities",
-            "demo jobs",
-            "members",
-            "answers",
-            *LATER[release],
-        ]:
-            continue
-        if room.has(*part.needs):
-            print(release, name, flush=True)
-            parts[name] = part.write(room)
+    parts = {name: part.write(room) for name, part in PARTS.items()}
     invites = {name: each.env["SLEAP_RTC_INVITE"] for name, each in room.machines.items()}
     room.shut_down()
     facts = {"frozen_at_ms": int(time.time() * 1000), **created, "invites": invites, "parts": parts}
@@ -66,21 +41,9 @@ def traces(release: str) -> list[str]:
 
 
 def freeze(commit: str) -> None:
-    release = Release(commit)
-    # The first two releases cannot turn off werift's default STUN server.
-    for door in release.tree.glob("lib/rtc/**/werift.ts"):
-        if "delete connection.stunServer" not in (source := door.read_text()):
-            call = "await this.#peer.setLocalDescription("
-            assert call in source
-            off = "for (const { connection } of this.#peer.iceTransports) delete connection.stunServer;\n"
-            door.write_text(source.replace(call, off + call))
-    if (release.tree / "scripts/bundle.ts").exists():
-        program = release.program
-    else:
-        subprocess.run([DENO, "cache", "--quiet", "main.ts"], cwd=release.tree, check=True)
-        program = [DENO, "run", "-A", str(release.tree / "main.ts")]
-    FROZEN.mkdir(exist_ok=True)
-    if run_inside(__file__, commit, program, BOOT_ID) != 0:
+    if (FROZEN / f"{commit}.json").exists():
+        sys.exit(f"{commit} is already frozen, and its fixture must stay as it is.")
+    if run_inside(__file__, commit, Release(commit).program, BOOT_ID) != 0:
         sys.exit(f"{commit} could not write its folders.")
     if found := traces(commit):
         sys.exit(f"Do not commit the fixture: it contains {', '.join(found)}.")

@@ -29,13 +29,10 @@ GROWING = "history.total", ".last_contact_at"
 
 
 def write_answers(room: StoredRoom) -> Json:
-    answers = {}
-    for name, command in QUESTIONS:
-        if command == "room list" and not room.has("logs"):
-            continue
-        if name in room.machines and room.has(command.split()[0]):
-            answers[f"{name}: {command}"] = room.machines[name].ask(*command.split())
-    return answers
+    return {
+        f"{name}: {command}": room.machines[name].ask(*command.split())
+        for name, command in QUESTIONS
+    }
 
 
 def is_longer_id(stored: object, found: object) -> bool:

@@ -10,15 +10,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 from job_room import JobRoom, Versions
-from machines import PATIENCE, Json, Machine, Process
+from machines import PATIENCE, Json, Machine
 from release import Version
-from stand_in import PROGRAMS, install_driver
+from stand_in import PROGRAMS, install_driver, write_program
 
 STAND_INS = PROGRAMS / "stored"
 PORT = "8080"
 WORKER_SETTINGS = """ice_servers = []
 [worker]
 name = "{name}"
+sandbox = "off"
 """
 
 # A study tells a copy's recording by its video's name, which real predictions contain.
@@ -40,7 +41,7 @@ class StoredRoom(JobRoom):
         super().__init__("lab", Versions.all(version), version, version)
         self._variables = {"USER": "kim", **variables}
         self._url, self._gpus = f":{PORT}", 1
-        self._help: dict[str, Process] = {}
+        self._flags = ["--runner", "demo", "--runner", "sleap-nn", "--leave-jobs", "--untried"]
         self.machines: dict[str, Machine] = {}
         (packages,) = self.trainer.program.parents[1].glob("lib/python*/site-packages")
         with (packages / "sleap_nn/cli.py").open("a") as trainer:
@@ -63,35 +64,17 @@ class StoredRoom(JobRoom):
     def worker_machine(self, name: str) -> Machine:
         return self.computer(name, self._invite)
 
-    def has(self, command: str, flag: str = "") -> bool:
-        if command not in self._help:
-            self._help[command] = self.laptop.run(command, "--help")
-        answer = self._help[command]
-        return answer.code == 0 and f"sleap-rtc {command}" in answer.out and flag in answer.out
-
     def create(self) -> Json:
         """Starts a new room, and returns what `reopen` needs."""
-        if not self.has("review", "--swaps"):
-            # These releases run the measurement as a file, which only this stand-in recognizes.
-            (hdf5,) = self.trainer.program.parents[1].glob("lib/python*/site-packages/h5py.py")
-            shutil.copy(STAND_INS / "quality.py", hdf5)
         self._start_server()
         create = "create-room", "--server", self._url, "--name", "Lab", "--ttl", "30d"
         self._room = self.laptop.ask(*create)
         self._invite = self._room["invite"]
-        self._flags = ["--runner", "demo", "--runner", "sleap-nn", "--leave-jobs"]
-        self._flags += ["--untried"] * self.has("worker", "--untried")
         for name in "a", "b":
             machine = self.worker_machine(name)
-            settings = WORKER_SETTINGS.format(name=name)
-            settings += 'sandbox = "off"\n' * self.has("worker", "sandbox")
-            if not self.has("trainer"):
-                settings += f'sleap_nn = "{self.trainer.program}"\n'
-            (machine.home / "sleap-rtc.toml").write_text(settings)
-            if self.has("trainer"):
-                shutil.copy(STAND_INS / "uv.sh", machine.home / "uv")
-                (machine.home / "uv").chmod(0o755)
-                machine.ask("trainer", "install", "0.3.5", "--build", "cpu")
+            (machine.home / "sleap-rtc.toml").write_text(WORKER_SETTINGS.format(name=name))
+            write_program(machine.home / "uv", (STAND_INS / "uv.sh").read_text())
+            machine.ask("trainer", "install", "0.3.5", "--build", "cpu")
         self._start_workers()
         self.await_idle()
         return {"room": self._room, "worker_flags": self._flags}
@@ -101,11 +84,6 @@ class StoredRoom(JobRoom):
         self._invite = self._room["invite"]
         self._start_server()
         self._start_workers()
-
-    def await_idle(self) -> None:
-        # This release refuses a member's token at /discover-workers.
-        if self.subject.name != "ddc2f6b7":
-            super().await_idle()
 
     def start_worker(self, name: str) -> None:
         self.workers[name] = self.worker_machine(name).serve("worker", *self._flags)
@@ -144,7 +122,6 @@ class Part(NamedTuple):
 
     write: Callable[[StoredRoom], Json]
     check: Callable[[StoredRoom, Json], object]
-    needs: tuple[str, ...] = ("version",)
 
 
 def expect(what: str, found: object, wanted: object) -> None:

@@ -34,14 +34,8 @@ MEASURES = {
     },
 }
 
-# In earlier releases, the program is a file of the job.
-is_imported = any(name.endswith(".measure_quality") for name in sys.modules)
-if is_imported or sys.argv[0].endswith("measure_quality.py"):
-    # Earlier releases name the files after the order.
-    order = {
-        **dict(zip(("source", "predictions", "names", "record"), sys.argv[2:])),
-        **json.loads(sys.argv[1]),
-    }
+if any(name.endswith(".measure_quality") for name in sys.modules):
+    order = json.loads(sys.argv[1])
     video, record = order["source"], order["record"]
     videos = [{"name": Path(video).name, **MEASURES}]
     Path(record).write_text(json.dumps({"format": 1, "videos": videos}))

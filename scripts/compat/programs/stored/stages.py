@@ -17,18 +17,17 @@ def is_running(program: str) -> bool:
     return any(name.endswith(f".{program}") for name in sys.modules)
 
 
-def ordered_file(name: str, position: int) -> Path:
-    """Earlier releases pass the file as an argument of its own."""
-    return Path(json.loads(sys.argv[1])[name] if len(sys.argv) == 2 else sys.argv[position])
+def ordered_file(name: str) -> Path:
+    return Path(json.loads(sys.argv[1])[name])
 
 
 if is_running("export_predictions"):
-    ordered_file("predictions", 1).with_suffix(".csv").write_text(f"export\n{uuid4()}\n")
+    ordered_file("predictions").with_suffix(".csv").write_text(f"export\n{uuid4()}\n")
     sys.exit()
 if is_running("measure_quality"):
     with suppress(SystemExit):
         runpy.run_module("quality")
-    record = ordered_file("record", -1)
+    record = ordered_file("record")
     measured = json.loads(record.read_text())
     measured["videos"][0]["possible_swaps"] = SWAPS
     record.write_text(json.dumps(measured))
