@@ -17,7 +17,7 @@ from sleap_rtc_worker.shortcuts.frame_cache import cache_frames_by_default
 class ModelTrainer:
     @classmethod
     def get_model_trainer_from_config(cls, config):
-        frames = [SimpleNamespace(video=SimpleNamespace(shape=json.loads(sys.argv[2])))] * 50
+        frames = [SimpleNamespace(video=SimpleNamespace(shape=json.loads(sys.argv[2]), backend=None))] * 50
         config = OmegaConf.merge({"data_config": {"data_pipeline_fw": "torch_dataset"}}, config)
         return SimpleNamespace(config=config, train_labels=[frames], val_labels=[frames])
 sys.modules["sleap_nn.training.model_trainer"] = SimpleNamespace(ModelTrainer=ModelTrainer)
