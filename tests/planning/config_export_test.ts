@@ -27,9 +27,9 @@ async function specOf(options: object): Promise<unknown> {
 
 Deno.test("every pipeline has valid default configurations", () => {
   for (const type of PIPELINE_TYPES) {
-    const read = defaultConfigs({ animals: 1, nodes: 3 }, type).map(({ text }) =>
-      readTrainingConfig(text)
-    );
+    const read = defaultConfigs({ animals: 1, nodes: 3, hasNegativeFrames: false }, type).map((
+      { text },
+    ) => readTrainingConfig(text));
     deepEqual(
       read.map((one) => "message" in one ? one.message : one.modelType),
       PIPELINE_MODELS[type],

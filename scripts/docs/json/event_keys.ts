@@ -303,6 +303,7 @@ export const EVENT_PARTS = {
     keys: {
       path: ["text", "The path that the worker was asked for"],
       candidates: ["list", "Up to five similar files that it has, the closest first"],
+      map: ["optional object", "The `from` and `to` of the `--map` that accepts the first of them"],
     } satisfies KeysOf<MissingFile>,
   },
 } as const satisfies Record<string, KeyTable>;

@@ -56,7 +56,9 @@ Deno.test("versions that are not listed accept any key", () => {
 });
 
 Deno.test("every release accepts the default configurations", () => {
-  const configs = [1, 2].flatMap((animals) => defaultConfigs({ animals, nodes: 5 }));
+  const configs = [1, 2].flatMap((animals) =>
+    defaultConfigs({ animals, nodes: 5, hasNegativeFrames: false })
+  );
   const faults = LISTED_VERSIONS.flatMap((version) =>
     configs.flatMap(({ text }) => unknownKeyFault(text, version) ?? [])
   );

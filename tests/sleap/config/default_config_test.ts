@@ -12,7 +12,7 @@ const labels: [what: string, animals: number, nodes: number, models: string[]][]
 ];
 for (const [what, animals, nodes, models] of labels) {
   Deno.test(`a default configuration for ${what}`, () => {
-    const configs = defaultConfigs({ animals, nodes });
+    const configs = defaultConfigs({ animals, nodes, hasNegativeFrames: false });
     deepEqual(configs.map(({ modelType }) => modelType), models);
     for (const { modelType, text } of configs) {
       const read = readTrainingConfig(text);

@@ -77,7 +77,9 @@ async function startJobs(stage: Stage): Promise<void> {
 async function publishModels({ folder, lab }: Stage): Promise<void> {
   for (const [name, animals, frames] of [["mouse-v3", 1, 420], ["flies-v1", 2, 650]] as const) {
     const steps: string[] = [];
-    for (const { modelType, text } of defaultConfigs({ animals, nodes: 7 })) {
+    for (
+      const { modelType, text } of defaultConfigs({ animals, nodes: 7, hasNegativeFrames: false })
+    ) {
       const step = join(folder, `${name}.${modelType}.n=${frames}`);
       await Deno.mkdir(step);
       await Deno.writeTextFile(join(step, "training_config.yaml"), text);

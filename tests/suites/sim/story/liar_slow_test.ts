@@ -91,7 +91,7 @@ Deno.test("a false claim of a later term makes the others depend on the server u
   }
   lab.pass(20_000);
   assert.equal(lab.leaders, "w0*");
-  assert.ok(recover(world, new SeededRandom(1), false) < 5_000);
+  assert.ok(recover(world, new SeededRandom(1)) < 5_000);
   assert.equal(lab.admins("w0", "w1", "w2"), "w0 w0 w0");
 });
 
