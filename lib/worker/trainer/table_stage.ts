@@ -19,7 +19,7 @@ import {
   type TableResult,
   TableUnwritable,
 } from "../../sleap/labels/tables/core/table_result.ts";
-import { TableSource } from "../../sleap/labels/tables/table_writer.ts";
+import { TableWriter } from "../../sleap/labels/tables/table_writer.ts";
 import { withLabelsFile } from "../../sleap/labels/training_package/labels_file.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { nameOf } from "../../sleap/runner/foreign_path.ts";
@@ -76,14 +76,14 @@ async function writeAll(order: TableOrder): Promise<VideoResult[]> {
     const relinked = order.relinked === undefined
       ? undefined
       : stack.adopt(new File(order.relinked, "r"), (copy) => copy.close());
-    const poses = new TableSource(file, order.source, { names: { translate, relinked } });
+    const poses = new TableWriter(file, order.source, { names: { translate, relinked } });
     if (poses.videos.length === 0) return [{ video: "", result: { type: "empty" } }];
     return poses.videos.map((video) => writeVideo(poses, video, order));
   });
 }
 
 function writeVideo(
-  poses: TableSource,
+  poses: TableWriter,
   video: TableVideo,
   { format, predictions, scratch }: TableOrder,
 ): VideoResult {

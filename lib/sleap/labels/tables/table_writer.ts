@@ -31,7 +31,7 @@ export function writeTable(
 ): Promise<TableResult> {
   return withLabelsFile(path, "r", (file): TableResult => {
     const names = { video: target.video && portable(target.video) };
-    const poses = new TableSource(file, path, { names, onProgress });
+    const poses = new TableWriter(file, path, { names, onProgress });
     const [video = poses.videos[0], ...others] = poses.videos.filter((one) => poses.hasFrames(one));
     if (video === undefined) return { type: "empty" };
     if (others.length === 0) return poses.write(video, target);
@@ -42,7 +42,7 @@ export function writeTable(
 }
 
 /** An open pose file. Its methods throw as {@linkcode writeTable} does. */
-export class TableSource {
+export class TableWriter {
   readonly reader: PoseReader;
   readonly #hasOnlyOtherResults: boolean;
   readonly #onProgress: () => void;

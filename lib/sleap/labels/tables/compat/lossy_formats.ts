@@ -5,12 +5,12 @@ import type { ExportFormat } from "../../../runner/prediction_export.ts";
 import { withLabelsFile } from "../../training_package/labels_file.ts";
 import type { PoseHeader } from "../pose_header.ts";
 import type { VideoSurvey } from "../pose_reader.ts";
-import { TableSource } from "../table_writer.ts";
+import { TableWriter } from "../table_writer.ts";
 
 /** @throws {LabelsRefused} If the file is damaged. */
 export function readLossyFormats(path: string): Promise<ExportFormat[]> {
   return withLabelsFile(path, "r", (file) => {
-    const { reader, videos } = new TableSource(file, path);
+    const { reader, videos } = new TableWriter(file, path);
     const formats = videos.flatMap((video) =>
       lossesOf(reader.survey(video, () => {}), reader.header)
     );
