@@ -23,6 +23,11 @@ ACCEPTED: list[Difference] = [
         r'\.expires_at_ms was "<number>", is null$',
         "Check scripts that read `expires_at_ms` of `jobs`, `why` or `clean`",
     ),
+    Difference(
+        # The stand-in saves the configuration's text, which has lost `seed: 42, `.
+        r'(sweep|typescript).* was (237, is 227|"acd697e7856c\w*", is "3dcce065d99c\w*")$',
+        "The worker now supplies the default seed",
+    ),
 ]
 _seen: set[Difference] = set()
 

@@ -37,7 +37,7 @@ echo weights >"$output/$name/best.ckpt"
 echo "Trained FILE_META::stray:1:x"
 `;
 const CONFIG = `data_config: { train_labels_path: [flies.pkg.slp] }
-model_config: { backbone_config: unet, head_configs: single_instance }
+model_config: { backbone_config: unet, head_configs: centroid }
 `;
 
 class Room implements AsyncDisposable {

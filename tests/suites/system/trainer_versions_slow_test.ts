@@ -84,7 +84,7 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
     });
     await test.step("a single-instance model for two animals is refused", async () => {
       const job = ["train", TWO_FLIES, ...await config("single_instance")];
-      await refused(/one animal per frame, but flies\.pkg\.slp has 2/, ...job);
+      await refused(/one animal per frame, but frame index 0 of .*flies\.pkg\.slp has 2/, ...job);
       await refused(/one animal per frame/, ...job, "--dry-run");
     });
     await test.step("the models of a pair train on one version", async () => {

@@ -18,7 +18,7 @@ import { Stage } from "../system/harness/stage.ts";
 import { discover, trained } from "../system/harness/training_outcome.ts";
 import { exits, WINDOWS_TRAINER, WindowsLab } from "./windows_lab.ts";
 
-const CONFIG = "model_config: { backbone_config: unet, head_configs: single_instance }\n";
+const CONFIG = "model_config: { backbone_config: unet, head_configs: centroid }\n";
 const VIDEO = await Deno.readFile(fixture("flies.mp4"));
 const LABELS = await Deno.readFile(fixture("flies.slp"));
 const PROJECT = "C:\\Mäuse 2026";
