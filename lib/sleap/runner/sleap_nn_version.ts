@@ -5,7 +5,7 @@
  * `../config/config_keys.ts`.
  */
 
-import { LISTED_VERSIONS, NEWEST_LISTED } from "../config/config_keys.ts";
+import { NEWEST_LISTED } from "../config/config_keys.ts";
 import { installAdvice } from "../config/install_advice.ts";
 import type { InstalledProgram } from "./runner_command.ts";
 import { untestedShortcuts } from "./shortcut.ts";
@@ -115,11 +115,6 @@ export function canSpool(
 /** Returns whether `predict` omits frames without animals. One such frame defeats a merge of shards. */
 export function omitsEmptyFrames(version: string): boolean {
   return isOlder(version, "0.3.2");
-}
-
-/** Returns whether a version is known to train `single_instance` only on one animal per frame. */
-export function needsOneAnimal(version: string): boolean {
-  return LISTED_VERSIONS.some((listed) => compareVersions(version, listed) <= 0);
 }
 
 /** Returns why `version` must not run a job with these uses; `undefined` if it may. */
