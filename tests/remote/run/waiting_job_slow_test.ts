@@ -38,7 +38,7 @@ interface Scene {
   readonly mount: string;
   /** The second job's labels, which reference an external video. */
   readonly packagePath: string;
-  /** Starts a free worker, with `mount` as `lab` if it is given. */
+  /** Starts a free worker, whose `lab` is `mount`, or else an empty folder. */
   join(mount?: string): Promise<InProcessWorker>;
 }
 
@@ -52,10 +52,11 @@ function test(what: string, body: (scene: Scene) => Promise<void>): void {
         withFolder(async (given) => {
           const folder = await Deno.realPath(given);
           const mount = join(folder, "mount");
-          await Deno.mkdir(mount);
+          const empty = join(folder, "empty");
+          for (const path of [mount, empty]) await Deno.mkdir(path);
           const busy = await InProcessWorker.start(join(folder, "busy"), WAITS, signaling, mount);
           const joined: InProcessWorker[] = [];
-          const enter = async (its?: string) => {
+          const enter = async (its = empty) => {
             const place = join(folder, `free${joined.length}`);
             const free = await InProcessWorker.start(place, WAITS, signaling, its);
             joined.push(free);
@@ -212,10 +213,14 @@ test("a job restricted to some workers still tries a worker that joins later", a
 
 test("a new worker that lacks the video does not fail the job", (scene) =>
   waitsAndRuns(scene, async (events) => {
-    await scene.join();
-    const isTurn = (event: SubmissionEvent) =>
-      event.type === "waiting" && event.queueStatus.turnAt !== undefined;
-    await until("a turn at the free one", () => events.some(isTurn));
+    const { peerId } = await scene.join();
+    // Its turn can pass between two reports, but the job excludes it only after its refusal.
+    const isExcluded = (event: SubmissionEvent) =>
+      event.type === "waiting" &&
+      event.queueStatus.waitReasons.some(({ worker, kind }) =>
+        worker === peerId && kind === "unfit"
+      );
+    await until("the free one's refusal", () => events.some(isExcluded));
   }));
 
 test("a job fails without queueing if no worker can find its video", async (scene) => {
