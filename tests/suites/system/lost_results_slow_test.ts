@@ -64,7 +64,11 @@ async function shownState(stage: Stage, jobId: string): Promise<unknown> {
 }
 
 async function heardOfSuccess(stage: Stage, jobId: string): Promise<void> {
-  const hasHeard = async () => await shownState(stage, jobId) === "succeeded" || undefined;
+  const hasHeard = async () => {
+    const state = await shownState(stage, jobId);
+    assert.notEqual(state, "failed");
+    return state === "succeeded" || undefined;
+  };
   await eventually("the laptop to hear of the success", hasHeard, LONG_HANG_MS);
 }
 

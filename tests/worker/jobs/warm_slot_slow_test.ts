@@ -335,6 +335,12 @@ const EXPORT_FAULTS = {
   "damages earlier results": "predictions.write_text(''); sys.exit(1)",
   "removes earlier results": "predictions.unlink(); sys.exit(1)",
 };
+/** Tracking fails unless it can patch these names, which keeps a user's labels. */
+const TRACKER_FILES = {
+  "h5py.py": "def File(*_): raise OSError",
+  "sleap_nn/legacy_predict.py": "run_tracker = None",
+  "sleap_io.py": "load_slp = None\nclass Video: open = None",
+};
 /** A job without a model runs under `job-stages`, with one client for each stage. */
 const STAGE_RUNNERS = {
   "one client": {},
@@ -355,7 +361,7 @@ for (const [what, fault] of Object.entries(EXPORT_FAULTS)) {
         ["measured", "predictions.slp", WARNINGS_NAME],
       );
       match(Deno.readTextFileSync(join(output, WARNINGS_NAME)), /^The nwb export is missing.*\n$/);
-    }, { files: { ...exportsWith(fault), "h5py.py": "def File(*_): raise OSError" } });
+    }, { files: { ...exportsWith(fault), ...TRACKER_FILES } });
   }
 }
 

@@ -84,10 +84,12 @@ for (const [what, modules, command, heard] of runs) {
           `exec "${PYTHON}" -c "$ENTRY" ${command}`,
           { inherit: ["PATH", "HOME"], set },
         );
-        await until("a training", () => trainer.stdout.length === 1);
+        // The stubs lack most of what the program patches, and it says so.
+        const printed = () => trainer.stdout.filter((line) => !line.startsWith("[patch_skipped]"));
+        await until("a training", () => printed().length > 0);
         await trainer.process.end("stop");
         const { exitCode } = await trainer.exited();
-        deepEqual([trainer.stdout, exitCode === 0], [heard, heard.length === 2]);
+        deepEqual([printed(), exitCode === 0], [heard, heard.length === 2]);
       }),
   });
 }

@@ -40,8 +40,11 @@ export async function installPacedSleapNn(
     [`sleap_nn-${version}.dist-info/METADATA`]: "",
     // These hide the real packages, whose import takes many seconds.
     ...Object.fromEntries(
-      ["torch", "lightning", "pytorch_lightning", "wandb"].map((name) => [`${name}.py`, ""]),
+      ["torch", "lightning/__init__", "pytorch_lightning", "wandb"].map((
+        name,
+      ) => [`${name}.py`, ""]),
     ),
+    "lightning/pytorch/callbacks.py": "class ModelCheckpoint: on_fit_end = None\n",
   };
   for (const [name, text] of Object.entries(files)) {
     await Deno.mkdir(dirname(join(packages, name)), { recursive: true });
