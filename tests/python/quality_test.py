@@ -13,7 +13,8 @@ GOOD = {
     "video": "a.mp4",
     "file": "/p/a.slp",
     "flags": [],
-    "unmeasured": None,
+    **dict.fromkeys(["complete_frames", "dropped_detections", "possible_swaps", "swap_frames"]),
+    **dict.fromkeys(["swap_places", "unmeasured", "proofreading"]),
 }
 BLANK = {
     **GOOD,

@@ -76,13 +76,15 @@ Deno.test("e2e: jobs that run out of GPU memory continue with a smaller batch", 
     });
 
     await test.step("detached shards, whose export fails", async () => {
+      const [packages = ""] = globSync(path("paced/lib/*/site-packages"));
+      await Deno.writeTextFile(join(packages, "pynwb.py"), "raise OSError('a broken library')");
       const job = ["clip1.mp4", ...model, ...two, "--shards", "2", "--export", "nwb"];
       const { job_id: id } = await ended(run("track", ...job, "--output", "shards", "--detach"));
       for (const command of ["follow", "results"]) {
         const { message } = await ended(run(command, String(id)), 1);
         assert.match(
           String(message),
-          /shards, but 1 export failed. No nwb file .* several animals/,
+          /shards, but 1 export failed\. .*nwb .*a broken library/,
         );
       }
       await Deno.stat(path("shards/predictions.slp"));

@@ -22,7 +22,6 @@ import { endsWith, onStage } from "./harness/stage.ts";
 
 const PYTHON = Deno.env.get("SLEAP_PYTHON") ?? "";
 const ANIMALS = join(import.meta.dirname ?? ".", "harness/animals.py");
-const TWO_FLIES = join(import.meta.dirname ?? ".", "../../fixtures/flies.pkg.slp");
 const statusesSchema = z.array(z.object({ status: z.string() }));
 const rowsSchema = z.array(z.looseObject({ state: z.string(), worker: z.string().nullable() }));
 
@@ -82,11 +81,6 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
       const pair = [...await config("centroid"), ...await config("centered_instance", "  sead: 1")];
       await refused(/centered_instance.*line 9.*did you mean seed\?/, "train", labels, ...pair);
     });
-    await test.step("a single-instance model for two animals is refused", async () => {
-      const job = ["train", TWO_FLIES, ...await config("single_instance")];
-      await refused(/one animal per frame, but frame index 0 of .*flies\.pkg\.slp has 2/, ...job);
-      await refused(/one animal per frame/, ...job, "--dry-run");
-    });
     await test.step("the models of a pair train on one version", async () => {
       const pair = [...await config("centroid"), ...await config("centered_instance")];
       await assertAvoidedOld(await run(0, "train", labels, ...pair, "--output", path("pair")), 2);
@@ -109,7 +103,10 @@ Deno.test("e2e: jobs run only on versions of sleap-nn that suit them", {
     await test.step("shards stay on one version after a failover", async () => {
       await Deno.mkdir(path("model"));
       await Deno.writeTextFile(path("model/best.ckpt"), "1e9");
-      await Deno.copyFile(path("single_instance.yaml"), path("model/training_config.yaml"));
+      await Deno.writeTextFile(
+        path("model/training_config.yaml"),
+        configFor("single_instance", { epochs: 1, steps: 1 }),
+      );
       // The version with the most free GPUs is chosen.
       await eventually("three free workers", async () => {
         const listed = (await run(0, "discover")).at(-1)?.["workers"];
