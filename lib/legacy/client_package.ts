@@ -3,7 +3,7 @@
  * read: configuration names, paths and a few known options are taken from it.
  */
 
-import { basename, extname, join, resolve } from "node:path";
+import { basename, dirname, extname, join, resolve } from "node:path";
 import { z } from "zod";
 import { quote } from "../base/text.ts";
 import { badInput, type UsageError } from "../base/usage_error.ts";
@@ -12,7 +12,9 @@ import { isVisibleSync } from "../os/disk/existence.ts";
 import { readText } from "../os/disk/text_file.ts";
 import { isWithin } from "../os/platform/paths.ts";
 import { readConfig } from "../planning/config_option.ts";
+import { configuredFiles } from "../planning/config_paths.ts";
 import type { PreparedJob } from "../planning/input_option.ts";
+import { SENT_KEYS } from "../sleap/config/config_files.ts";
 import { readYaml } from "../sleap/config/yaml_text.ts";
 import { MODELS_MAX } from "../sleap/runner/sleap_nn_job.ts";
 
@@ -31,6 +33,9 @@ const TRAIN_LINE = /^[ \t]*sleap-(?:nn[ \t]+)?train[ \t](?:.*[ \t])?--config-nam
 const TRACK_LINE = /^[ \t]*sleap-nn[ \t]+track[ \t]+(.+)/gm;
 /** Lists of paths and archives are left out, because `track` would follow them. */
 const TRACKED_FILE = videoPattern("bridged");
+const OUTSIDE_FILES =
+  "The job refers to files outside its package. Embed the frames in a .pkg.slp file, and use " +
+  "relative paths in the configuration";
 
 const labelsSchema = z.object({
   data_config: z.object({
@@ -114,6 +119,21 @@ function inPackage(root: string, path: string): string {
 }
 
 /**
+ * Must precede the job's preparation, which reads these files, and whose errors describe them.
+ *
+ * @throws {UsageError} If a configuration names a file outside `folder`, whether or not that exists.
+ */
+export async function requireOwnFiles(configs: readonly string[], folder: string): Promise<void> {
+  for (const config of configs) {
+    const text = await readConfig(config);
+    const files = [...SENT_KEYS, "data_config.val_labels_path"]
+      .flatMap((key) => configuredFiles(text, key, dirname(config)))
+      .map(({ path, local }) => local ?? resolve(dirname(config), path));
+    if (!files.every((file) => isWithin(folder, file))) throw refused(OUTSIDE_FILES);
+  }
+}
+
+/**
  * A bridge submits jobs with the rights of the worker's user. Without this check, a configuration or
  * a video path could put that user's files into the job.
  *
@@ -124,10 +144,7 @@ export function requireSelfContained(job: PreparedJob, folder: string): void {
     .map((file) => job.madeOf?.get(file) ?? file);
   const hasVideos = job.videos?.some(({ isNeeded, local }) => isNeeded || local !== undefined);
   if (!hasVideos && files.every((file) => isWithin(folder, resolve(file)))) return;
-  throw refused(
-    "The job refers to files outside its package. Embed the frames in a .pkg.slp file, and use " +
-      "relative paths in the configuration",
-  );
+  throw refused(OUTSIDE_FILES);
 }
 
 function refused(sentence: string): UsageError {

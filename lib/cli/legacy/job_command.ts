@@ -6,7 +6,11 @@ import { formatFrames, parseFrames } from "../../base/frames.ts";
 import type { PeerId } from "../../base/id.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { HandshakeFailure, requireNativeLibrary } from "../../legacy/channel.ts";
-import { CLIENT_PACKAGE_VARIABLE, requireSelfContained } from "../../legacy/client_package.ts";
+import {
+  CLIENT_PACKAGE_VARIABLE,
+  requireOwnFiles,
+  requireSelfContained,
+} from "../../legacy/client_package.ts";
 import { type OldWorkerJobOptions, runOnOldWorker } from "../../legacy/old_worker_job.ts";
 import { legacyRoomAccess, listLegacyWorkers } from "../../legacy/room.ts";
 import { pause } from "../../os/pause.ts";
@@ -60,6 +64,7 @@ export async function runLegacyJob<Flags extends LegacyJobFlags>(
   const room = legacyRoomAccess(config);
   const packageFolder = io.env(CLIENT_PACKAGE_VARIABLE);
   if (packageFolder !== undefined) {
+    if (!("files" in flags)) await requireOwnFiles(flags.configs, packageFolder);
     await using job = await prepare(flags);
     requireSelfContained(job, packageFolder);
   }

@@ -81,10 +81,10 @@ Deno.test({
     }),
 });
 
-/** Mounts a 16 kB disk at `folder`, in a namespace that ends with the program. */
-const onSmallDisk = (folder: string) => [
+/** Mounts a disk at `folder`, in a namespace that ends with `script`, which runs the program. */
+const onDisk = (folder: string, size: string, script = 'exec "$@"') => [
   ...["unshare", "--map-root-user", "--mount", "sh", "-c"],
-  `mount -t tmpfs -o size=16k tmpfs '${folder}' && exec "$@"`,
+  `mount -t tmpfs -o size=${size} tmpfs '${folder}' && ${script}`,
   "sh",
 ];
 
@@ -100,7 +100,7 @@ Deno.test({
       const output = join(disk, "results");
       const training = new Program({
         args: ["train", file, ...DEMO, "--output", output],
-        within: onSmallDisk(disk),
+        within: onDisk(disk, "16k"),
         env: stage.lab.environment,
         cwd: stage.folder,
         bin: BIN,
@@ -110,8 +110,17 @@ Deno.test({
       const [, job = ""] = /free some space and run `sleap-rtc results (job-\w+)`/.exec(stderr) ??
         [];
       assert.doesNotMatch(stderr, /try again|submit the job again|train again/i);
-      // This command runs outside the namespace, so it has enough space.
-      await endsWith(stage.lab.start(["results", job]), 0, HANG_MS);
-      assert.ok((await names(output)).includes(MODEL_NAME));
+      // Outside the namespace, the disk is not mounted.
+      const unmounted = await endsWith(stage.lab.start(["results", job]), 2, HANG_MS);
+      assert.match(unmounted.stderr, /disk is no longer mounted/);
+      assert.deepEqual(await names(disk), []);
+      const download = new Program({
+        args: ["results", job],
+        within: onDisk(disk, "1m", 'touch disk/other && "$@" && ls disk/results'),
+        env: stage.lab.environment,
+        cwd: stage.folder,
+        bin: BIN,
+      });
+      assert.ok((await endsWith(download, 0, HANG_MS)).stdout.split("\n").includes(MODEL_NAME));
     }),
 });
