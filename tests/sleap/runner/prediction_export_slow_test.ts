@@ -361,6 +361,36 @@ for (
   });
 }
 
+/** Writes an AV1 video with dropped frames, and notes the times of the pictures shown for two frames. */
+const WRITE_AV1 = `
+import sys, av, numpy as np, sleap_io as sio
+path = sys.argv[1].replace("predictions.slp", "../a.mp4")
+ticks = [index + 4 * min(index // 7, 3) for index in range(50)]
+with av.open(path, "w") as file:
+    stream = file.add_stream("libsvtav1", rate=30, width=64, height=64, options={"g": "10"})
+    for index, tick in enumerate(ticks):
+        frame = av.VideoFrame.from_ndarray(np.full((64, 64, 3), 5 * index, np.uint8), "rgb24")
+        frame.pts = tick
+        file.mux(stream.encode(frame))
+    file.mux(stream.encode())
+skeleton, video = sio.Skeleton(["head"]), sio.load_video(path)
+shown = [round(video[at].mean() / 5) for at in (29, 37)]
+assert shown != [29, 37], "the jumps are exact"
+with open(path + ".times", "w") as file:
+    print([round(ticks[index] / 30, 4) for index in shown], file=file, end="")
+animal = lambda: sio.PredictedInstance.from_numpy(np.ones((1, 2)), skeleton, score=1.0)
+sio.Labels([sio.LabeledFrame(video, at, [animal()]) for at in (29, 37)]).save(sys.argv[1])
+`;
+
+test("NWB has the times of the pictures that labels show in an AV1 video", async (folder) => {
+  const options = { writer: WRITE_AV1, input: "labels.slp" };
+  deepEqual((await exported(folder, "", ["nwb"], options)).warnings, []);
+  equal(
+    await sleapPython(NWB_TIMES, join(folder, "output/predictions.nwb")),
+    await Deno.readTextFile(join(folder, "a.mp4.times")),
+  );
+});
+
 /** Writes a video whose frames get brighter, with a gap in its times, and predicts on its last 10. One pose is corrected. */
 const WRITE_UNEVEN = `
 import sys, av, numpy as np, sleap_io as sio

@@ -183,6 +183,8 @@ class Job:
     outputs: list[dict[str, Any]] = field(default_factory=list)
     # The files that must warn of damaged frames.
     warnings: list[str] = field(default_factory=list)
+    # The user's files that sleap-nn overwrites, and that the drop-in must move aside.
+    edited: list[str] = field(default_factory=list)
     # The times of each video's frames, by its path.
     times: dict[str, list[float]] = field(default_factory=dict)
 
@@ -278,7 +280,9 @@ class Job:
             "analysis only": ["analysis_h5"],
         }[self.pick(["slp only", "analysis", "analysis", "analysis", "analysis only"])]
         if self.pick(["first result", "earlier result"]) == "earlier result":
-            Path("reference", output).write_text("earlier")
+            sio.Labels(skeletons=[SKELETON]).save(f"reference/{output}")
+            self.differences.add("Existing files")
+            self.edited.append(output)
         command = self.pick(["predict", "predict", "track"])
         if command == "track":
             self.differences.add("`track` in the drop-in")
@@ -366,6 +370,8 @@ class Job:
         shutil.copytree("reference", "laptop")
         for path, data in self.damaged.items():
             Path("laptop", path).write_bytes(data)
+        for file in (Path("reference", path) for path in self.edited):
+            shutil.copy(file, file.with_suffix(".earlier.slp"))
         for warning in (Path("reference", path) for path in self.warnings):
             warning.parent.mkdir(parents=True, exist_ok=True)
             warning.write_text("A warning")

@@ -118,7 +118,11 @@ def recorded_times(order: Order, video: Any, frames: list[int]) -> "dict[int, fl
         return {}
     last = range(max(0, frames[-1] - DELAYED_MAX), frames[-1] + 1)
     times: dict[int, float | None] = {}
-    if order.reading == "count" or backend.plugin != "opencv":
+    if order.reading == "seek" and backend.plugin == "pyav":
+        # sleap-io takes it for AV1. It seeks as if the rate were even, and so may show another frame.
+        seconds = {frame: backend.reader.metadata(index=frame)["time"] for frame in frames}
+        times = {frame: time and 1000 * time for frame, time in seconds.items()}
+    elif order.reading == "count" or backend.plugin != "opencv":
         exact.limit(last.stop)
         times = {frame: exact.time_of(frame) for frame in sorted({*frames, *last})}
     else:
