@@ -171,11 +171,13 @@ def compare(*case):
 
 
 def planted(module, name, spoil, heads, *options, black=0):
+    # After a black start, colour would be a new shape of frames, which is checked for that reason.
+    channels = 1 if black else 3
     plain = getattr(module, name)
     with mock.patch.object(
         module, name, functools.wraps(plain)(lambda *a, **k: spoil(plain(*a, **k), *a))
     ):
-        return compare(heads, 3, 0.5, video(3, black=black), *options)
+        return compare(heads, channels, 0.5, video(channels, black=black), *options)
 
 
 def start_in(folder):

@@ -50,6 +50,8 @@ const projectSchema = z.object({
   /** Patterns that the output of `remote` must match. */
   said: z.array(z.string()).default([]),
   broken: z.record(z.string(), z.string()).optional(),
+  /** The videos with labelled frames for a training. sleap-nn's split may leave such a frame unread. */
+  learnt: z.array(z.int()).default([]),
   traits: z.array(z.string()),
   differences: differencesSchema,
 });
@@ -338,7 +340,7 @@ class Bench {
   /** Compares the frames that sleap-nn reads and its results, for labels whose videos are hard to find. */
   async #compareLabels(seed: number): Promise<Comparison> {
     const project = await this.#generateLabels(seed);
-    const { remote, broken = {}, traits, differences } = project;
+    const { remote, broken = {}, learnt, traits, differences } = project;
     const info = { seed, traits, differences };
     const wantedReads = await this.#runDirectly(project);
     const wantedResults = await this.#summarize("reference/results");
@@ -357,7 +359,7 @@ class Bench {
       // With validation labels, sleap-nn itself requires even the videos that it reads no frame of.
       const isJustified = Object.entries(broken).some(([video, path]) =>
         output.includes(path) &&
-        (traits.includes("validation") ||
+        (traits.includes("validation") || learnt.includes(Number(video)) ||
           wantedReads.some((read) => read.startsWith(`video ${video} `)))
       );
       return isJustified && [3, 6].includes(code) && reads.length === 0

@@ -86,6 +86,8 @@ class Project:
     traits: set[str] = field(default_factory=set)
     # The path in the labels of each video that cannot be resolved, by its number.
     broken: dict[int, str] = field(default_factory=dict)
+    # The numbers of the videos with a labelled frame.
+    labelled: set[int] = field(default_factory=set)
     # The reference copy of each video that only the worker has, by its path in the labels.
     remote: dict[str, str | list[str]] = field(default_factory=dict)
 
@@ -175,6 +177,8 @@ class Project:
                 pose = sio.Instance if kind == "user" else sio.PredictedInstance
                 instances = [pose.from_numpy(points, skeleton=SKELETON)]
                 labels.append(sio.LabeledFrame(video, frame, instances))
+            if kind == "user":
+                self.labelled.add(self.videos)
 
     def tracking(self) -> tuple[list[str], list[str]]:
         """Returns the arguments for sleap-nn and for sleap-rtc, without model and output."""
@@ -313,7 +317,8 @@ def generate(seed: int) -> dict[str, Any]:
     differences = ["Worker settings" if seed % 3 == 0 else "Result names"]
     differences += ["Resumed trainings"] * (len(runs) > 1)
     facts = {"broken": project.broken, "traits": traits, "differences": differences}
-    return {"direct": direct, "remote": remote, **facts}
+    learnt = sorted(project.labelled) if seed % 3 == 0 else []
+    return {"direct": direct, "remote": remote, "learnt": learnt, **facts}
 
 
 if __name__ == "__main__":
