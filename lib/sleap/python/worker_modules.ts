@@ -37,6 +37,7 @@ import RESUMABLE_FIT from "./sleap_rtc_worker/hooks/resumable_fit.py" with { typ
 import RESUMABLE_PREDICTION from "./sleap_rtc_worker/hooks/resumable_prediction.py" with {
   type: "text",
 };
+import SAVED_SETTINGS from "./sleap_rtc_worker/hooks/saved_settings.py" with { type: "text" };
 import START_VALUES from "./sleap_rtc_worker/hooks/start_values.py" with { type: "text" };
 import STOPPED_TRACKING from "./sleap_rtc_worker/hooks/stopped_tracking.py" with { type: "text" };
 import TRACKER_INPUT from "./sleap_rtc_worker/hooks/tracker_input.py" with { type: "text" };
@@ -180,6 +181,7 @@ export const WORKER_FILES = {
   "hooks/prediction_hook.py": PREDICTION_HOOK,
   "hooks/resumable_fit.py": RESUMABLE_FIT,
   "hooks/resumable_prediction.py": RESUMABLE_PREDICTION,
+  "hooks/saved_settings.py": SAVED_SETTINGS,
   "hooks/start_values.py": START_VALUES,
   "hooks/stopped_tracking.py": STOPPED_TRACKING,
   "hooks/tracker_input.py": TRACKER_INPUT,

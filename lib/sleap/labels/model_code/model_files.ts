@@ -13,6 +13,7 @@ import {
   judgeArchivedPickle,
   judgeArray,
   judgeBareCheckpoint,
+  judgeJobPickle,
   kerasFault,
 } from "./core/file_formats.ts";
 import type { ByteSource } from "./zip_members.ts";
@@ -34,15 +35,20 @@ interface Format {
 }
 
 /** Tensors are stored apart from the pickle, which has under 1 MB. */
-const CHECKPOINT: Format = {
-  bytesMax: 32 * 1024 ** 2,
-  judgeFile: judgeBareCheckpoint,
-  judgeOfMember(name) {
-    if (!/\.pkl$/i.test(name)) return undefined;
-    if (!/constants\.pkl$/i.test(name)) return judgeArchivedPickle;
-    return () => ({ type: "refused", reason: "is a TorchScript program" });
-  },
-};
+function checkpointFormat(judgePickle: Judge): Format {
+  return {
+    bytesMax: 32 * 1024 ** 2,
+    judgeFile: judgeBareCheckpoint,
+    judgeOfMember(name) {
+      if (!/\.pkl$/i.test(name)) return undefined;
+      if (!/constants\.pkl$/i.test(name)) return judgePickle;
+      return () => ({ type: "refused", reason: "is a TorchScript program" });
+    },
+  };
+}
+
+const CHECKPOINT = checkpointFormat(judgeArchivedPickle);
+const JOB_CHECKPOINT = checkpointFormat(judgeJobPickle);
 
 /** The pickle of a model's metrics holds arrays with a row for each labelled animal. */
 const ARRAYS: Format = {
@@ -82,9 +88,9 @@ export function findCode(files: readonly InputFile[]): Promise<string | undefine
   });
 }
 
-/** Like {@linkcode findCode}, for files that `torch.load` opens, whatever their names. */
+/** Like {@linkcode findCode}, for files that a job gives to `torch.load`, whatever their names. */
 export function findCodeInCheckpoints(files: readonly InputFile[]): Promise<string | undefined> {
-  return firstFault(files, ({ local }, deadline) => fileFault(local, CHECKPOINT, deadline));
+  return firstFault(files, ({ local }, deadline) => fileFault(local, JOB_CHECKPOINT, deadline));
 }
 
 /** Words the refusal of a publication in which {@linkcode findCode} has found `code`. */

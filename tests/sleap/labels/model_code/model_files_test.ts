@@ -3,7 +3,10 @@
 import { equal, match } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { File, ready } from "h5wasm/node";
-import { findCode } from "../../../../lib/sleap/labels/model_code/model_files.ts";
+import {
+  findCode,
+  findCodeInCheckpoints,
+} from "../../../../lib/sleap/labels/model_code/model_files.ts";
 import { withFolder } from "../../../support/condition.ts";
 import { archive, bytesOf, checkpoint, MARKER, WEIGHTS } from "./pickles.ts";
 
@@ -134,6 +137,18 @@ for (
       assertFault(await findCode([{ path, local }]), fault);
     }));
 }
+
+Deno.test("model files: only a job accepts a checkpoint with its saved settings", () =>
+  withFolder(async (folder) => {
+    const file = { path: "best.ckpt", local: join(folder, "best.ckpt") };
+    const save = async (pickle: string) =>
+      await Deno.writeFile(file.local, bytesOf(await checkpoint(pickle)));
+    await save("\x80\x02comegaconf.listconfig\nListConfig\nc__builtin__\nunicode\n\x86.");
+    equal(await findCodeInCheckpoints([file]), undefined);
+    assertFault(await findCode([file]), /would import "omegaconf/);
+    await save(MARKER);
+    assertFault(await findCodeInCheckpoints([file]), IMPORTS);
+  }));
 
 Deno.test("model files: a Keras network may have no layer that runs code", () =>
   withFolder(async (folder) => {

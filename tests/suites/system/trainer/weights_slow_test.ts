@@ -1,10 +1,11 @@
 /** Checks with a real sleap-nn, in the default sandbox, which weights a training loads and keeps. */
 
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename, join } from "node:path";
 import { z } from "zod";
+import { EXIT } from "../../../../lib/cli/terminal/exit_code.ts";
 import { lacks } from "../../../requirements.ts";
 import { IS_FULL } from "../../../support/test_size.ts";
 import { LONG_HANG_MS } from "../harness/condition.ts";
@@ -15,6 +16,15 @@ Deno.env.set("OMP_NUM_THREADS", "1");
 
 const PRINT_EPOCHS = "import sys, torch; " +
   "print([torch.load(path, weights_only=False)['epoch'] for path in sys.argv[1:]])";
+/** Adds what sleap-nn saves without our hook. The list refers to the whole configuration. */
+const SAVE_SETTINGS = `import os, sys, torch
+from omegaconf import OmegaConf
+from sleap_nn.config.training_job_config import verify_training_cfg
+path = sys.argv[1]
+config = verify_training_cfg(OmegaConf.load(os.path.dirname(path) + "/training_config.yaml"))
+checkpoint = torch.load(path)
+checkpoint["lr_schedulers"][0]["min_lrs"] = [config.trainer_config.lr_scheduler.reduce_lr_on_plateau.min_lr]
+torch.save(checkpoint, path)`;
 const CONVNEXT = `data_config: { preprocessing: { ensure_rgb: true } }
 model_config:
   backbone_config: { convnext: { pre_trained_weights: ConvNeXt_Tiny_Weights, output_stride: 4 } }
@@ -22,7 +32,7 @@ model_config:
 trainer_config: { min_train_steps_per_epoch: 1, train_steps_per_epoch: 1, max_epochs: 1 }
 `;
 
-Deno.test("sleap-nn: best.ckpt is the best of several kept checkpoints", {
+Deno.test("sleap-nn: best.ckpt is the best of several, and predicts even with saved settings", {
   ignore: lacks("sleap-nn"),
 }, async () => {
   await using lab = await SleapNnLab.open();
@@ -52,6 +62,20 @@ Deno.test("sleap-nn: best.ckpt is the best of several kept checkpoints", {
   );
   equal(epochs[0], bestEpoch);
   deepEqual(epochs.toSorted(), [0, 1, 2]);
+
+  const [best = ""] = files;
+  await lab.runPython("-c", SAVE_SETTINGS, best);
+  const model = join(best, "..");
+  await lab.remote("track", "animals.mp4", "--model", model, "--frames", "0-3");
+  const publishing = lab.lab.start(["models", "publish", model, "--as", "kept"]);
+  equal((await publishing.exited(LONG_HANG_MS)).code, EXIT.usage);
+  match(publishing.text.stderr, /would import "omegaconf/);
+  const manual = await Deno.readTextFile(
+    new URL("../../../../docs/reference/training.md", import.meta.url),
+  );
+  const [, snippet = ""] = /```python\n(import torch[^`]+)```/.exec(manual) ?? [];
+  await lab.runPython("-c", snippet.replaceAll("best.ckpt", best));
+  await lab.remote("models", "publish", model, "--as", "kept");
 });
 
 Deno.test("sleap-nn: the error names missing pretrained weights, and a folder that works", {

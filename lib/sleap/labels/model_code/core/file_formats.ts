@@ -24,6 +24,18 @@ const WEIGHTS = [
   /^torch\.(nn\.parameter\.Parameter|serialization\._get_layout)$/,
 ];
 
+/**
+ * A training's configuration, as sleap-nn saves it if `min_lr` is a list. A job puts placeholders in its
+ * place (`saved_settings.py`). Another program would build it, and `str` could then spell out a key that
+ * the scan does not see.
+ */
+const SETTINGS = [
+  /^omegaconf\.\w+\.\w*(Config|Metadata|Node)$/,
+  /^sleap_nn\.config\.\w+\.\w+Config$/,
+  /^__builtin__\.(bool|dict|float|list|long|unicode)$/,
+  /^(collections\.defaultdict|typing\.(Any|Dict|List))$/,
+];
+
 /** Arrays and plain containers, which make up a model's metrics. SLEAP up to 1.4 has a class of its own. */
 const ARRAYS = [
   /^numpy\.(ndarray|dtype|_?core\.(multiarray\.(_reconstruct|scalar)|numeric\._frombuffer))$/,
@@ -50,8 +62,20 @@ const CALLING_LAYER = /Lambda|TensorFlowOp|Method|Property/;
 const HARMLESS = { type: "invalid" } as const;
 
 /** Judges a pickle in the ZIP archive that `torch.save` writes. */
-export function judgeArchivedPickle({ bytes, size }: Content): PickleEnd {
-  const end = scanPickle(bytes, 0, { size, isCheckpoint: true, isAllowed: isWeight });
+export function judgeArchivedPickle(content: Content): PickleEnd {
+  return judgeWholePickle(content, isWeight);
+}
+
+/** The same for a checkpoint that only a job will load. */
+export function judgeJobPickle(content: Content): PickleEnd {
+  return judgeWholePickle(content, (name) => isWeight(name) || isSetting(name));
+}
+
+function judgeWholePickle(
+  { bytes, size }: Content,
+  isAllowed: (name: string) => boolean,
+): PickleEnd {
+  const end = scanPickle(bytes, 0, { size, isCheckpoint: true, isAllowed });
   return end.type === "invalid" ? { type: "refused", reason: "is damaged" } : end;
 }
 
@@ -109,6 +133,10 @@ export function kerasFault(network: unknown): string | undefined {
 
 function isWeight(name: string): boolean {
   return WEIGHTS.some((pattern) => pattern.test(name));
+}
+
+function isSetting(name: string): boolean {
+  return SETTINGS.some((pattern) => pattern.test(name));
 }
 
 function isArrayPart(name: string): boolean {

@@ -23,6 +23,7 @@ from ..fixes.unreadable_video import require_readable
 from ..fixes.video_decoders import DAMAGED
 from ..fixes.video_description import describe_every_video
 from ..hooks.prediction_hook import hook_prediction
+from ..hooks.saved_settings import skip_saved_settings
 from ..stage.arguments import parse_frames, value_of, with_frames
 from ..stage.job_warnings import warn_beside
 from ..stage.program_state import retire_process
@@ -44,6 +45,8 @@ def run_sleap_nn(args: Sequence[str]) -> None:
         hook_prediction().output = value_of(args, "-o") or ""
     elif "--model_paths" in args or not keeps_frames():
         report_uncounted("predicting" if "--model_paths" in args else "tracking")
+    if "--model_paths" in args:
+        skip_saved_settings()
     describe_every_video()
     keep_hdf5_axes()
     keep_colour_for(args)

@@ -12,6 +12,7 @@ from ..fixes.negative_centroids import keep_negative_frames
 from ..fixes.ordered_videos import save_videos_in_order
 from ..fixes.video_description import describe_every_video
 from ..hooks.named_animals import count_named_animals
+from ..hooks.saved_settings import skip_saved_settings
 from ..hooks.training_hook import hook_training
 from ..shortcuts.frame_cache import cache_frames_by_default
 from ..shortcuts.sparse_targets import use_sparse_targets
@@ -31,6 +32,7 @@ def train(args: list[str], has_ranks: bool = False) -> None:
     from sleap_nn.cli import cli
 
     require_gpus()
+    skip_saved_settings()
     cache_frames_by_default()
     save_videos_in_order()
     describe_every_video()
