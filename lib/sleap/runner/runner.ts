@@ -101,8 +101,10 @@ export interface RunnerJob {
   deviceIn?(line: string): string | undefined;
   /** Set for a job that only predicts or tracks. */
   keptFrames?(executables: Omit<Executables, "self">): KeptFrames;
-  /** Returns the sentence that names work without checkpoints, if the job has any. */
+  /** Returns a sentence for the job's start, if a lost worker would make it start over. */
   restartNotice?(executables: Omit<Executables, "self">): string | undefined;
+  /** Returns a sentence if a prediction of this length would repeat minutes of work after a move. */
+  repetitionNotice?(frames: number): string | undefined;
   /** Set if its results are the inputs of another task, which expects their usual names. */
   readonly isShard?: boolean;
   /** Set if a trainer that is interrupted may leave a half-written result. */

@@ -5,7 +5,7 @@ import type { JobSpec } from "../../protocol/job/job_spec.ts";
 import { accuracyStages } from "./accuracy_stage.ts";
 import { framesFault } from "./frame_selection.ts";
 import { deviceIn } from "./job_device.ts";
-import { keptFramesOf } from "./kept_frames.ts";
+import { keptFramesOf, repetitionNotice } from "./kept_frames.ts";
 import { qualityStages } from "./quality_stage.ts";
 import { PARTIAL_COPY_NAME, SURVEY_NAME, TRACKER_INPUT_NAME } from "./result_files.ts";
 import { resultRefusal, resultStages } from "./result_stages.ts";
@@ -171,6 +171,7 @@ function trackingJob(spec: TrackingRequest): RunnerJob {
       if (frames.kept === "always") return undefined;
       return `This job starts over if its worker is lost, because ${frames.obstacle}`;
     },
+    repetitionNotice: (frames) => repetitionNotice(spec, frames),
     isShard: shard !== undefined,
     needsCleanExit: true,
     workFiles: [TRACKER_INPUT_NAME, SURVEY_NAME, PARTIAL_COPY_NAME],

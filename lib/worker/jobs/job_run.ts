@@ -356,6 +356,7 @@ export class JobRun {
     const { clock, executables, handlers, labels, supervisors } = this.#options;
     const isRealTrainer = executables.programs[spec.runner]?.python !== undefined;
     const job = runnerJobOf(spec);
+    let isLengthKnown = false;
     return {
       folder: this.#folder.run,
       supervisors,
@@ -385,7 +386,14 @@ export class JobRun {
           const over = isOver && trainLoss === null ? { is_over: true } as const : {};
           handlers.epoch({ ...row, ...over }, reported);
         },
-        progressed: handlers.progressed,
+        progressed: (progress) => {
+          handlers.progressed(progress);
+          if (isLengthKnown || progress.phase !== "predicting" || !progress.total) return;
+          isLengthKnown = true;
+          const frames = progress.parts?.reduce((sum, part) => sum + part, 0) ?? progress.total;
+          const notice = job.repetitionNotice?.(frames);
+          if (notice !== undefined && mayRestart(spec)) handlers.remarked(notice);
+        },
         warned: handlers.warned,
       },
     };

@@ -7,6 +7,7 @@ import FEATURES from "../../../lib/sleap/python/sleap_rtc_worker/upstream/invent
 import { WORKER_FILES } from "../../../lib/sleap/python/worker_modules.ts";
 import { FRAME_CACHE_VARIABLE } from "../../../lib/sleap/runner/frame_cache.ts";
 import { CORES_VARIABLE } from "../../../lib/sleap/runner/job_device.ts";
+import { progressIn } from "../../../lib/sleap/runner/progress_line.ts";
 import {
   SHORTCUTS,
   SHORTCUTS_OFF_VARIABLE,
@@ -20,6 +21,12 @@ Deno.test("shortcuts: the worker knows each one in the inventory", () => {
   const listed = Object.entries(FEATURES).filter(([, { kind }]) => kind === "shortcut");
   deepEqual(listed.map(([name]) => name), SHORTCUTS);
   ok(WORKER_FILES["upstream/availability.py"].includes(`"${SHORTCUTS_OFF_VARIABLE}"`));
+});
+
+Deno.test("shortcuts: the worker reads the warm client's report of loading", () => {
+  const source = WORKER_FILES["programs/warm_client.py"];
+  const [, line = ""] = /^LOADING_REPORT = b'(.*)\\n'$/m.exec(source) ?? [];
+  deepEqual(progressIn(line), { phase: "loading" });
 });
 
 Deno.test("shortcuts: the worker recognizes the crashes that the programs survive", () => {

@@ -244,3 +244,15 @@ Deno.test("a training says that it may start over only if it also predicts", () 
   const notice = runnerJobOf({ ...SLEAP_NN, predict: true }).restartNotice?.(EXECUTABLES);
   match(notice ?? "", /^The prediction of this job starts over .* track --after/);
 });
+
+Deno.test("a long prediction says which slow steps a move would repeat", () => {
+  const noticeOf = (changes: object, frames: number) =>
+    runnerJobOf({ ...TRACK, ...changes }).repetitionNotice?.(frames);
+  const tracked = { options: { tracking: true }, export: ["csv", "mp4"] };
+  equal(noticeOf(tracked, 20_000), undefined);
+  match(noticeOf(tracked, 50_000) ?? "", /frames, but renders its video again, which may/);
+  match(noticeOf(tracked, 108_000) ?? "", /but tracks them again and renders/);
+  equal(noticeOf({ ...tracked, shards: 2, shard: 1 }, 108_000), undefined);
+  equal(noticeOf({ export: ["csv"] }, 108_000), undefined);
+  match(noticeOf({}, 1_000_000) ?? "", /but reads them again/);
+});

@@ -96,6 +96,7 @@ Deno.test(
         processesOf(lab.lab.folder).some((one) => one.pid === pid)
       );
     ok(isPredicting());
+    match(command.text.stdout, /keeps its predicted frames, but tracks them again/);
     first.program.signal("SIGKILL");
     const continued = await command.line(
       ({ text }) => /^Continuing after [1-9]\d* of 100000 frames/.test(String(text)),
