@@ -5,11 +5,13 @@
 
 import { join } from "node:path";
 import { z } from "zod";
+import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { addMs, type Clock, DAY_MS, FAR_PAST, msBetween } from "../../base/time.ts";
+import { runsWithPrivateNames } from "../../mesh/ledger/accounting.ts";
 import { firstDayKept, type Ledger, RECORDS_MAX } from "../../mesh/ledger/ledger.ts";
 import { systemClock } from "../../os/clock.ts";
-import { writeWhole } from "../../os/disk/whole_file.ts";
+import { createWhole, writeWhole } from "../../os/disk/whole_file.ts";
 import { removeIfPresent } from "../../os/file_removal.ts";
 import { unlessMissing } from "../../os/folder_content.ts";
 import { pause } from "../../os/pause.ts";
@@ -67,6 +69,13 @@ export class LedgerFiles implements AsyncDisposable {
     } catch (error) {
       this.#warn(`Cannot read the ledger in ${folder}: ${error}`);
     }
+  }
+
+  /** Copies the records whose names `worker` is about to withdraw from the room, once. */
+  async keepPrivateNames(worker: PeerId): Promise<void> {
+    const runs = runsWithPrivateNames(this.#ledger.records, worker);
+    const path = join(this.#options.folder, `earlier-names-${worker}.json`);
+    if (runs.length > 0) await createWhole(path, JSON.stringify(runs));
   }
 
   /** Saves the records of `day`, in days since 1970, in the background. */

@@ -199,9 +199,7 @@ export class Accounting {
    */
   #withdrawNames(time: ClockPair): void {
     const { ledger, self, roomId, signer } = this.#options;
-    const named = ledger.records.filter((record): record is RunRecord =>
-      record.kind === "run" && record.worker === self && hasPrivateName(record)
-    );
+    const named = runsWithPrivateNames(ledger.records, self);
     if (named.length === 0) return;
     const versions = named.slice(0, WITHDRAWALS_MAX)
       .map((run) => ({ ...withSharedName(run), written_at_ms: run.written_at_ms + 1 }));
@@ -304,4 +302,14 @@ function endedRun({ is_on_cpu: _, ...run }: RunRecord, state: RunRecord["state"]
   const { batch } = run;
   if (batch === undefined || state !== "done") return { ...run, state };
   return { ...run, state, batch: { ...batch, succeeded: batch.succeeded + 1 } };
+}
+
+/** The records of a worker's runs whose names it will withdraw. */
+export function runsWithPrivateNames(
+  records: readonly LedgerRecord[],
+  worker: PeerId,
+): RunRecord[] {
+  return records.filter((record): record is RunRecord =>
+    record.kind === "run" && record.worker === worker && hasPrivateName(record)
+  );
 }

@@ -7,7 +7,13 @@ import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { DAY_MS } from "../../../lib/base/time.ts";
 import { LedgerFiles } from "../../../lib/files/record/ledger_files.ts";
 import { TimelineFile } from "../../../lib/files/record/timeline_file.ts";
-import { emptyLedger, genuine, MONDAY, runRecord } from "../../mesh/ledger/records.ts";
+import {
+  emptyLedger,
+  genuine,
+  MONDAY,
+  runRecord,
+  unmarkedRecord,
+} from "../../mesh/ledger/records.ts";
 import { peer } from "../../mesh/peers.ts";
 import { eventually, HANG_MS } from "../../suites/system/harness/condition.ts";
 import { inRecordFolder, recordedEntry } from "./record_scene.ts";
@@ -22,7 +28,7 @@ async function opened(folder: string, wallMs = MONDAY) {
     for (const { day } of ledger.merge([genuine(runRecord(hour, 1))], wallMs)) files.save(day);
     await files[Symbol.asyncDispose]();
   };
-  return { ledger, warnings, write };
+  return { ledger, files, warnings, write };
 }
 
 Deno.test("workers that share a folder keep each other's records, until they expire", () =>
@@ -40,6 +46,19 @@ Deno.test("workers that share a folder keep each other's records, until they exp
       kept.push(existsSync(join(folder, `${MONDAY / DAY_MS}.json`)));
     }
     deepEqual(kept, [true, true, true, true, true, true, false]);
+  }));
+
+Deno.test("a worker keeps the names that it withdraws, also if it restarts half-way", () =>
+  inRecordFolder(async (folder) => {
+    const runs = [unmarkedRecord(-2), unmarkedRecord(-1, { run_name: "given" })];
+    const [{ worker } = unmarkedRecord(0)] = runs;
+    for (const left of [runs, runs.slice(1)]) {
+      const { ledger, files } = await opened(folder);
+      ledger.merge([...left, unmarkedRecord(-3, { worker: peer("w2") })].map(genuine), MONDAY);
+      await files.keepPrivateNames(worker);
+    }
+    const kept = await Deno.readTextFile(join(folder, `earlier-names-${worker}.json`));
+    deepEqual(new Set(JSON.parse(kept)), new Set(runs));
   }));
 
 Deno.test("a damaged day or a failing disk is reported without losing other records", () =>
