@@ -493,12 +493,12 @@ Deno.test({
         await browser.sees("Log", "never ran");
       });
 
-      deepEqual([...browser.complaints], []);
-
       await test.step("a job on a frozen worker has not ended, and can be cancelled", async () => {
         await page.goBack();
         await modelLink("gpu-b").click();
         await page.getByRole("button", { name: "Stop" }).waitFor();
+        // An image that is still on its way from that worker would fail.
+        await seesPreviews(1);
         const frozen = workers[1]?.program;
         frozen?.signal("SIGSTOP");
         const hasText = /gpu-b cannot be reached(?!.*(Stop|Rerun)).*Cancel/;
@@ -509,7 +509,6 @@ Deno.test({
       await endSweep();
       await held.program.exited(HANG_MS);
 
-      // A request that needs the frozen worker may run out of time, and is then answered with 409.
-      deepEqual(browser.complaints.filter((text) => !text.includes("status of 409")), []);
+      deepEqual(browser.complaints, []);
     }),
 });

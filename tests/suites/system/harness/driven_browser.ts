@@ -42,7 +42,9 @@ export class DrivenBrowser implements AsyncDisposable {
     this.page = page;
     page.setDefaultTimeout(HANG_MS);
     page.on("pageerror", (error) => this.complaints.push(error.message));
-    page.on("console", (line) => line.type() === "error" && this.complaints.push(line.text()));
+    page.on("console", (line) => {
+      if (line.type() === "error") this.complaints.push(`${line.text()} ${line.location().url}`);
+    });
     page.on("request", (request) => {
       if (new URL(request.url()).hostname !== "127.0.0.1") this.complaints.push(request.url());
     });
