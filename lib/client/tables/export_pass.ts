@@ -33,6 +33,8 @@ import { writeDraft } from "./table_drafts.ts";
 import { applyPlan, type TableChanges } from "./table_folder.ts";
 import { workPlaceOf } from "./work_folder.ts";
 
+/** Names the progress while a study's files are read. */
+export const STUDY_ROW = "study";
 /** Names the progress through all recordings. */
 const ALL_TABLES = "tables";
 /** How long drafts are written before they are put in place. Higher: an interruption loses more work. */
@@ -85,6 +87,10 @@ export class ExportPasses implements AsyncDisposable {
 
   /** @throws {UsageError} If the study has no recording, its record is unknown, or `drop` names nothing. */
   async run(): Promise<ExportSummary> {
+    const { show } = this.#context;
+    using row = new DisposableStack();
+    row.defer(() => show(STUDY_ROW, undefined));
+    show(STUDY_ROW, { phase: "checking" });
     for (let rounds = 0;;) {
       let plan: ExportPlan;
       try {
@@ -101,7 +107,9 @@ export class ExportPasses implements AsyncDisposable {
       } finally {
         this.#forgetUsedDrafts();
       }
+      show(STUDY_ROW, undefined);
       const left = await this.#writeDrafts(plan);
+      show(STUDY_ROW, { phase: "checking" });
       if (left === 0) rounds++;
       else this.#context.tell(`Writing tables: ${count(left, "recording")} to go`);
       // A draft counts only if its file is still the same afterwards.

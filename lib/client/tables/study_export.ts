@@ -24,7 +24,7 @@ import { acceptUnlinked, selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
-import { ExportPasses } from "./export_pass.ts";
+import { ExportPasses, STUDY_ROW } from "./export_pass.ts";
 import type { ExportSummary } from "./export_summary.ts";
 import type { ExportOptions, StudyExport } from "./export_types.ts";
 import { recordingNames } from "./problem_text.ts";
@@ -40,9 +40,6 @@ interface WorkerOrder {
   /** Whether no table depends on it. */
   readonly onlyMeasures: boolean;
 }
-
-/** Names the progress while a study's files are read. */
-const STUDY_ROW = "study";
 
 /** @throws {UsageError} If an option is invalid, or the folder belongs to no study. */
 export async function exportStudy(
