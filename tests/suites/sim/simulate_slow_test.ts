@@ -1,13 +1,14 @@
 /** Tests that correct nodes pass the room simulation, and that a seed is deterministic. */
 
 import assert from "node:assert/strict";
+import { sized } from "../../support/test_size.ts";
 import { automergeReady } from "./base/automerge.ts";
 import { simulate } from "./simulation.ts";
 
 await automergeReady();
 
-Deno.test("twenty seeds keep the invariants and converge", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+Deno.test("the first seeds keep the invariants and converge", () => {
+  for (let seed = 1; seed <= sized(6, 20); seed++) {
     const { violation } = simulate({ seed });
     assert.equal(violation, undefined, `deno task simulate --seed ${seed} --trace: ${violation}`);
   }

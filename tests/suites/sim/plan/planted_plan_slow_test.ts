@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { sampled } from "../../../support/test_size.ts";
 import { withCopy } from "../planted/planted_fault.ts";
 import { PLANTED_IN_PLANS } from "../planted/planted_plans.ts";
 import { PLAN_CODE, type PlanCode } from "./plan_code.ts";
@@ -25,7 +26,7 @@ const MODULES: Record<string, string[]> = {
 };
 
 for (const [invariant, faults] of Object.entries(PLANTED_IN_PLANS)) {
-  for (const [name, path, sound, faulty] of faults) {
+  for (const [name, path, sound, faulty] of sampled(faults, 3)) {
     const layer = dirname(path);
     const file = path.slice(layer.length + 1);
     Deno.test(`plans: invariant ${invariant} fails if ${name}`, () =>
