@@ -12,7 +12,7 @@ import { ProgressPoll } from "../../remote/monitor/progress_poll.ts";
 export interface RoomOptions extends LinkedOptions {
   /** The folder of the {@linkcode LocalStore}. */
   readonly jobsFolder: string;
-  /** Whether lists show other people's jobs as any member sees them, even with the owner key. */
+  /** If set, lists hide the details of other people's jobs, even if this computer has the owner key. */
   readonly listsAsMember?: boolean;
 }
 

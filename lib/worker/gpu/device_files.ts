@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises";
 import { findNvidiaSmi, type InventoryOptions } from "./inventory.ts";
 import { NvidiaSmi } from "./nvidia_smi.ts";
 
-/** Creates `/dev/nvidiactl` and `/dev/nvidiaN`, as any query does. It is for a worker that makes none. */
+/** Queries the driver once, which creates `/dev/nvidiactl` and `/dev/nvidiaN` if they are missing. */
 export async function makeDeviceFiles(options: InventoryOptions): Promise<void> {
   if (Deno.build.os !== "linux") return;
   if ((await readdir("/dev")).some((name) => /^nvidia\d+$/.test(name))) return;
