@@ -1,7 +1,7 @@
 /** Tests the sandbox with a real worker and a job that tries to read the worker's files. */
 
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { SANDBOX_FAULT } from "../../worker/trainer/sandbox_scene.ts";
 import { endsWith, onStage } from "./harness/stage.ts";
 
@@ -20,13 +20,14 @@ Deno.test({
       const script = `#!/bin/sh
 cat "$1" > "$2/file"
 find '${folder}/home' -type f > "$2/home"
-cat '${folder}/sleap-rtc.toml' /proc/[0-9]*/environ > "$2/secrets"
+cat '${folder}/home/config.toml' /proc/[0-9]*/environ > "$2/secrets"
 echo seen >> '${file}'
 true
 `;
       await Deno.writeTextFile(program, script, { mode: 0o755 });
       const command = `name = "look"\nprogram = "${program}"\nargs = ["{files}", "{output}"]\n`;
-      const config = join(folder, "sleap-rtc.toml");
+      const config = join(folder, "home", "config.toml");
+      await Deno.mkdir(dirname(config), { recursive: true });
       await Deno.writeTextFile(config, `[[worker.commands]]\n${command}`, { mode: 0o600 });
       const mounted = ["--mount", `lab=${mount}`];
       await stage.worker("gpu", ["--runner", "command", "--sandbox", "on", ...mounted]);

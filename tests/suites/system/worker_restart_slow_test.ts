@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Program } from "../../../lib/demo/lab/program.ts";
 import { digestFile } from "../../../lib/files/transfer/file_digest.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
@@ -106,7 +106,8 @@ Deno.test("e2e: `results` continues its download after a restart of the worker",
     const script = `#!/bin/sh\ncp "${large}" "$2/large"\n`;
     await Deno.writeTextFile(program, script, { mode: 0o755 });
     const command = `name = "fill"\nprogram = "${program}"\nargs = ["{files}", "{output}"]\n`;
-    const config = join(stage.folder, "sleap-rtc.toml");
+    const config = join(stage.folder, "home", "config.toml");
+    await Deno.mkdir(dirname(config), { recursive: true });
     await Deno.writeTextFile(config, `[[worker.commands]]\n${command}`, { mode: 0o600 });
     const options = ["--runner", "command", "--sandbox", "off"];
     const worker = await stage.worker("gpu", options);
