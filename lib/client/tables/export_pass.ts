@@ -90,7 +90,7 @@ export class ExportPasses implements AsyncDisposable {
     const { show } = this.#context;
     using row = new DisposableStack();
     row.defer(() => show(STUDY_ROW, undefined));
-    show(STUDY_ROW, { phase: "checking" });
+    show(STUDY_ROW, { phase: "loading" });
     for (let rounds = 0;;) {
       let plan: ExportPlan;
       try {
@@ -109,7 +109,7 @@ export class ExportPasses implements AsyncDisposable {
       }
       show(STUDY_ROW, undefined);
       const left = await this.#writeDrafts(plan);
-      show(STUDY_ROW, { phase: "checking" });
+      show(STUDY_ROW, { phase: "loading" });
       if (left === 0) rounds++;
       else this.#context.tell(`Writing tables: ${count(left, "recording")} to go`);
       // A draft counts only if its file is still the same afterwards.
