@@ -226,7 +226,7 @@ test("no tracker option removes or repeats a label", async () => {
     "--use_flow --frames 0-2",
   ];
   const lines = [
-    ...classic.flatMap((options) => [`predict ${options}`, `track ${options}`]),
+    ...sampled(classic.flatMap((options) => [`predict ${options}`, `track ${options}`]), 3),
     "predict --tracker bytetrack --max_tracks 1",
     "predict --link_tracklets --max_tracks 1",
     "predict --video_index 0 --max_tracks 1",

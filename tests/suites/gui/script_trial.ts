@@ -232,7 +232,7 @@ trial("scripts: sleap-track writes the same poses and tracks", async (scripts, t
   }
   const [real, room] = scripts.paths("models");
   cpSync(room, real, { recursive: true });
-  for (const [line, output] of PREDICTIONS.slice(0, sized(3, PREDICTIONS.length))) {
+  for (const [line, output] of PREDICTIONS.slice(0, sized(2, PREDICTIONS.length))) {
     await test.step(line, async () => {
       await scripts.both(line);
       await scripts.comparePredictions(output);

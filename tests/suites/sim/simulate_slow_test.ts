@@ -1,18 +1,10 @@
-/** Tests that correct nodes pass the room simulation, and that a seed is deterministic. */
+/** Tests that a seed determines a room simulation. `job_room_slow_test.ts` runs the first seeds. */
 
 import assert from "node:assert/strict";
-import { sized } from "../../support/test_size.ts";
 import { automergeReady } from "./base/automerge.ts";
 import { simulate } from "./simulation.ts";
 
 await automergeReady();
-
-Deno.test("the first seeds keep the invariants and converge", () => {
-  for (let seed = 1; seed <= sized(6, 20); seed++) {
-    const { violation } = simulate({ seed });
-    assert.equal(violation, undefined, `deno task simulate --seed ${seed} --trace: ${violation}`);
-  }
-});
 
 Deno.test("the same seed gives the same trace, another seed another", () => {
   const digests = [7, 7, 8].map((seed) => simulate({ seed }).digest);

@@ -10,6 +10,7 @@ import { trackingRecord } from "../../../lib/remote/run/provenance.ts";
 import type { Line, Program } from "../../../lib/demo/lab/program.ts";
 import { freeBytes } from "../../../lib/os/disk_space.ts";
 import { namesIn } from "../../../lib/os/folder_content.ts";
+import { sampled } from "../../support/test_size.ts";
 import { pairTrainer } from "../../web/pair_trainer.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { noisyPackage } from "./harness/copy_trainer.ts";
@@ -269,7 +270,7 @@ Deno.test("a prediction has its training repeated if the only copy of the model 
     assert.equal((await cameHome(onLaptop(stage, "follow", trainingId))).resumed.run, 2);
   }));
 
-for (const damaged of ["original", "backup"]) {
+for (const damaged of sampled(["original", "backup"], 2)) {
   Deno.test(`a prediction uses the other copy if the ${damaged} of its training's model is damaged`, () =>
     onStage("auto", async (stage) => {
       const demo = ["--runner", "demo"];

@@ -9,7 +9,7 @@ import { parentJobId } from "../../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../../lib/protocol/name/name.ts";
 import { HANDED_OVER } from "../../../lib/worker/handover_report.ts";
 import { lacks } from "../../requirements.ts";
-import { sized } from "../../support/test_size.ts";
+import { sampled, sized } from "../../support/test_size.ts";
 import { eventually, HANG_MS, LONG_HANG_MS } from "./harness/condition.ts";
 import {
   cameHome,
@@ -95,7 +95,7 @@ Deno.test("e2e: a finished job runs again if its only result fails its checksum"
     await assertWhole(stage, result);
   }));
 
-for (const loss of ["its folder", "the result's files"]) {
+for (const loss of sampled(["its folder", "the result's files"], 2)) {
   const lose = (stage: Stage, worker: LabWorker, name: string, jobId: string) =>
     loss === "its folder"
       ? wipe(stage, worker, name)

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { sampled } from "../../support/test_size.ts";
 import { onStage, type Stage } from "./harness/stage.ts";
 import { programCommand } from "./harness/tested_program.ts";
 
@@ -14,7 +15,8 @@ const OLDEST = 9;
 const NEWEST = 15;
 
 /**
- * Returns the oldest and newest Python that run. A name on the PATH may be a shim that does not.
+ * Returns the oldest Python that runs, and at full size also the newest. A name on the PATH may be a
+ * shim that does not run.
  */
 async function pythons(): Promise<string[]> {
   const found = new Map<string, string>();
@@ -30,7 +32,7 @@ async function pythons(): Promise<string[]> {
     if (version !== undefined && Number(version) >= OLDEST) found.set(version, name);
   }
   const versions = [...found.keys()].toSorted((one, other) => Number(one) - Number(other));
-  const ends = new Set([versions.at(0), versions.at(-1)]);
+  const ends = new Set(sampled([versions.at(0), versions.at(-1)], 2));
   return versions.filter((version) => ends.has(version)).map((version) => found.get(version) ?? "");
 }
 

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { sampled } from "../../support/test_size.ts";
 import { sectionOutput } from "../docs/markdown.ts";
 import { assertShown } from "../docs/shown_output.ts";
 import { HANG_MS } from "./harness/condition.ts";
@@ -58,5 +59,5 @@ Deno.test("e2e: the examples in the API's doc comments type-check and run", () =
     };
     await deno("check", ...scripts);
     // Later examples use the model that the first one trains.
-    for (const script of scripts) await deno("run", "-A", script);
+    for (const script of sampled(scripts, 3)) await deno("run", "-A", script);
   }));

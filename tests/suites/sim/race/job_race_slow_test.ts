@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { sampled } from "../../../support/test_size.ts";
+import { sampled, sized } from "../../../support/test_size.ts";
 import { PLANTED_IN_CLIENTS } from "../planted/planted_clients.ts";
 import { withPlantedClientJob, withPlantedJobs } from "../planted/planted_fault.ts";
 import { PLANTED_IN_GPUS } from "../planted/planted_gpus.ts";
@@ -12,7 +12,7 @@ import { PLANTED_IN_SLOTS } from "../planted/planted_slots.ts";
 import { PLANTED_IN_BUSY_WORKERS, PLANTED_IN_WORKERS } from "../planted/planted_workers.ts";
 import { race } from "./job_world.ts";
 
-const SEEDS = 200;
+const SEEDS = sized(60, 200);
 /** A planted fault must be found within this many seeds. */
 const PLANTED_SEEDS = 20;
 
