@@ -29,7 +29,7 @@ const PLANTED = {
   "self._layer._second()": `${PRIVATE}_second`,
   "getattr(layer, '_third')": `${PRIVATE}_third`,
   "intercept('sleap_io:load_slp')": "sleap_io:load_slp: declarations 1, patches 2",
-  "patch('torch:load', str)": "torch:load: declarations 0, patches 1",
+  "patch('torch:save', str)": "torch:save: declarations 0, patches 1",
 };
 
 Deno.test("inventory: only planted patches and private names are undeclared", options, async () => {
