@@ -20,48 +20,53 @@ install_basics() {
   # Without these, some quick tests would be skipped.
   install_packages bubblewrap curl gcc git libc6-dev procps python3-venv
   # Deno goes on PATH, because npx takes a second to start each time.
-  local deno
-  deno=$(npx -y deno@2.9.6 eval 'console.log(Deno.execPath())')
+  local deno python
+  deno=$(npx -y deno@2.9.10 eval 'console.log(Deno.execPath())')
   mkdir "$work/bin"
   ln -s "$deno" "$work/bin/deno"
-  # Many tests start Python, and a shim of pyenv takes several times as long as Python itself.
-  printf '#!/bin/sh\nexec /usr/bin/python3 "$@"\n' >"$work/bin/python3"
-  chmod +x "$work/bin/python3"
   # This uv is used even if the machine has another.
-  [ -x "$tools/uv/bin/pip" ] || python3 -m venv "$tools/uv"
-  "$tools/uv/bin/pip" install --quiet --disable-pip-version-check uv==0.13.15
+  [ -x "$tools/uv/bin/pip" ] || /usr/bin/python3 -m venv "$tools/uv"
+  "$tools/uv/bin/pip" install --quiet --disable-pip-version-check uv==0.14.1
   ln -s "$tools/uv/bin/uv" "$work/bin/uv"
+  # Many tests start Python, and a shim of pyenv takes several times as long as Python itself.
+  python=$(install_python "$(<.python-version)")
+  printf '#!/bin/sh\nexec %q "$@"\n' "$python" >"$work/bin/python3"
+  chmod +x "$work/bin/python3"
 }
 
-# Prefers the distribution's Python, which is optimized, unlike one that pyenv has built.
-create_venv() { PATH=/usr/bin:$PATH uv venv --quiet --allow-existing --python '>=3.11,<3.14' "$1"; }
-
-# Creates the environment FOLDER anew with Python VERSION: `replace_venv FOLDER VERSION`. uv
-# downloads Pythons from GitHub, so conda-forge serves machines that reach only package mirrors.
-replace_venv() {
-  local python=$2 conda=$tools/conda-python
+# Prints the path of an optimized Python: `install_python VERSION`. uv downloads Pythons from GitHub,
+# so conda-forge serves machines that reach only package mirrors.
+install_python() {
+  local conda=$tools/python-$1
   if command -v micromamba >/dev/null; then
-    rm -rf "$conda"
-    micromamba create --quiet --yes --prefix "$conda" --channel conda-forge "python=$2"
-    python=$conda/bin/python
+    [ -x "$conda/bin/python" ] ||
+      micromamba create --quiet --yes --prefix "$conda" --channel conda-forge "python=$1" >&2
+    echo "$conda/bin/python"
+  else
+    local -x UV_PYTHON_INSTALL_DIR=$tools/uv-python
+    uv python install --quiet --no-bin "$1"
+    uv python find --managed-python "$1"
   fi
-  UV_PYTHON_INSTALL_DIR=$tools/uv-python uv venv --quiet --clear --python "$python" "$1"
+}
+
+# `create_venv FOLDER VERSION` keeps an environment that has that version of Python.
+create_venv() {
+  [[ $("$1/bin/python" --version 2>&1) == "Python $2."* ]] ||
+    uv venv --quiet --clear --python "$(install_python "$2")" "$1"
 }
 
 # Installs the Python and the packages that `trainer install` takes.
 install_sleap() {
-  local tested=lib/worker/install/tested version
-  version=$(<"$tested/python.txt")
+  local tested=lib/worker/install/tested
   install_packages libegl1 libfontconfig1 libgl1
-  [[ $("$tools/sleap/bin/python" --version 2>&1) == "Python $version."* ]] ||
-    replace_venv "$tools/sleap" "$version"
+  create_venv "$tools/sleap" "$(<"$tested/python.txt")"
   uv pip sync --quiet --compile-bytecode --python "$tools/sleap" \
     --build-constraints "$tested/packages.txt" "$tested/packages.txt"
 }
 
 # Installs the working tree as a user would.
 install_program() {
-  create_venv "$work/installed"
+  create_venv "$work/installed" "$(<.python-version)"
   uv pip install --quiet --compile-bytecode --reinstall --python "$work/installed" \
     --constraints .ci/python/tools.txt --build-constraints .ci/python/tools.txt ./lib/python
 }

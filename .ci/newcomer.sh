@@ -14,7 +14,7 @@ create_home() {
   registry=$(npm config get registry)
   mkdir -p "$clone"
   printf 'registry=%s\noffline=true\nupdate-notifier=false\n' "$registry" >"$1/.npmrc"
-  npm_config_cache=$1/.npm npx -y deno@2.9.6 --version >/dev/null
+  npm_config_cache=$1/.npm npx -y deno@2.9.10 --version >/dev/null
   NPM_CONFIG_REGISTRY=$registry DENO_DIR=$1/.cache/deno deno install --quiet
   cut -d ' ' -f 3- "$work/tree" | tar -c --verbatim-files-from --files-from - |
     tar -x --no-same-owner -C "$clone"
@@ -64,7 +64,7 @@ check_home() {
 
 run_newcomers_demo() {
   touch "$work/before-demo"
-  as_newcomer npx -y deno@2.9.6 task demo
+  as_newcomer npx -y deno@2.9.10 task demo
   # The demo saves its model in the current folder. Those of earlier demos stay.
   find "$workstation/ann/$CLONE" -maxdepth 1 -name 'sleap-rtc-demo-*' -newer "$work/before-demo" \
     -exec rm -r {} +
@@ -76,7 +76,7 @@ run_newcomers_demo() {
 
 run_newcomers_tests() {
   local status=0
-  as_newcomer npx -y deno@2.9.6 task test "$@" || status=$?
+  as_newcomer npx -y deno@2.9.10 task test "$@" || status=$?
   if [ -s "$workstation/calls" ]; then
     echo "The tests have called the machine's own programs. Hide them in tests/support/isolation.ts:"
     cat "$workstation/calls"

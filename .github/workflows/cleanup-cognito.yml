@@ -22,7 +22,7 @@ jobs:
         with:
           role-to-assume: ${{ vars.COGNITO_CLEANUP_ROLE }}
           aws-region: ${{ vars.COGNITO_REGION }}
-      - run: npx -y deno@2.9.6 task start cleanup-cognito --older-than 24h
+      - run: npx -y deno@2.9.10 task start cleanup-cognito --older-than 24h
         env:
           COGNITO_USER_POOL_ID: ${{ vars.COGNITO_USER_POOL_ID }}
           COGNITO_REGION: ${{ vars.COGNITO_REGION }}

@@ -26,15 +26,15 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(node --print 'require("./deno.json").version')"
       - name: Take the notes from the changelog
         run: |
-          npx -y deno@2.9.6 run -A scripts/release/notes.ts "$SLEAP_RTC_REPOSITORY/blob/$GITHUB_SHA" >notes.md
+          npx -y deno@2.9.10 run -A scripts/release/notes.ts "$SLEAP_RTC_REPOSITORY/blob/$GITHUB_SHA" >notes.md
           cat notes.md >>"$GITHUB_STEP_SUMMARY"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: notes
           path: notes.md
-      - run: npx -y deno@2.9.6 task compile --all --output release --repository "$SLEAP_RTC_REPOSITORY"
+      - run: npx -y deno@2.9.10 task compile --all --output release --repository "$SLEAP_RTC_REPOSITORY"
       - run: npm pack --pack-destination release
-      - run: pipx run --spec uv==0.13.15 uv build --wheel lib/python --build-constraints .ci/python/tools.txt --out-dir release
+      - run: pipx run --spec uv==0.14.1 uv build --wheel lib/python --build-constraints .ci/python/tools.txt --out-dir release
       - run: cd release && sha256sum -- *.tgz *.whl >>SHA256SUMS
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
@@ -56,7 +56,7 @@ jobs:
         with:
           name: release
           path: release
-      - run: npx -y deno@2.9.6 task try-release release
+      - run: npx -y deno@2.9.10 task try-release release
 
   container:
     needs: build

@@ -66,12 +66,12 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      - run: npx -y deno@2.9.6 task test
+      - run: npx -y deno@2.9.10 task test
       - name: Install with uv, and run the demo
         if: ${{ !cancelled() }}
         shell: bash
         run: |
-          pipx run --spec uv==0.13.15 uv tool install ./lib/python \
+          pipx run --spec uv==0.14.1 uv tool install ./lib/python \
             --constraints .ci/python/tools.txt --build-constraints .ci/python/tools.txt
           "$UV_TOOL_BIN_DIR/sleap-rtc" demo
         env:
@@ -89,7 +89,7 @@ jobs:
         with:
           pattern: results-{gate,full}-*
           path: dist/reports
-      - run: npx -y deno@2.9.6 task check-shards dist/reports
+      - run: npx -y deno@2.9.10 task check-shards dist/reports
       - name: Every job passed
         run: test "$RESULTS" = "success success success"
         env:

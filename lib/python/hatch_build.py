@@ -1,12 +1,9 @@
 """Builds the sleap-rtc program and adds it to the wheel or source archive."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -15,8 +12,6 @@ from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 BUNDLE = "sleap_rtc_client/bundle"
-# Its place in a source archive without the bundle.
-LIBRARY_LICENSE = "licenses/LICENSE"
 
 
 class BundleHook(BuildHookInterface[Any]):
@@ -25,16 +20,8 @@ class BundleHook(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         root = Path(self.root)
         self._bundle = root / BUNDLE
-        self._license = root / LIBRARY_LICENSE
         if (root / "PKG-INFO").exists():
             return  # A source archive already contains the bundle.
-        if sys.version_info < (3, 10):
-            self.app.display_warning("Building the library only: the command needs Python 3.10.")
-            build_data["tag"] = "cp39-none-any"
-            self._license = root.parents[1] / "LICENSE"
-            if self.target_name == "sdist":
-                build_data["force_include"][str(self._license)] = LIBRARY_LICENSE
-            return
         if version == "editable":
             build_bundle(root.parents[1], root / BUNDLE)
             return
@@ -50,11 +37,8 @@ class BundleHook(BuildHookInterface[Any]):
         if self.target_name != "wheel":
             return
         notices = self._bundle / "NOTICES.txt"
-        if notices.exists():
-            files = [self._bundle / "LICENSE", notices]
-            headers = notices.read_text(encoding="utf-8").splitlines()[:1]
-        else:  # The library alone, for Python 3.9.
-            files, headers = [self._license], ["License-Expression: BSD-3-Clause"]
+        files = [self._bundle / "LICENSE", notices]
+        headers = notices.read_text(encoding="utf-8").splitlines()[:1]
         # Set by the release workflow. A clone does not know where it is published.
         if repository := os.environ.get("SLEAP_RTC_REPOSITORY"):
             headers.append(f"Project-URL: Source, {repository}")

@@ -65,10 +65,7 @@ def main() -> None:
     command = packaged_command()
     if command is None:
         missing = "the deno package" if os.path.isdir(BUNDLE) else BUNDLE
-        sys.exit(
-            f"Error: sleap-rtc cannot start because {missing} is missing. "
-            "Install it again with Python 3.10 or later (with uv, add --python 3.12)."
-        )
+        sys.exit(f"Error: sleap-rtc cannot start because {missing} is missing. Install it again.")
     deno, *leading = command
     # The program reads its own name to recognize a link called sleap-nn or sleap.
     arguments = [sys.argv[0], *leading, *sys.argv[1:]]

@@ -25,6 +25,7 @@ export const DOORS: readonly (readonly [name: string, file: string])[] = [
   ["mediainfo.js", "lib/sleap/labels/videos/video_shape.ts"],
   ["node-datachannel", "lib/net/link/webrtc/native_library.ts"],
   ["prom-client", "signaling/metrics/metrics.ts"],
+  ["reflect-metadata", "lib/os/tls/self_signing.ts"],
   ["smol-toml", "lib/settings/config_file.ts"],
   ["smol-toml", "lib/worker/install/package_index.ts"],
   ["socks", "lib/net/paths/socks_handshake.ts"],

@@ -29,9 +29,9 @@ function addonParts(binary: string): Component[] {
   const gcc = github("gcc-mirror/gcc", "GPL-3.0-or-later WITH GCC-exception-3.1");
   return [
     versioned(openssl, binary, /OpenSSL (\d+\.\d+\.\d+[a-z]*) +\d+ \w{3} \d{4}/, "openssl"),
-    { ...github("paullouisageneau/libdatachannel", "MPL-2.0"), version: "0.24.5" },
+    { ...github("paullouisageneau/libdatachannel", "MPL-2.0"), version: "0.24.6" },
     // The submodules of that libdatachannel. Two are at commits without a tag.
-    { ...github("paullouisageneau/libjuice", "MPL-2.0"), version: "1.7.2" },
+    { ...github("paullouisageneau/libjuice", "MPL-2.0"), version: "1.7.4" },
     {
       ...github("cisco/libsrtp", "BSD-3-Clause", "2001-2017 Cisco Systems, Inc."),
       version: "2.8.0",
@@ -97,12 +97,15 @@ function mediaInfoParts(binary: string): Component[] {
  */
 const CRATES: readonly (readonly [names: string, license: string, copyright?: string])[] = [
   [
-    `block-buffer cfg-if chacha20 const-oid crypto-common digest dlmalloc either flate2 futures-core
-    futures-task futures-util getrandom hashbrown hex hybrid-array itertools itoa js-sys leb128
-    once_cell pin-project-lite rand rand_core rustc-hash serde serde_bytes serde_core serde_json sha2
-    smol_str thiserror tinyvec typenum unicode-segmentation wasm-bindgen wasm-bindgen-shared web-sys`,
+    `block-buffer cfg-if chacha20 const-oid crypto-common digest dlmalloc ed25519 either flate2
+    futures-core futures-task futures-util getrandom hashbrown hex hybrid-array itertools itoa js-sys
+    leb128 pin-project-lite rand rand_core rustc-hash serde serde_bytes serde_core serde_json sha2
+    signature smol_str thiserror tinyvec typenum unicode-segmentation wasm-bindgen
+    wasm-bindgen-shared web-sys`,
     "Apache-2.0",
   ],
+  ["curve25519-dalek subtle", "BSD-3-Clause", "Isis Agora Lovecruft, Henry de Valence"],
+  ["ed25519-dalek", "BSD-3-Clause", "2017-2019 isis agora lovecruft"],
   ["memchr", "MIT", "2015 Andrew Gallant"],
   ["serde-wasm-bindgen", "MIT", "2019 Cloudflare, Inc."],
   ["slab", "MIT", "2019 Carl Lerche"],
@@ -131,11 +134,11 @@ function automergeParts(binary: string): Component[] {
 }
 
 const REVIEWED = new Map([
-  ["@automerge/automerge@3.5.0", automergeParts],
-  ["@zip.js/zip.js@2.25.1", zipParts],
+  ["@automerge/automerge@3.6.0", automergeParts],
+  ["@zip.js/zip.js@2.54.0", zipParts],
   ["h5wasm@0.10.3", hdf5Parts],
-  ["mediainfo.js@0.3.8", mediaInfoParts],
-  ...TARGETS.map(({ addon }) => [`${addon}@0.33.4`, addonParts] as const),
+  ["mediainfo.js@0.3.9", mediaInfoParts],
+  ...TARGETS.map(({ addon }) => [`${addon}@0.33.7`, addonParts] as const),
 ]);
 
 /**

@@ -5,7 +5,7 @@
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, statfsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
-import { constants, homedir } from "node:os";
+import { homedir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { isatty } from "node:tty";
@@ -14,53 +14,18 @@ import { fileURLToPath } from "node:url";
 const BUNDLE = fileURLToPath(new URL("../../dist/bundle", import.meta.url));
 const IS_WINDOWS = process.platform === "win32";
 
-/** Lets this process handle the signal that killed the relay before the next relay starts. */
-const RELAY_RESTART_MS = 50;
-
 /**
- * Passes signals on to the process `pid` exactly once, because a second Ctrl-C means "quit now".
- * They go through a shell in the same process group. A signal to the whole group, which reaches
- * `pid` anyway, kills that shell first. If this process is killed, the shell kills `pid` too.
- *
- * @param {number} pid
- * @returns {() => void} A function that stops the relay.
- */
-function relaySignals(pid) {
-  const script = 'while read -r name; do kill -s "$name" "$0"; done; kill -s KILL "$0"';
-  /** @returns {import("node:child_process").ChildProcess} */
-  const start = () => {
-    const shell = spawn("/bin/sh", ["-c", script, `${pid}`], {
-      stdio: ["pipe", "ignore", "ignore"],
-    });
-    shell.stdin.on("error", () => shell.kill());
-    return shell.on("exit", () => setTimeout(() => relay = start(), RELAY_RESTART_MS));
-  };
-  for (const name of ["INT", "TERM", "HUP"]) {
-    process.on(`SIG${name}`, () => relay.stdin?.write(`${name}\n`));
-  }
-  let relay = start();
-  return () => relay.kill("SIGKILL");
-}
-
-/**
- * Runs Deno as a child process and exits the way it does.
+ * Windows cannot replace a process, so Deno runs as a child there.
  *
  * @param {string} deno
  * @param {string} argv0
  * @param {string[]} args
  */
 function runAsChild(deno, argv0, args) {
-  const child = spawn(deno, args, { argv0, stdio: "inherit" }).on("error", fail);
-  if (child.pid === undefined) return;
-  // The Windows console sends Ctrl-C to the child as well.
-  if (IS_WINDOWS) process.on("SIGINT", () => {});
-  else child.on("exit", relaySignals(child.pid));
-  child.on("exit", (code, signal) => {
-    if (signal === null) process.exit(code);
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
-    process.exit(128 + constants.signals[signal]);
-  });
+  // The console sends Ctrl-C to the child as well.
+  process.on("SIGINT", () => {});
+  spawn(deno, args, { argv0, stdio: "inherit" }).on("error", fail)
+    .on("exit", (code) => process.exit(code ?? 1));
 }
 
 /**
@@ -118,9 +83,11 @@ try {
   const args = [...leading.map((word) => word.replace("{bundle}", () => BUNDLE)), ...given];
   if (mayBeUnderNohup()) process.env["SLEAP_RTC_NOHUP"] = "1";
   placeCache();
-  // Node 22.15 and later can replace their own process.
-  if (!IS_WINDOWS && process.execve) process.execve(deno, [argv0, ...args], process.env);
-  else runAsChild(deno, argv0, args);
+  if (process.execve === undefined && !IS_WINDOWS) {
+    throw new Error(`it needs Node 26 or newer, but this is ${process.version}`);
+  }
+  if (IS_WINDOWS) runAsChild(deno, argv0, args);
+  else process.execve?.(deno, [argv0, ...args], process.env);
 } catch (error) {
   fail(error);
 }

@@ -107,11 +107,11 @@ Deno.test("a list of frames that looks like one range is explained", () => {
   equal(framesNote("0-12, 500"), undefined);
 });
 
-Deno.test("every printed duration, size and time is accepted", () => {
+Deno.test("every printed duration, size and time is accepted", async () => {
   const amounts = fc.tuple(fc.integer({ min: 1, max: 99_999 }), fc.nat(7))
     .map(([digits, power]) => digits * 10 ** power);
   const near = (read: number, amount: number) => ok(Math.abs(read / amount - 1) <= 0.051);
-  fc.assert(
+  await fc.assert(
     fc.property(amounts, (amount) => {
       near(value(parseDuration(formatDuration(amount))), amount);
       near(value(parseSize(formatBytes(amount), 1)), amount);
@@ -133,8 +133,8 @@ Deno.test("every printed duration, size and time is accepted", () => {
   );
 });
 
-Deno.test("printed frames select the same frames again", () => {
-  fc.assert(
+Deno.test("printed frames select the same frames again", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(1_200), { minLength: 1 }), (frames) => {
       const ranges = value(parseFrames(formatFrames(frameRanges(frames.join()), ", ")));
       const read = ranges.flatMap(({ from, to }) =>

@@ -78,9 +78,9 @@ const WHOLE: readonly z.ZodType[] = [
 const RUNS = { numRuns: 8 };
 
 for (const [name, options] of UNIONS) {
-  Deno.test(`${name}: valid messages survive a round trip`, () => {
+  Deno.test(`${name}: valid messages survive a round trip`, async () => {
     for (const option of options) {
-      fc.assert(
+      await fc.assert(
         fc.property(valuesOf(option), (value) => {
           const first = decodeJson(JSON.stringify(value), option);
           assert.ok(first.ok, first.ok ? "" : first.reason);
@@ -92,10 +92,10 @@ for (const [name, options] of UNIONS) {
     }
   });
 
-  Deno.test(`${name}: nothing beyond a limit passes`, () => {
+  Deno.test(`${name}: nothing beyond a limit passes`, async () => {
     for (const option of options) {
       const shape = shapeOf(option);
-      fc.assert(
+      await fc.assert(
         fc.property(valuesOf(option), (value) => {
           for (const [where, beyond] of beyondLimits(shape, value)) {
             assert.equal(decode(beyond, option).ok, false, `${where} has no limit`);
@@ -133,14 +133,14 @@ Deno.test("every string, array and record has a limit, or is listed as limited e
   assert.deepEqual(unknown, []);
 });
 
-Deno.test("garbage gives a reason, and never throws", () => {
+Deno.test("garbage gives a reason, and never throws", async () => {
   const garbage = fc.oneof(
     fc.string(),
     fc.json(),
     fc.jsonValue().map((value) => JSON.stringify(value)),
   );
   for (const schema of WHOLE) {
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (text) => {
         const decoded = decodeJson(text, schema);
         assert.ok(!decoded.ok && decoded.reason.length > 0 && decoded.reason.length <= 500);
@@ -150,9 +150,9 @@ Deno.test("garbage gives a reason, and never throws", () => {
   }
 });
 
-Deno.test("a message with one corrupted field never makes a decoder throw", () => {
+Deno.test("a message with one corrupted field never makes a decoder throw", async () => {
   for (const schema of WHOLE) {
-    fc.assert(
+    await fc.assert(
       fc.property(valuesOf(schema), fc.nat(), fc.jsonValue(), (value, index, spoilt) => {
         assert.ok(typeof value === "object" && value !== null);
         const names = Object.keys(value);

@@ -57,10 +57,10 @@ Deno.test("empty, invisible, overlong and misleading names are refused", () => {
   ok(!cleanText(clientName(peerIdOf(`${encodeName("ann@pc")}-abcd`, KEY))).includes("@"));
 });
 
-Deno.test("results get their run's name, and stay in their folder", () => {
+Deno.test("results get their run's name, and stay in their folder", async () => {
   equal(placeOfResult(`${encodeName("my run")}.1.centroid/a`, []), "my run.1.centroid/a");
   const unit = fc.constantFrom(..."./\\: ä*", "..", "nul");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (name) => {
       const place = placeOfResult(`${encodeName(name)}/best.ckpt`, []);
       ok(relativePathSchema.safeParse(place).success && place.split("/").length === 2, place);

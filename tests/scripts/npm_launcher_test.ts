@@ -20,8 +20,7 @@ const FILES = {
     let interrupts = 0;
     Deno.addSignalListener("SIGINT", () => console.log(++interrupts));
     Deno.addSignalListener("SIGTERM", () => console.log("total", interrupts));
-    // Like the real program, it starts more slowly than the launcher's relay.
-    setTimeout(() => console.log(JSON.stringify(Deno.args)), 500);
+    console.log(JSON.stringify(Deno.args));
     setTimeout(() => {}, 60_000);`,
 };
 
@@ -57,10 +56,8 @@ for (const [receiver, sign] of [["the launcher", 1], ["its process group", -1]] 
     assert.ok(pid);
     process.kill(sign * pid, "SIGINT");
     await once(child.stdout, "data");
-    // Repeated, because the launcher ignores signals for a moment after one to the group.
-    const stop = setInterval(() => process.kill(pid, "SIGTERM"), 100);
+    process.kill(pid, "SIGTERM");
     const report = String(await once(child.stdout, "data"));
-    clearInterval(stop);
     process.kill(pid, "SIGKILL");
     await closed;
     assert.match(report, /^total 1\n/);

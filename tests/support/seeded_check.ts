@@ -3,7 +3,7 @@
  * `fast-check` to this module for all files in `tests`.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HAS_PERMISSIONS } from "./permissions.ts";
 
 const text = (HAS_PERMISSIONS && Deno.env.get("TEST_SEED")) || "1";

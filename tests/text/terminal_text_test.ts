@@ -31,8 +31,8 @@ Deno.test("harmful characters are removed or made visible", () => {
   for (const [text, wanted] of cases) equal(cleanText(text), wanted, JSON.stringify(text));
 });
 
-Deno.test("sanitized text never contains a control character", () => {
-  fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => {
+Deno.test("sanitized text never contains a control character", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => {
     // deno-lint-ignore no-control-regex -- control characters are what is sought
     const control = /[\u0000-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/;
     ok(!control.test(cleanText(text)));

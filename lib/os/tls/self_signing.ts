@@ -2,6 +2,8 @@
  * Creates a port's self-signed certificate. This is the only file that imports `@peculiar/x509`.
  */
 
+// The library needs this polyfill before it is loaded.
+import "reflect-metadata";
 import {
   BasicConstraintsExtension,
   PemConverter,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path, PureWindowsPath
 from typing import NamedTuple
 
@@ -128,6 +128,6 @@ def _measured_on(model: TrainedModel) -> str:
 
 
 def _local_time(at_ms: float) -> datetime:
-    time = datetime.fromtimestamp(at_ms / 1000, timezone.utc)
+    time = datetime.fromtimestamp(at_ms / 1000, UTC)
     # Windows cannot convert the start of 1970 to local time.
     return time.astimezone() if at_ms else time

@@ -14,14 +14,14 @@ import { unpackZip } from "../../sleap/labels/archive/unpacking.ts";
 import type { WheelSystem } from "../core/torch_build.ts";
 import type { PackageIndex } from "./package_index.ts";
 
-const UV_VERSION = "0.13.15";
+const UV_VERSION = "0.14.1";
 
 /** The SHA-256 of each system's wheel. A mirror cannot substitute another program. */
 export const UV_WHEELS: Readonly<Record<WheelSystem, string>> = {
-  "linux-x86_64": "58264a947daa2a6da71cd7d63542c0cb3369e70aec905fa13d936d7c67c93b28",
-  "linux-aarch64": "7f8d136d62775710dbcf4b00b784ffbee59151d6f6a68e5dc832505290fb4086",
-  "windows-x86_64": "6183584b554ee33119f58fde4fb7b30bbabc31515a8b4f6bcc7933dc9810c97b",
-  "darwin-aarch64": "ad07db18d9b73584fdd080232756121175c8444f09a1c2198c5652f5ff28a796",
+  "linux-x86_64": "95742d9e737d89a0e196341fa93908a31714da6a1f1473dfac493e2ff2860c32",
+  "linux-aarch64": "a0a50e23316773a952bc29f689855e59d068d6f6be43501ada6aa2ddc873be44",
+  "windows-x86_64": "e3a5aa95b90f52e58ce0b9ae0bb35651c576b5ac3086ac761ef08170efb6c469",
+  "darwin-aarch64": "af572daf13d1b8c83e5cb89e44ce5fd59e38df33a7a65945f9714e7b762f2912",
 };
 const WHEEL_TAGS: Readonly<Record<WheelSystem, string>> = {
   "linux-x86_64": "manylinux2014_x86_64.manylinux_2_17_x86_64",

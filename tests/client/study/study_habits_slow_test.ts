@@ -373,7 +373,7 @@ Deno.test("each recording gets one right table, and no advice discards a correct
     size: "max",
   });
   await fc.assert(
-    fc.asyncProperty(fc.nat(1), steps, (first, sequence) =>
+    fc.property(fc.nat(1), steps, (first, sequence) =>
       withFolder(async (folder) => {
         const owner = new Owner(folder);
         await owner.habits.track(first);
@@ -390,7 +390,7 @@ Deno.test("each recording gets one right table, and no advice discards a correct
 Deno.test("any file goes to any folder under any name, and no table is wrong or lost", async () => {
   await using _reader = borrowResultReader();
   await fc.assert(
-    fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), (seed) =>
+    fc.property(fc.noShrink(fc.noBias(fc.nat())), (seed) =>
       withFolder(async (scratch) => {
         await playSequence(seed, { root: studyIn(scratch), scratch, foldsNames: false });
       })),

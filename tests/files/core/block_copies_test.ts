@@ -41,9 +41,9 @@ for (const [what, copies, runs] of cases) {
   });
 }
 
-Deno.test("block copies: each byte is either copied from its place or asked for", () => {
+Deno.test("block copies: each byte is either copied from its place or asked for", async () => {
   const lengths = fc.array(fc.tuple(fc.nat(BLOCK_BYTES), fc.integer({ min: 1, max: 2e7 })));
-  fc.assert(fc.property(lengths, (lengths) => {
+  await fc.assert(fc.property(lengths, (lengths) => {
     const copies: Copy[] = [];
     let end = 0;
     for (const [gap, bytes] of lengths) {

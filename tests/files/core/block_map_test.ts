@@ -33,8 +33,8 @@ Deno.test("block map: an empty file is whole", () => {
 
 const fileBytes = fc.integer({ min: 1, max: 20 * BLOCK_BYTES });
 
-Deno.test("blocks: their sizes add up to the file's size", () => {
-  fc.assert(fc.property(fileBytes, (bytes) => {
+Deno.test("blocks: their sizes add up to the file's size", async () => {
+  await fc.assert(fc.property(fileBytes, (bytes) => {
     const blocks = Array.from(
       { length: blockCount(bytes) },
       (_, block) => bytesOfBlock(bytes, block),
@@ -45,8 +45,8 @@ Deno.test("blocks: their sizes add up to the file's size", () => {
   }));
 });
 
-Deno.test("block map: present and missing blocks partition the file", () => {
-  fc.assert(fc.property(fileBytes, fc.array(fc.nat(25)), (bytes, added) => {
+Deno.test("block map: present and missing blocks partition the file", async () => {
+  await fc.assert(fc.property(fileBytes, fc.array(fc.nat(25)), (bytes, added) => {
     const map = new BlockMap(bytes);
     for (const block of added) map.add(block);
     const missing = map.missing().flatMap(({ first, count }) =>

@@ -41,10 +41,10 @@ Deno.test("constant bytes are cut at the maximum chunk size", () => {
   ]);
 });
 
-Deno.test("cuts do not depend on how the input is split", () => {
+Deno.test("cuts do not depend on how the input is split", async () => {
   const bytes = noise(MIB);
   const cuts = cutsOf(bytes);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1_000, max: MIB }), (partBytes) => {
       deepEqual(cutsOf(bytes, partBytes), cuts);
     }),
@@ -52,7 +52,7 @@ Deno.test("cuts do not depend on how the input is split", () => {
   );
 });
 
-Deno.test("an edit changes only the chunks around it", () => {
+Deno.test("an edit changes only the chunks around it", async () => {
   const bytes = noise(8 * MIB);
   const before = new Set(cutsOf(bytes));
   const edit = fc.record({
@@ -60,7 +60,7 @@ Deno.test("an edit changes only the chunks around it", () => {
     gone: fc.nat(100_000),
     added: fc.nat(100_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(edit, ({ at, gone, added }) => {
       const edited = new Uint8Array(bytes.length - gone + added);
       edited.set(bytes.subarray(0, at));

@@ -32,8 +32,8 @@ for (const [what, act, open] of steps) {
   });
 }
 
-Deno.test("credit window: bytes in flight never exceed the window, whatever the receiver claims", () => {
-  fc.assert(fc.property(fc.array(fc.nat(1_000)), (claims) => {
+Deno.test("credit window: bytes in flight never exceed the window, whatever the receiver claims", async () => {
+  await fc.assert(fc.property(fc.array(fc.nat(1_000)), (claims) => {
     const window = new CreditWindow(100);
     let sent = 0;
     for (const claim of claims) {

@@ -207,14 +207,14 @@ Deno.test("receive state: data before anything was asked for is refused", () => 
 
 const sizes = fc.array(fc.nat(4 * BLOCK_BYTES), { maxLength: 6 });
 
-Deno.test("receive state: pieces are accepted only in the requested order", () => {
+Deno.test("receive state: pieces are accepted only in the requested order", async () => {
   const piece = fc.record({
     index: fc.nat(3),
     offset: fc.nat(12),
     length: fc.integer({ min: 1, max: 12 }),
   });
   const small = fc.array(fc.integer({ min: 1, max: 8 }), { minLength: 1, maxLength: 3 });
-  fc.assert(fc.property(small, fc.array(piece, { maxLength: 20 }), (sizes, pieces) => {
+  await fc.assert(fc.property(small, fc.array(piece, { maxLength: 20 }), (sizes, pieces) => {
     const state = stateOf(sizes);
     const taken = sizes.map(() => 0);
     for (const { index, offset, length } of pieces) {
@@ -232,37 +232,44 @@ Deno.test("receive state: pieces are accepted only in the requested order", () =
   }));
 });
 
-Deno.test("receive state: requests complete any manifest, despite resumes and corrupt blocks", () => {
+Deno.test("receive state: requests complete any manifest, despite resumes and corrupt blocks", async () => {
   const present = fc.array(fc.nat(3));
-  fc.assert(fc.property(sizes, present, fc.infiniteStream(fc.boolean()), (sizes, present, bad) => {
-    const state = new ReceiveState(manifestOf(sizes));
-    for (const [index, bytes] of sizes.entries()) {
-      const map = new BlockMap(bytes);
-      for (const block of present) map.add(block);
-      state.resume(index, map);
-      if (map.isWhole) state.markPlaced(index);
-    }
-    state.plan();
-    const refused = new Set<string>();
-    const blocks = sizes.reduce((sum, bytes) => sum + blockCount(bytes), 0);
-    let asked = 0;
-    for (let runs = state.nextRequests(); runs.length > 0; runs = state.nextRequests()) {
-      for (const { index, first, count } of runs) {
-        for (let block = first; block < first + count; block++, asked++) {
-          const rest = (sizes[index] ?? 0) - block * BLOCK_BYTES;
-          takeBlock(state, index, block, Math.min(BLOCK_BYTES, rest));
-          const name = `${index} ${block}`;
-          if (bad.next().value === true && !refused.has(name)) {
-            refused.add(name);
-            state.refuse(index, block, WRONG);
-          } else if (state.accept(index, block)) {
-            state.markPlaced(index);
+  await fc.assert(
+    fc.property(
+      sizes,
+      present,
+      fc.iterator(fc.boolean(), { minLength: Infinity }),
+      (sizes, present, bad) => {
+        const state = new ReceiveState(manifestOf(sizes));
+        for (const [index, bytes] of sizes.entries()) {
+          const map = new BlockMap(bytes);
+          for (const block of present) map.add(block);
+          state.resume(index, map);
+          if (map.isWhole) state.markPlaced(index);
+        }
+        state.plan();
+        const refused = new Set<string>();
+        const blocks = sizes.reduce((sum, bytes) => sum + blockCount(bytes), 0);
+        let asked = 0;
+        for (let runs = state.nextRequests(); runs.length > 0; runs = state.nextRequests()) {
+          for (const { index, first, count } of runs) {
+            for (let block = first; block < first + count; block++, asked++) {
+              const rest = (sizes[index] ?? 0) - block * BLOCK_BYTES;
+              takeBlock(state, index, block, Math.min(BLOCK_BYTES, rest));
+              const name = `${index} ${block}`;
+              if (bad.next().value === true && !refused.has(name)) {
+                refused.add(name);
+                state.refuse(index, block, WRONG);
+              } else if (state.accept(index, block)) {
+                state.markPlaced(index);
+              }
+            }
           }
         }
-      }
-    }
-    deepEqual([state.isComplete, state.isIdle], [true, true]);
-    equal(state.bytes, state.bytesMax);
-    ok(asked <= blocks + refused.size, "no block for nothing");
-  }));
+        deepEqual([state.isComplete, state.isIdle], [true, true]);
+        equal(state.bytes, state.bytesMax);
+        ok(asked <= blocks + refused.size, "no block for nothing");
+      },
+    ),
+  );
 });

@@ -69,9 +69,9 @@ for (const [name, chosen, info] of CASES) {
   });
 }
 
-Deno.test("all tasks of a job get one keeper, in whatever order the workers are listed", () => {
+Deno.test("all tasks of a job get one keeper, in whatever order the workers are listed", async () => {
   const orders = fc.shuffledSubarray([a, b, c], { minLength: 3 });
-  fc.assert(fc.property(orders, fc.integer({ min: 1, max: 1_000 }), (workers, number) => {
+  await fc.assert(fc.property(orders, fc.integer({ min: 1, max: 1_000 }), (workers, number) => {
     const info = { id: taskIdIn(INFO.id, number) };
     assert.equal(choose({ workers, info }), choose({ workers: [a, b, c] }));
   }));

@@ -54,9 +54,9 @@ Deno.test("only a running operation that is no longer wanted is aborted", () => 
   assert.equal(queue.isIdle, true);
 });
 
-Deno.test("any sequence of calls keeps the limits, wastes no room, and ends idle", () => {
+Deno.test("any sequence of calls keeps the limits, wastes no room, and ends idle", async () => {
   const call = fc.tuple(fc.constantFrom("want", "drop", "finish"), fc.integer({ min: 1, max: 6 }));
-  fc.assert(fc.property(fc.array(call, { maxLength: 60, size: "max" }), (calls) => {
+  await fc.assert(fc.property(fc.array(call, { maxLength: 60, size: "max" }), (calls) => {
     const queue = new OperationQueue();
     const jobOf = (task: JobId) => task <= id(3) ? "x" : "y";
     const running = new Map<number, JobId>();

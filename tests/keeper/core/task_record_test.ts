@@ -73,8 +73,8 @@ const LAWS: Record<string, (a: TaskRecord, b: TaskRecord, c: TaskRecord) => bool
 };
 
 for (const [name, law] of Object.entries(LAWS)) {
-  Deno.test(`merging records is ${name}`, () => {
-    fc.assert(fc.property(anyRecord, anyRecord, anyRecord, law), { numRuns: 1_000 });
+  Deno.test(`merging records is ${name}`, async () => {
+    await fc.assert(fc.property(anyRecord, anyRecord, anyRecord, law), { numRuns: 1_000 });
   });
 }
 

@@ -23,7 +23,7 @@ Deno.test("the best candidate wins", () => {
   }
 });
 
-Deno.test("the winner does not depend on the order of the candidates", () => {
+Deno.test("the winner does not depend on the order of the candidates", async () => {
   const candidates = fc.uniqueArray(
     fc.record({
       peerId: fc.stringMatching(/^[a-z][0-9]$/).map(peer),
@@ -31,7 +31,7 @@ Deno.test("the winner does not depend on the order of the candidates", () => {
     }),
     { selector: (candidate) => candidate.peerId, minLength: 1 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(candidates, (list) => {
       assert.equal(electAdmin(list.toReversed()), electAdmin(list));
     }),

@@ -88,11 +88,11 @@ Deno.test("invented workers cannot grow the voter set beyond what a heartbeat ca
   assert.ok(voters.settled.size + voters.joining.size <= 64);
 });
 
-Deno.test("at most one of two partitions has a majority, whichever newcomers each has made voters", () => {
+Deno.test("at most one of two partitions has a majority, whichever newcomers each has made voters", async () => {
   const old = ["w1", "w2", "w3", "w4", "w5"];
   const joining = ["w6", "w7", "w8"];
   const everybody = [...old, ...joining];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.subarray(old, { minLength: 1 }),
       fc.subarray(everybody),

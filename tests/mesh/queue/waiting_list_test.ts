@@ -91,7 +91,7 @@ for (const [index, [expected, written, living, entries]] of cases.entries()) {
   });
 }
 
-Deno.test("the list does not depend on the order in which rows came", () => {
+Deno.test("the list does not depend on the order in which rows came", async () => {
   const rowArbitrary = fc.record({
     author: fc.constantFrom("w1", "w2", "w3"),
     job: fc.constantFrom("a", "b", "c", "d"),
@@ -102,8 +102,8 @@ Deno.test("the list does not depend on the order in which rows came", () => {
   const unique = fc.uniqueArray(rowArbitrary, {
     selector: ({ author, job }) => `${author}/${job}`,
   });
-  fc.assert(
-    fc.property(unique, fc.infiniteStream(fc.nat()), (drawn, keys) => {
+  await fc.assert(
+    fc.property(unique, fc.iterator(fc.nat(), { minLength: Infinity }), (drawn, keys) => {
       const written: Written = drawn.map(({ author, job, client, ticket, standing }) =>
         [author, job, row({ client_id: peer(client), ticket, standing })] as const
       );

@@ -46,8 +46,8 @@ function spoilt(chunk: Uint8Array, edits: readonly (readonly [at: number, byte: 
   return withChecksum(copy);
 }
 
-Deno.test("random bytes are not parsed as a change", () => {
-  fc.assert(
+Deno.test("random bytes are not parsed as a change", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       assert.equal(readChange(bytes), undefined);
     }),
@@ -55,7 +55,7 @@ Deno.test("random bytes are not parsed as a change", () => {
   );
 });
 
-Deno.test("a corrupted change never throws, alters another worker's entry or breaks the document", () => {
+Deno.test("a corrupted change never throws, alters another worker's entry or breaks the document", async () => {
   const writer = stateOf("w2");
   const first = wordOf(writer, "w2", 1_000);
   const second = wordOf(writer, "w2", 2_000);
@@ -67,7 +67,7 @@ Deno.test("a corrupted change never throws, alters another worker's entry or bre
     maxLength: 4,
   });
   try {
-    fc.assert(
+    await fc.assert(
       fc.property(edits, (edits) => {
         const reader = stateOf("w1");
         try {

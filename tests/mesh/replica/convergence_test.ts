@@ -116,9 +116,9 @@ function shuffled(changes: readonly SignedChange[], draw: fc.GeneratorValue): Si
     .flatMap((index) => twice[index] ?? []);
 }
 
-Deno.test("all that workers write is accepted, and merges to the same value in any order", () => {
+Deno.test("all that workers write is accepted, and merges to the same value in any order", async () => {
   const steps = fc.array(step, { minLength: 2, maxLength: 10, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.gen(), (steps, draw) => {
       const changes = history(steps);
       const inOrder = deliver(changes);
@@ -199,9 +199,9 @@ function forgedHistory(pick: Pick): SignedChange[] {
   return changes;
 }
 
-Deno.test("forged changes are refused in every order, or merge to the same value in every order", () => {
+Deno.test("forged changes are refused in every order, or merge to the same value in every order", async () => {
   const totals = { forged: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.noBias(fc.gen()), (draw) => {
       const changes = forgedHistory((items) =>
         items[draw(fc.nat, items.length - 1)] ?? assert.fail()

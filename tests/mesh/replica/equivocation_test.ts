@@ -29,9 +29,9 @@ function proofOf(name: string): Equivocation {
   return [one.write("available"), twin.write("busy")];
 }
 
-Deno.test("whichever conflicting changes one key sends, the other workers converge and exclude it", () => {
+Deno.test("whichever conflicting changes one key sends, the other workers converge and exclude it", async () => {
   const ends = fc.record({ here: fc.nat(3), there: fc.nat(3), before: fc.nat(2) });
-  fc.assert(
+  await fc.assert(
     fc.property(ends, fc.boolean(), ({ here, there, before }, isFirst) => {
       using evil = replica("evil");
       using twin = replica("evil");

@@ -28,7 +28,7 @@ Deno.test("every room starts from the same change", () => {
   automerge.free(fresh);
 });
 
-Deno.test("replicas that took the same changes in any order are equal", () => {
+Deno.test("replicas that took the same changes in any order are equal", async () => {
   using one = replica("w1");
   using two = replica("w2");
   const changes = [
@@ -39,7 +39,7 @@ Deno.test("replicas that took the same changes in any order are equal", () => {
     one.write("maintenance"),
   ];
   one.state.merge(changes);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(changes, { minLength: 5 }), fc.nat(4), (shuffled, again) => {
       using third = replica("w3");
       const { refused } = third.state.merge([...shuffled, ...shuffled.slice(0, again)]);
@@ -76,10 +76,10 @@ Deno.test("a late joiner gets exactly what it lacks, and buffers changes that fo
   assert.deepEqual(late.state.heads, one.state.heads);
 });
 
-Deno.test("replicas converge by syncing after changes were lost or duplicated", () => {
+Deno.test("replicas converge by syncing after changes were lost or duplicated", async () => {
   const lives = fc.array(fc.nat(2), { minLength: 1, maxLength: 12 });
-  fc.assert(
-    fc.property(lives, fc.infiniteStream(fc.nat(99)), (writers, chance) => {
+  await fc.assert(
+    fc.property(lives, fc.iterator(fc.nat(99), { minLength: Infinity }), (writers, chance) => {
       const drawn = chance[Symbol.iterator]();
       const percent = () => drawn.next().value ?? 0;
       const replicas = [replica("w1"), replica("w2"), replica("w3")];
@@ -156,7 +156,7 @@ Deno.test("an earlier incarnation's entry never hides a later one's, whichever A
 
 const PASS = { name: "ann", key: "A".repeat(43), made_at: 1 };
 
-Deno.test("an entry that is updated incrementally reads the same as after a reload", () => {
+Deno.test("an entry that is updated incrementally reads the same as after a reload", async () => {
   const step = fc.record({
     life: fc.integer({ min: 1, max: 2 }),
     status: fc.constantFrom<WorkerStatus>("available", "reserved", "busy"),
@@ -165,7 +165,7 @@ Deno.test("an entry that is updated incrementally reads the same as after a relo
     memoryMb: fc.constantFrom(8_000, 0.5, -1),
     merges: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 2, maxLength: 10 }), (steps) => {
       using first = replica("w1", 1);
       using second = replica("w1", 2);

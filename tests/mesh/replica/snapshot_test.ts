@@ -32,7 +32,7 @@ Deno.test("a snapshot keeps the entry, a full queue and the term, and is not due
   }
 });
 
-Deno.test("only the last of three generations is kept, despite reordering and duplicates", () => {
+Deno.test("only the last of three generations is kept, despite reordering and duplicates", async () => {
   using writer = replica("w1");
   const changes = [
     writer.write("available"),
@@ -42,7 +42,7 @@ Deno.test("only the last of three generations is kept, despite reordering and du
     ...writer.state.compact(writer.entry("reserved")),
     writer.write("draining"),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(changes, { minLength: 6 }), (shuffled) => {
       using reader = replica("w2");
       assert.deepEqual(reader.state.merge(shuffled).refused, []);

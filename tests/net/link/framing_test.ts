@@ -20,8 +20,8 @@ import { CONFIG_OPTION } from "../../support/deno_config.ts";
 /** Valid Unicode text, with UTF-8 characters of 1 to 4 bytes and byte order marks. */
 const text = fc.string({ unit: fc.constantFrom("a", "é", "€", "😀", "\ufeff", "\0", '"') });
 
-Deno.test("a message survives any split", () => {
-  fc.assert(fc.property(text, fc.integer({ min: 3, max: 40 }), (message, frameBytesMax) => {
+Deno.test("a message survives any split", async () => {
+  await fc.assert(fc.property(text, fc.integer({ min: 3, max: 40 }), (message, frameBytesMax) => {
     const frames = encodeMessage(message, frameBytesMax);
     ok(frames.every((frame) => frame.length <= frameBytesMax));
     const reader = new FrameReader();
@@ -31,8 +31,8 @@ Deno.test("a message survives any split", () => {
   }));
 });
 
-Deno.test("data survives any split", () => {
-  fc.assert(fc.property(
+Deno.test("data survives any split", async () => {
+  await fc.assert(fc.property(
     fc.integer({ min: 0, max: 0xffff_ffff }),
     fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER - 1_000 }),
     fc.uint8Array({ minLength: 1, maxLength: 200 }),
@@ -88,13 +88,13 @@ Deno.test("data between the fragments of a message disturbs neither", () => {
   deepEqual(reader.read(second), { kind: "message", text: "hello" });
 });
 
-Deno.test("random input yields a value or a FrameError, and the reader's buffer stays bounded", () => {
+Deno.test("random input yields a value or a FrameError, and the reader's buffer stays bounded", async () => {
   const frame = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
     fc.tuple(fc.integer({ min: 0, max: 5 }), fc.uint8Array({ maxLength: 40 }))
       .map(([kind, rest]) => new Uint8Array([kind, ...rest])),
   );
-  fc.assert(fc.property(fc.array(frame, { maxLength: 20 }), (frames) => {
+  await fc.assert(fc.property(fc.array(frame, { maxLength: 20 }), (frames) => {
     const reader = new FrameReader(64);
     let fragments: number[] = [];
     for (const bytes of frames) {
@@ -156,8 +156,8 @@ Deno.test("refuses to encode what is out of range", () => {
   throws(() => encodeMessage("x", 2), RangeError);
 });
 
-Deno.test("a bye is cut at a whole character and cannot forge a log line", () => {
-  fc.assert(fc.property(fc.string({ unit: "grapheme", maxLength: 300 }), (reason) => {
+Deno.test("a bye is cut at a whole character and cannot forge a log line", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "grapheme", maxLength: 300 }), (reason) => {
     const frame = encodeBye(reason);
     ok(frame.length <= 1 + BYE_REASON_BYTES_MAX);
     ok(reason.replace(/\p{C}+/gu, " ").startsWith(decodeBye(frame).trimEnd()));

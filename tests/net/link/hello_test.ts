@@ -101,8 +101,8 @@ Deno.test("refuses a reflected hello", () => {
   throws(() => readHello(text, { ...expected, peerId: undefined }), /this process's own peer ID/);
 });
 
-Deno.test("refuses any other text with a HelloError", () => {
-  fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
+Deno.test("refuses any other text with a HelloError", async () => {
+  await fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
     throws(() => readHello(text, expected), HelloError);
   }));
 });

@@ -93,7 +93,7 @@ Deno.test("bounded parse: every list and record of the protocol records few issu
   ok(containers > 50, `${containers} containers`);
 });
 
-Deno.test("bounded parse: the result and the first issue are zod's own", () => {
+Deno.test("bounded parse: the result and the first issue are zod's own", async () => {
   const scalar = fc.constantFrom<unknown>("a", "b", "c", "x".repeat(513), 1, null, {});
   const value = fc.oneof(scalar, fc.array(scalar, { maxLength: 4 }));
   const condition = fc.dictionary(fc.constantFrom("$eq", "$in", "$gt", "$no"), value, {
@@ -102,7 +102,7 @@ Deno.test("bounded parse: the result and the first issue are zod's own", () => {
   const properties = fc.dictionary(fc.string(), fc.oneof(value, condition), { maxKeys: 3 });
   const outcome = ({ data, error }: z.ZodSafeParseResult<unknown>) =>
     data ?? [error?.issues[0]?.path, error?.issues[0]?.message];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ properties }), (filters) => {
       deepEqual(
         outcome(boundedParse(filters, filtersSchema)),

@@ -34,8 +34,8 @@ function reasonOf(text: string): string {
   return decoded.reason;
 }
 
-Deno.test("an invite survives the round trip", () => {
-  fc.assert(
+Deno.test("an invite survives the round trip", async () => {
+  await fc.assert(
     fc.property(invites, (invite) => {
       deepEqual(decodeInvite(encodeInvite(invite)), { ok: true, value: invite });
       deepEqual(decodeInvite(`  ${encodeInvite(invite)}\n`), { ok: true, value: invite });
@@ -54,8 +54,8 @@ Deno.test("an invite may be broken into lines, as terminals and mails do", () =>
   deepEqual(decodeInvite(`sle\nap1.${invite.slice(7)}`), { ok: true, value: EXAMPLE });
 });
 
-Deno.test("an invite is found in quotes, mails and replies, and hidden in messages", () => {
-  fc.assert(fc.property(invites, (value) => {
+Deno.test("an invite is found in quotes, mails and replies, and hidden in messages", async () => {
+  await fc.assert(fc.property(invites, (value) => {
     const invite = encodeInvite(value);
     const texts = [
       `"${invite}"`,
@@ -106,12 +106,12 @@ Deno.test("a refusal never echoes its input", () => {
   ok(!reasonOf("token-hunter2").includes("hunter2"));
 });
 
-Deno.test("garbage is refused and never throws", () => {
-  fc.assert(fc.property(fc.string(), (text) => {
+Deno.test("garbage is refused and never throws", async () => {
+  await fc.assert(fc.property(fc.string(), (text) => {
     equal(decodeInvite(text).ok, false);
     equal(decodeInvite(`sleap1.${text}`).ok, false);
   }));
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
     const text = btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_");
     equal(decodeInvite(`sleap1.${text.replaceAll("=", "")}`).ok, false);
   }));

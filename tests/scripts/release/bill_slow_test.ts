@@ -58,7 +58,7 @@ Deno.test({
         dependencies.filter(({ dependsOn }) => dependsOn.includes("openssl@1.1.1w")).map((
           { ref },
         ) => ref),
-        ["@node-datachannel/linux-arm64-gnu@0.33.4", "@node-datachannel/linux-x64-gnu@0.33.4"],
+        ["@node-datachannel/linux-arm64-gnu@0.33.7", "@node-datachannel/linux-x64-gnu@0.33.7"],
       );
       ok(components.some(({ cpe }) => cpe?.startsWith("cpe:2.3:a:openssl:openssl:1.1.1w:")));
     }),

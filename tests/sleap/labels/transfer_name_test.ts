@@ -9,7 +9,7 @@ import { InputBundle } from "../../../lib/sleap/labels/input_bundle.ts";
 import { transferName } from "../../../lib/sleap/labels/transfer_name.ts";
 import { withFolder } from "../../support/condition.ts";
 
-Deno.test("a transfer name is always valid and keeps the extension", () => {
+Deno.test("a transfer name is always valid and keeps the extension", async () => {
   equal(transferName("果蝇 (1), day's.mp4"), "果蝇 (1), day's.mp4");
   const stems = fc.oneof(
     fc.string(),
@@ -19,7 +19,7 @@ Deno.test("a transfer name is always valid and keeps the extension", () => {
       size: "max",
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(stems, (stem) => {
       const name = transferName(`${stem}.pkg.slp`);
       equal(nameFault(name), undefined);

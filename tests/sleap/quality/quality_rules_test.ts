@@ -328,9 +328,9 @@ function hiding(animals: number, hidden: number) {
   });
 }
 
-Deno.test("with the number of animals given, hiding more of one never removes lost_animal", () => {
+Deno.test("with the number of animals given, hiding more of one never removes lost_animal", async () => {
   const frames = fc.nat(1_000);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 12 }),
       frames,

@@ -1,6 +1,6 @@
 /**
  * Installs the current commit in every supported way, and uses each installation in an empty home.
- * Needs git, npm, uv and Python 3.10 or later. Run it with `deno task try-installs`.
+ * Needs git, npm, uv and Python 3.14 or later. Run it with `deno task try-installs`.
  */
 
 import assert from "node:assert/strict";

@@ -11,7 +11,7 @@ import { onStage, type Stage } from "./harness/stage.ts";
 import { programCommand } from "./harness/tested_program.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
-const OLDEST = 9;
+const OLDEST = 14;
 const NEWEST = 15;
 
 /**

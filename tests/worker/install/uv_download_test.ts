@@ -10,14 +10,14 @@ import { isExecutable } from "../../../lib/os/executable.ts";
 import { downloadUv } from "../../../lib/worker/install/uv_download.ts";
 import { withFolder } from "../../support/condition.ts";
 
-const WHEEL = "uv-0.13.15-py3-none-macosx_11_0_arm64.whl";
+const WHEEL = "uv-0.14.1-py3-none-macosx_11_0_arm64.whl";
 
 Deno.test("uv is downloaded with the index's login, and only if its checksum is right", {
   ignore: Deno.build.os === "windows",
 }, () =>
   withFolder(async (folder) => {
     const archive = join(folder, "wheel");
-    await writeZip(archive, [{ path: "uv-0.13.15.data/scripts/uv", text: "the program" }]);
+    await writeZip(archive, [{ path: "uv-0.14.1.data/scripts/uv", text: "the program" }]);
     const wheel = await Deno.readFile(archive);
     await using server = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen() {} },

@@ -139,9 +139,11 @@ function runStudy(seed: number): number {
   return successes;
 }
 
-Deno.test("every plan keeps the invariants, and a study without faults gets its tables", () => {
+Deno.test("every plan keeps the invariants, and a study without faults gets its tables", async () => {
   let successes = 0;
   const seeds = fc.noShrink(fc.noBias(fc.nat()));
-  fc.assert(fc.property(seeds, (seed) => void (successes += runStudy(seed))), { numRuns: STUDIES });
+  await fc.assert(fc.property(seeds, (seed) => void (successes += runStudy(seed))), {
+    numRuns: STUDIES,
+  });
   ok(successes > 4 * STUDIES, `only ${successes} exports have succeeded`);
 });

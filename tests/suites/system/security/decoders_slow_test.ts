@@ -10,7 +10,7 @@ import { tryDecoder } from "./decoders/trial.ts";
 const FEW = { inputs: 300, seed: 7 };
 const SIZE = sized(FEW, { inputs: 1_000_000, seed: 1 });
 
-for (const decoder of [...textDecoders(), ...await byteDecoders()]) {
+for (const decoder of [...await textDecoders(), ...await byteDecoders()]) {
   Deno.test(`hostile input: ${decoder.name} is read or refused`, () => {
     equal(tryDecoder(decoder, SIZE).fault, undefined);
   });

@@ -88,7 +88,7 @@ const OUTPUT =
   `Epoch 1\r\n\u001b[2KPredicting... 45% 450/1000 ETA: 0:00:12\rsleap-rtc: progress {"phase":"predicting","done":1,"total":9}\n`;
 
 /** Returns the decoders, each with valid example inputs. */
-export function textDecoders(): readonly Decoder[] {
+export async function textDecoders(): Promise<readonly Decoder[]> {
   const self = selfOf("ada", "a");
   const place = { role: "offerer", hash: new Uint8Array(32), certificates: undefined } as const;
   const roomKey = roomKeyOf("t".repeat(26));
@@ -107,20 +107,23 @@ export function textDecoders(): readonly Decoder[] {
     expires_at: null,
     made_at: request.atSeconds,
   }, roomKey);
+  const messages = await drawn(linkMessageSchema);
   return [
     ...[readFromClient, readFromWorker, readBetweenWorkers].map((read) =>
-      ofText(`a message on a link, by ${read.name}`, { examples: drawn(linkMessageSchema), read })
+      ofText(`a message on a link, by ${read.name}`, { examples: messages, read })
     ),
-    ofText("a frame to the server", { examples: drawn(toServerSchema), read: readFrame }),
-    ...SCHEMAS.map(([name, schema]) =>
-      ofText(name, { examples: drawn(schema), read: (text) => decodeJson(text, schema) })
+    ofText("a frame to the server", { examples: await drawn(toServerSchema), read: readFrame }),
+    ...await Promise.all(
+      SCHEMAS.map(async ([name, schema]) =>
+        ofText(name, { examples: await drawn(schema), read: (text) => decodeJson(text, schema) })
+      ),
     ),
     ofText("a question to invite", {
       examples: [JSON.stringify({ pass })],
       read: (text) => decodeJson(text, addPassSchema),
     }),
     ofText("a signal for a link", {
-      examples: drawn(linkSignalSchema),
+      examples: await drawn(linkSignalSchema),
       read: (text) => {
         const signal = decodeJson(text, linkSignalSchema);
         if (signal.ok) new RemoteSignals("answerer").take(signal.value);
@@ -128,7 +131,7 @@ export function textDecoders(): readonly Decoder[] {
       mayThrow: [Error],
     }),
     ofText("a hello", {
-      examples: drawn(helloSchema),
+      examples: await drawn(helloSchema),
       read: (text) => readHello(text, { self, place, peerId: undefined }),
       mayThrow: [HelloError],
     }),
@@ -165,9 +168,10 @@ export function textDecoders(): readonly Decoder[] {
 }
 
 /** Generates valid inputs for each variant of `schema`. */
-function drawn(schema: z.ZodType): string[] {
+async function drawn(schema: z.ZodType): Promise<string[]> {
   if (schema instanceof z.ZodUnion) {
-    return schema.options.flatMap((option) => option instanceof z.ZodType ? drawn(option) : []);
+    const options = schema.options.filter((option) => option instanceof z.ZodType);
+    return (await Promise.all(options.map(drawn))).flat();
   }
-  return fc.sample(valuesOf(schema), EXAMPLES).map((value) => JSON.stringify(value));
+  return (await fc.sample(valuesOf(schema), EXAMPLES)).map((value) => JSON.stringify(value));
 }
