@@ -36,7 +36,7 @@ def describe_poses(instances: Rows, table: Any) -> Floats:
     """Returns the x, y, size, score and missing share of some instances, as five rows."""
     starts = instances["point_id_start"].astype(np.int64)
     lengths = instances["point_id_end"].astype(np.int64) - starts
-    points = read_rows(table, starts.min(), (starts + lengths).max())
+    points = read_rows(table, int(starts.min()), int((starts + lengths).max()))
     parts = np.arange(lengths.max())
     rows = np.minimum((starts - starts.min())[:, None] + parts, len(points) - 1)
     is_found = (parts < lengths[:, None]) & (points["visible"] & np.isfinite(points["x"]))[rows]

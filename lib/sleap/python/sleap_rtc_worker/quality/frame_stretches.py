@@ -36,7 +36,7 @@ def stretches(runs: Runs, frames: Integers) -> Stretches:
     return {"frames": sum(last - first + 1 for first, last in runs), "ranges": ranges}
 
 
-def peak(events: Integers) -> int:
+def peak(events: Integers | Mask) -> int:
     """Returns the most events in any window. `events` has their number in each frame."""
     before = np.concatenate([np.zeros(WINDOW_FRAMES, np.int64), np.cumsum(events)])
     return int((before[WINDOW_FRAMES:] - before[:-WINDOW_FRAMES]).max(initial=0))

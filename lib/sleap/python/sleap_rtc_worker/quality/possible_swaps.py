@@ -114,7 +114,7 @@ def describe_place(steps: Doubts, frames: Integers, names: list[str], rank: int)
     order = np.argsort(-steps.odds, kind="stable")
     ordered_odds = steps.odds[order]
     ordered_frames = frames[steps.position[order]]
-    named = order[ordered_odds >= min(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
+    named = order[ordered_odds >= np.minimum(NAMED_ODDS_SHARE * steps.odds.max(), LIKELY_ODDS)]
     tracks = dict.fromkeys(
         np.column_stack([steps.track[named], steps.rival[named]]).ravel().tolist()
     )

@@ -100,7 +100,8 @@ def exchange_odds(seen: Sightings, rows: Integers, rivals: Integers, size: float
     exchanged = link_cost(seen, rivals, rows, size) + is_mutual * link_cost(seen, own, others, size)
     # A new track has no link to compare, but may continue a rival that has just been lost.
     is_new = own == rows
-    return np.where(is_new, ~is_mutual * JITTER_BODIES / exchanged, kept / exchanged) ** ODDS_POWER
+    odds: Floats = np.where(is_new, ~is_mutual * JITTER_BODIES / exchanged, kept / exchanged)
+    return odds**ODDS_POWER
 
 
 def weigh_steps(seen: Sightings, rows: Integers, size: float) -> tuple[Floats, Integers, Mask]:
