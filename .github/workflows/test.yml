@@ -66,6 +66,9 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version-file: package.json
       - run: npx -y deno@2.9.10 task test
       - name: Install with uv, and run the demo
         if: ${{ !cancelled() }}

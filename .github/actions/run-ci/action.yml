@@ -16,6 +16,9 @@ runs:
     - name: Let the sandbox of a test that runs as root reach the checkout
       run: sudo chmod o+x "$HOME"
       shell: bash
+    - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+      with:
+        node-version-file: package.json
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: |
