@@ -168,7 +168,7 @@ for (const [name, install] of sampled(Object.entries(INSTALLS), 2)) {
     if (name.startsWith("pip")) {
       await t.step("the Python library finds its program without PATH", async () => {
         const script = "from sleap_rtc_client import Room; print(list(Room().workers()))";
-        assert.equal(await run(`PATH= ../bin/python -c '${script}'`), "[]\n");
+        assert.equal(await run(`PATH= "${folder}/bin/python" -c '${script}'`), "[]\n");
       });
     }
 
