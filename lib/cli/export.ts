@@ -36,9 +36,9 @@ const parser = merge(
     use: multiple(option("--use", path({ metavar: "FILE|FOLDER" }), {
       description: message`Settle a conflict with this version, or these results; may be repeated`,
     })),
-    drop: multiple(option("--drop", string({ metavar: "RECORDING" }), {
+    drop: multiple(option("--drop", string({ metavar: "NAME" }), {
       description:
-        message`Leave out a missing recording, or a missing or unreadable folder; may be repeated`,
+        message`Leave out a recording, file or folder that stops the export; may be repeated`,
     })),
     rtc: rtcOption,
     json: jsonOption,

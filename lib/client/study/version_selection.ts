@@ -4,8 +4,8 @@ import { badInput, UsageError } from "../../base/usage_error.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { taskOf } from "./core/job_record.ts";
-import type { RecordingVersions } from "./core/recording_state.ts";
-import { planSelection, type Selection, versionIn } from "./core/selection_plan.ts";
+import type { PoseFile, RecordingVersions } from "./core/recording_state.ts";
+import { planSelection, versionIn } from "./core/selection_plan.ts";
 import type { SurveyedStudy } from "./core/study_survey.ts";
 import { planAcceptance } from "./core/unlinked_files.ts";
 import type { StudyState } from "./study_state.ts";
@@ -34,7 +34,7 @@ export async function selectVersions(
   videos: readonly RecordingVersions[],
   study: StudyState,
 ): Promise<string[]> {
-  const selected = new Map<RecordingVersions, Selection>();
+  const selected = new Map<RecordingVersions, PoseFile>();
   for (const path of paths) {
     const within = videos.filter(({ files }) => files.some((file) => isWithin(path, file.path)));
     if (within.length === 0) {
@@ -47,24 +47,24 @@ export async function selectVersions(
       // A choice would forget the corrections in a file that the user cannot look at.
       const [fault] = video.unreadable;
       if (fault !== undefined) throw badInput(unreadableText(fault));
-      const named = video.files.find((one) => one.path === path);
-      const file = named ?? versionIn(study.inventory.paths, path, video);
-      const other = selected.get(video)?.file;
+      const file = video.files.find((one) => one.path === path) ??
+        versionIn(study.inventory.paths, path, video);
+      const other = selected.get(video);
       if (file && other && other.poses !== file.poses) {
         throw new UsageError(
           `${shownPath(other.path)} and ${shownPath(file.path)} are versions of the same ` +
             "recording. Give --use only one of them.",
         );
       }
-      if (file !== undefined) selected.set(video, { file, isByFolder: named === undefined });
+      if (file !== undefined) selected.set(video, file);
     }
   }
-  await applyUpkeep(study, await study.decide(planSelection, selected, videos));
+  await applyUpkeep(study, await study.decide(planSelection, selected));
   for (const { provenance } of selected.keys().flatMap(({ trackings }) => trackings)) {
     const task = taskOf(provenance);
     if (task !== undefined) await study.known.seen.forget(task);
   }
-  return [...selected].flatMap(([{ files }, { file: { poses, ancestors } }]) =>
+  return [...selected].flatMap(([{ files }, { poses, ancestors }]) =>
     files.filter((one) =>
       one.isCorrected && !one.isRejected && one.poses !== poses && !ancestors.includes(one.poses)
     ).map(({ path }) => path)

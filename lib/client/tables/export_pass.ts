@@ -1,6 +1,6 @@
 /** Does all of an export that needs no worker: it observes the study, plans, and carries the plan out. */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { SECOND_MS } from "../../base/time.ts";
 import { badInput, type UsageError } from "../../base/usage_error.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
@@ -12,7 +12,7 @@ import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
 import { BUSY } from "../study/core/inventory.ts";
 import { sightingsOf } from "../study/core/record_upkeep.ts";
-import { TABLES_RECORD } from "../study/core/study_records.ts";
+import { tableName, TABLES_RECORD, type TablesRecord } from "../study/core/study_records.ts";
 import { otherStudiesIn, type SurveyedStudy, surveyStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
 import { unreadableText } from "../study/study_warnings.ts";
@@ -54,6 +54,8 @@ export class ExportPasses implements AsyncDisposable {
   readonly sent = new Map<string, string | undefined>();
   /** They hold for the whole export, and not only for its last pass. */
   readonly warnings = new Set<string>();
+  /** The files that have started to count as corrections. */
+  readonly corrections = new Set<string>();
   #options: ExportOptions;
   readonly #context: SummaryContext;
   readonly #meter = new ProgressMeter();
@@ -142,6 +144,7 @@ export class ExportPasses implements AsyncDisposable {
     if (plan.recordings.length === 0 && saved === undefined) throw noRecordings(plan);
     const files = new StudyFiles(home, saved, state);
     await applyPlan(plan, { files, state }, this.#changes);
+    for (const file of newCorrections(plan, saved)) this.corrections.add(file);
     // The record has these now, and their names may pass to other recordings.
     this.#options = { ...this.#options, drop: [] };
     return { plan, files, state };
@@ -185,6 +188,21 @@ export class ExportPasses implements AsyncDisposable {
     }
     return left;
   }
+}
+
+/** Returns the corrected files whose last table came from another file, or from the predictions. */
+function newCorrections(
+  { recordings, study: { home } }: ExportPlan,
+  saved: TablesRecord | undefined,
+): string[] {
+  return recordings.flatMap(({ file, earlier, tables }) => {
+    if (!file?.isCorrected || tables === undefined) return [];
+    if (earlier === undefined) return file.path;
+    const { name, known: { source, predictions } } = earlier;
+    const inputs = saved?.formats.map((format) => saved.tables[tableName(name, format)]?.input);
+    const isOther = resolve(home, source ?? predictions) !== file.path;
+    return isOther || inputs?.includes(file.tracking.downloaded ?? "") ? file.path : [];
+  });
 }
 
 function noRecordings({ study, unreadable: [fault] }: ExportPlan): UsageError {

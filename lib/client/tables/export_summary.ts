@@ -8,7 +8,7 @@ import { recordedFilesOf } from "../study/core/tracking.ts";
 import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { type CombinedStep, planCombined } from "./core/combined_plan.ts";
-import type { ExportPlan } from "./core/export_plan.ts";
+import { type ExportPlan, hasOpenQuestions } from "./core/export_plan.ts";
 import { planFacts } from "./core/fact_plan.ts";
 import { accountForFiles } from "./core/file_accounts.ts";
 import { findRecordingModels } from "./core/recording_model.ts";
@@ -37,10 +37,7 @@ export interface ExportSummary {
   readonly toMeasure: readonly ReadyRecording[];
 }
 
-const COMBINED_NOTES: Partial<Record<CombinedStep["type"], string[]>> = {
-  leave: [`${COMBINED_NAME} was not renewed, and shows the study as it was before.`],
-  remove: [`${COMBINED_NAME} was removed. It returns once every recording has its table.`],
-};
+const COMBINED_NOTE = `${COMBINED_NAME} was not renewed, and shows the study as it was before.`;
 
 /** @param changes Those of all passes so far. */
 export async function summarize(
@@ -79,7 +76,7 @@ export async function summarize(
     warnings: [
       ...hasChanged ? changeWarnings(models, renewed, [...changes.retired]) : [],
       ...coverageWarnings(plan, rows, accounts),
-      ...COMBINED_NOTES[combined] ?? [],
+      ...combined === "leave" ? [COMBINED_NOTE] : [],
       ...upkeepWarnings,
     ],
     files: accounts,
@@ -108,18 +105,17 @@ async function completeFacts(
 }
 
 async function renewCombined(
-  { plan: { record, recordings, study: { home }, unreadable }, files, state }: AppliedPlan,
+  { plan, files, state }: AppliedPlan,
   signal: AbortSignal,
 ): Promise<CombinedStep["type"]> {
-  const hasUnknowns = unreadable.length > 0;
+  const { record, recordings, study: { home } } = plan;
   const step = await state.decide(planCombined, {
     home,
     record,
     recordings,
-    hasUnknowns,
+    hasOpenQuestions: hasOpenQuestions(plan),
     digestOf,
   });
-  if (step.type === "remove") await files.removeCombined(record);
   if (step.type === "write" && !await files.writeCombined(step, record, signal)) return "blocked";
   return step.type;
 }

@@ -16,7 +16,7 @@ export interface ExportOptions {
   readonly combined?: boolean | undefined;
   /** The versions that count in a conflict: `.slp` files, or folders of results. */
   readonly use?: readonly string[] | undefined;
-  /** The recordings without a file, their folders, or unreadable paths, to leave out of the study. */
+  /** The recordings, files or folders to leave out, as a refusal names them. */
   readonly drop?: readonly string[] | undefined;
   /** Aborts the export. A later one continues its job. */
   readonly signal?: AbortSignal | undefined;

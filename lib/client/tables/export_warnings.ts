@@ -1,16 +1,12 @@
 /** Says what the user may not expect of a study's tables, in one line for each kind of surprise. */
 
-import { shellWord } from "../../os/shell_word.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
-import { isTrackerOnly } from "../study/core/job_record.ts";
 import { TABLES_FOLDER } from "../study/core/study_records.ts";
 import { otherStudiesIn } from "../study/core/study_survey.ts";
-import { recordedPath } from "../study/local_paths.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
-import { exportCommand } from "../view/export_command.ts";
 import { asksForPart } from "./core/fact_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
@@ -35,7 +31,7 @@ function pathsWith(files: readonly StudyFile[], wanted: StudyFile["reason"]): st
 
 /** Returns what the tables do not cover. Every export repeats these lines. */
 export function coverageWarnings(
-  { recordings, record, study, missingFolders }: ExportPlan,
+  { recordings, record, study }: ExportPlan,
   rows: readonly IndexRow[],
   files: readonly StudyFile[],
 ): string[] {
@@ -50,11 +46,6 @@ export function coverageWarnings(
   });
   const replaced = recordings.filter(({ video, namesake, problem }) =>
     video.isReplaced && !video.place && !namesake && !problem && !study.videos.has(video.recorded)
-  );
-  // A study of nothing but poses has no video to confuse.
-  const knowsVideos = recordings.some(({ video }) => video.fingerprint);
-  const unverified = recordings.filter(({ video, file }) =>
-    video.isUnverified && isTrackerOnly(file?.tracking.provenance) && knowsVideos
   );
   const timed = record.combined ? rows.filter(({ tables }) => tables.csv) : [];
   return [
@@ -72,12 +63,6 @@ export function coverageWarnings(
         }. ${EXPORT_SINGLY}`,
     ),
     ...lineAbout(
-      pathsWith(files, "unlinked"),
-      (paths) =>
-        `Left out ${count(paths.length, "pose file")} that no record links to a recording: ` +
-        `${someNames(paths)}. To export such a file, name it with --use.`,
-    ),
-    ...lineAbout(
       otherStudiesIn(study).map(shownPath),
       (paths) =>
         `Left out ${
@@ -87,12 +72,6 @@ export function coverageWarnings(
     ...lineAbout(
       pathsWith(files, "archive"),
       (paths) => `Cannot read ${someNames(paths)}, which is not known to hold results.`,
-    ),
-    ...missingFolders.map((folder) =>
-      `The proofreading copies in ${shownPath(folder)} are missing, so the tables may lack ` +
-      "corrections. If you have moved them or the results, repeat the review with their folder as --output. " +
-      `To forget the old place: ${exportCommand(study.home)} ` +
-      `--drop ${shellWord(recordedPath(study.home, folder))}`
     ),
     ...lineAbout(
       partial,
@@ -104,12 +83,6 @@ export function coverageWarnings(
         `Another video now has the path of ${
           recordingNames(some)
         }. The tables show the one that was tracked.`,
-    ),
-    ...lineAbout(
-      unverified,
-      (some) =>
-        `The poses of ${recordingNames(some)} were tracked without their video, so only its name ` +
-        "is known. Check that no table is misnamed or doubled.",
     ),
     ...lineAbout(
       rows.filter(({ name }) => isFormula(name)),

@@ -13,6 +13,7 @@ import { recordedPath } from "../study/local_paths.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { doubtText, lostAdvice, lostVersion, unreadableText } from "../study/study_warnings.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
+import { mayBeDropped } from "./core/dropped_recordings.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { ListedRecording } from "./core/study_listing.ts";
 import { problemKind, type TableProblem } from "./core/table_problem.ts";
@@ -37,8 +38,46 @@ export async function problemLines(
     if (fault === undefined) edited.push(path);
     else faults.push(fault);
   }
-  const lines = [...await recordingLines(plan, state), ...unreadableLines(faults, plan)];
+  const lines = [
+    ...await recordingLines(plan, state),
+    ...strayLines(plan),
+    ...missingLines(plan),
+    ...unreadableLines(faults, plan),
+  ];
   return edited.length > 0 ? [...lines, foreignText(edited)] : lines;
+}
+
+/** Offers each file, and the widest folders that hold no file of a recording. */
+function strayLines({ strays, study: { home } }: ExportPlan): string[] {
+  const [first] = strays;
+  if (first === undefined) return [];
+  const names = someNames(strays.map(({ path }) => shownPath(path)));
+  const places = new Set(strays.map(({ path, folder }) => folder ?? path));
+  const [has, it] = strays.length === 1 ? ["has", "it"] : ["have", "them"];
+  return [
+    `${names} ${has} poses that are in no table. Export ${
+      it === "it" ? it : "one"
+    }, or leave ${it} out:`,
+    `  ${exportCommand(home)} ${useFlag(first.path)}`,
+    `  ${dropCommand(home, [...places])}`,
+  ];
+}
+
+function missingLines({ missing, study: { home } }: ExportPlan): string[] {
+  if (missing.length === 0) return [];
+  const [has, it] = missing.length === 1 ? ["has", "it"] : ["have", "them"];
+  return [
+    `${
+      someNames(missing.map(shownPath))
+    } ${has} gone since the review, perhaps with corrections. ` +
+    `Put ${it} back, or repeat the review with the new folder as --output. To give ${it} up:`,
+    `  ${dropCommand(home, missing)}`,
+  ];
+}
+
+function dropCommand(home: string, paths: readonly string[]): string {
+  const flags = paths.map((path) => `--drop ${shellWord(recordedPath(home, path))}`);
+  return [exportCommand(home), ...flags].join(" ");
 }
 
 /** Names the unknown paths that are no recording's problem. */
@@ -55,11 +94,7 @@ function unreadableLines(
   if (more > 0) lines.push(`--verbose lists ${count(more, "more path")} that cannot be read.`);
   const first = others.find((fault) => study.unreadable.includes(fault));
   if (first === undefined) return lines;
-  const name = shellWord(recordedPath(study.home, first.path));
-  return [
-    ...lines,
-    `If it has no results of this study: ${exportCommand(study.home)} --drop ${name}`,
-  ];
+  return [...lines, `If it has no results of this study: ${dropCommand(study.home, [first.path])}`];
 }
 
 async function recordingLines(
@@ -93,9 +128,7 @@ async function recordingLines(
   for (const paragraph of paragraphs.slice(0, LISTED_MAX)) lines.push(...await paragraph.lines());
   const more = paragraphs.slice(LISTED_MAX).reduce((sum, { size }) => sum + size, 0);
   if (more > 0) lines.push(`The index lists ${count(more, "more recording")} with a problem.`);
-  const absent = all.find(({ state, problem }) =>
-    !state?.files.some(({ isDoubtful }) => !isDoubtful) && problem?.type !== "unreadable"
-  );
+  const absent = all.find((one) => mayBeDropped(one) && one.problem?.type !== "unreadable");
   if (absent === undefined) return lines;
   return [...lines, `To continue without a recording: ${command} --drop ${shellWord(absent.name)}`];
 }
@@ -139,6 +172,9 @@ function problemText(
         `Put the right file back. If this is the right one, run: ${command} ${
           useFlag(problem.file)
         }`;
+    case "no_video":
+      return "Its poses were tracked without their video, so they may be those of another recording. " +
+        "Open their file in SLEAP, select the video, save, and track that file in their place.";
     case "video_renamed":
       return `${
         shownPath(problem.file)

@@ -14,14 +14,17 @@ import { shownPath } from "../../os/shown_path.ts";
 import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { count } from "../../text/amount.ts";
+import { someNames } from "../../text/name_list.ts";
 import { LocalStore } from "../local/local_store.ts";
 import { asListed } from "../study/core/path_spelling.ts";
 import { TABLES_WORK } from "../study/core/study_records.ts";
 import { findStudy } from "../study/core/study_survey.ts";
 import { StudyState } from "../study/study_state.ts";
+import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText } from "../study/study_warnings.ts";
 import { acceptUnlinked, selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
+import { droppableFolders } from "./core/stray_files.ts";
 import type { ReadyRecording } from "./core/study_listing.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
 import { ExportPasses, STUDY_ROW } from "./export_pass.ts";
@@ -81,8 +84,23 @@ export async function exportStudy(
     for (const warning of setAsideWarnings(setAside)) passes.warnings.add(warning);
     await passes.observe();
   }
+  await dropFolders(passes, options.drop ?? []);
   const report = await runWithWorkers(passes, context);
+  if (passes.corrections.size > 0) {
+    context.tell(`Using the corrections in ${someNames([...passes.corrections].map(shownPath))}`);
+  }
   return { ...report, warnings: [...new Set([...passes.warnings, ...report.warnings])] };
+}
+
+/** The folder keeps the choice, which therefore covers its later files and follows it if it moves. */
+async function dropFolders(passes: ExportPasses, typed: readonly string[]): Promise<void> {
+  if (typed.length === 0) return;
+  const { study, state } = passes.observed;
+  const named = typed.map((text) => resolve(study.home, text));
+  for (const folder of await state.decide(droppableFolders, study, named)) {
+    await changeFolderRecord(state, { folder, apply: (record) => void (record.is_ignored = true) });
+  }
+  await passes.observe();
 }
 
 async function runWithWorkers(passes: ExportPasses, context: ExportContext): Promise<ExportReport> {
@@ -161,7 +179,7 @@ export function requireTables(report: ExportReport, isExplained = false): StudyE
   }
   const kinds = recordings.flatMap(({ problem }) => problem ?? []);
   const summary = kinds.length === 0
-    ? "The tables are not all current."
+    ? "The tables may not all be current."
     : `${kinds.length} of ${count(recordings.length, "recording")} ${
       kinds.length === 1 ? "has" : "have"
     } no current table.`;

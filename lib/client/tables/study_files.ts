@@ -3,7 +3,6 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { digestFile } from "../../files/transfer/file_digest.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
@@ -55,13 +54,6 @@ export class StudyFiles {
     }
     record.index = [sha256];
     return true;
-  }
-
-  /** Changes `record`. */
-  async removeCombined(record: TablesRecord): Promise<void> {
-    const path = join(this.#home, COMBINED_NAME);
-    await changeUnlessBusy(path, () => removeIfPresent(path));
-    record.combined = { sha256: [], basis: "" };
   }
 
   /** Returns false if a file of the user's has the name. Changes `record`. */

@@ -19,15 +19,28 @@ export async function readOutline(path: string): Promise<PoseOutline> {
   return await withLabelsFile(path, "r", (file) => {
     const backend = videoEntries(file, path)[0]?.backend;
     const [frames] = [backend?.["shape"]].flat();
+    const videoFrames = z.int().positive().safeParse(frames).data ?? null;
+    const hasLabels = Boolean(LabelTable.open(file, "points", Infinity)?.rows);
     return {
       bodyParts: [...new Set(skeletonsOf(file)?.flat())],
       fps: z.number().positive().safeParse(backend?.["fps"]).data ?? null,
-      videoFrames: z.int().positive().safeParse(frames).data ?? null,
+      videoFrames,
       ...originOf(storedProvenance(file)),
       hasPredictions: Boolean(LabelTable.open(file, "pred_points", Infinity)?.rows),
-      hasLabels: Boolean(LabelTable.open(file, "points", Infinity)?.rows),
+      hasLabels,
+      isSparse: hasLabels && isSparse(LabelTable.open(file, "frames", Infinity), videoFrames),
     };
   });
+}
+
+/** A video of unknown length reaches at least to its last frame with poses. */
+function isSparse(frames: LabelTable | undefined, videoFrames: number | null): boolean {
+  if (frames === undefined) return true;
+  let length = videoFrames ?? 0;
+  for (const [numbers = []] of videoFrames === null ? frames.slices("frame_idx") : []) {
+    for (const number of numbers) length = Math.max(length, number + 1);
+  }
+  return 2 * frames.rows < length;
 }
 
 /** Studies record origins, so the computation must never change. */

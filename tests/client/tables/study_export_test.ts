@@ -207,7 +207,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       await track(name, { output: "second", model: 1 });
     }
     const report = await run();
-    deepEqual(tables(), {});
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
     match(
       report.problems.join("\n"),
       /^2 recordings were tracked more than once, and 1 of them corrected.*\n.*--use \S*day1\n.*--use \S*second$/,
@@ -299,7 +299,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       match((await run()).problems.join(), /day2\/cage1: .* no longer in .*--drop day2\/cage1/);
     }
     await rejects(run({ drop: ["day1"] }), /has predictions/);
-    await rejects(run({ drop: ["day3"] }), /no recording day3/);
+    await rejects(run({ drop: ["day3"] }), /nothing to drop at day3/);
     deepEqual([(await run({ drop: ["day2"] })).problems, tables()], [[], PLAIN]);
   },
   async "a colleague learns of a failed video from the quality table, even without its flag"(
@@ -361,8 +361,9 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal((await run({ combined: true })).combined, at("tables-combined.csv"));
     equal((await run()).hasCombined, false);
     await track("day1/cage1", { output: "second", model: 1 });
-    await run();
-    equal(existsSync(at("tables-combined.csv")), false);
+    const before = Deno.readTextFileSync(at("tables-combined.csv"));
+    equal((await run()).combined, null);
+    equal(Deno.readTextFileSync(at("tables-combined.csv")), before);
     equal((await run({ use: [at("second")] })).hasCombined, true);
     rmSync(at("tables-combined.csv"));
     equal((await run()).combined, null);
@@ -515,15 +516,37 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     write(at("day1/washout.mp4"), "late");
     write(at("labels.v001.slp"), "damaged");
     savePoses(at("final/cage1 fixed.slp"), { video: "day1cage1", edits: [1] });
-    const { warnings, files } = requireTables(await run());
-    match(
-      warnings.join("\n"),
-      /^1 video .*washout.mp4.\n.*cage1 fixed.slp.*\nCannot read .*labels.v001.slp.*\nOnly a part .* day1.cage1.$/,
-    );
-    deepEqual(
-      files.map(({ reason }) => reason),
-      ["video", "video", "poses", "poses", "untracked", "unlinked", "archive"],
-    );
+    const { warnings, files, problems } = await run();
+    match(warnings.join("\n"), /^1 video .*washout.mp4.\nOnly a part .* day1.cage1.$/);
+    match(problems.join("\n"), /cage1 fixed.slp has poses[^]*labels.v001.slp is damaged/);
+    const reasons = ["video", "video", "poses", "poses", "untracked"];
+    deepEqual(files.map(({ reason }) => reason), [...reasons, "unlinked", "unreadable"]);
+    const dropped = requireTables(await run({ drop: ["final", "labels.v001.slp"] }));
+    deepEqual(dropped.files.map(({ reason }) => reason), [...reasons, "dropped", "dropped"]);
+  },
+  async "a stray version holds the combined table back"({ at, run, track }) {
+    await run({ combined: true });
+    const before = Deno.readTextFileSync(at("tables-combined.csv"));
+    await track("day2/cage1");
+    savePoses(at("merged.slp"), { video: "day1cage1", edits: [1] });
+    equal((await run()).combined, null);
+    equal(Deno.readTextFileSync(at("tables-combined.csv")), before);
+    equal((await run({ drop: ["merged.slp"] })).hasCombined, true);
+  },
+  async "a labels project never stops an export, but a whole video with labels does"({ at, run }) {
+    const saveProject = (name: string, step: number) => {
+      const file = new File(savePoses(at(name), { video: "day1cage1", edits: [step] }), "a");
+      file.create_group("points").create_dataset({ name: "x", data: Float64Array.of(1) });
+      const frames = file.get("frames/frame_idx");
+      ok(frames instanceof Dataset);
+      frames.write_slice([[0, 48]], Float64Array.from({ length: 48 }, (_, row) => row * step));
+      file.close();
+    };
+    saveProject("labels.v001.slp", 10);
+    saveProject("labels.v002.slp", 3);
+    equal(requireTables(await run()).files.at(-1)?.reason, "labels");
+    saveProject("merged.slp", 1);
+    match((await run()).problems.join(), /merged\.slp has poses that are in no table/);
   },
   async "the videos behind labels are not missed, unless they lie beside tracked ones"(
     { at, run },
@@ -652,12 +675,14 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     requireTables(await run({ use: [saved] }));
     deepEqual(tables(), { ...PLAIN, "day2/cage1.csv": "0,1" });
   },
-  async "a script's copy is only named, even if it has left most poses alone"({ at, run, tables }) {
+  async "a script's copy needs a choice, even if it has left most poses alone"(
+    { at, run, tables },
+  ) {
     const file = new File(edit(at(FIRST), [], at("filled/a.slp")), "a");
     const points = file.get("pred_points/y");
     if (points instanceof Dataset) points.write_slice([[0, 12]], new Float64Array(12).fill(0.5));
     file.close();
-    match(requireTables(await run()).warnings.join(), /no record links to a recording: .*filled.a/);
+    match((await run()).problems.join(), /filled.a\.slp has poses that are in no table/);
     deepEqual(tables(), PLAIN);
   },
   async "a conflict stays one until it is settled"({ at, run }) {
@@ -716,7 +741,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
     savePoses(at("smoothed/a.slp"), { ...posesIn(at(FIRST)), model: 0.5 });
     renameSync(edit(at(FIRST), [1]), write(at("first/a.slp"), ""));
-    requireTables(await run({ use: [at("first/a.slp")] }));
+    requireTables(await run({ use: [at("first/a.slp")], drop: ["smoothed"] }));
     requireTables(await run({ use: [edit(at("first/a.slp"), [2], at("second/a.slp"))] }));
     equal(tables()["day1/cage1.csv"], "0,1,2");
   },

@@ -2,20 +2,13 @@
 
 import type { Decision, Inventory } from "./inventory.ts";
 import type { PathRules } from "./path_rules.ts";
-import { correctionOf, folderRecordOf, isPreferred, rejectionOf } from "./record_lookup.ts";
+import { correctionOf, isPreferred, rejectionOf } from "./record_lookup.ts";
 import { describeCopy, type RecordChange, type Upkeep } from "./record_upkeep.ts";
 import type { PoseFile, RecordingVersions } from "./recording_state.ts";
 import { describeResult } from "./result_search.ts";
 import { ignoringFolder } from "./saved_files.ts";
-import { recordedFilesOf, type Tracking } from "./tracking.ts";
+import type { Tracking } from "./tracking.ts";
 import { chooseVersion } from "./version_choice.ts";
-
-/** What the user has chosen for one recording. */
-export interface Selection {
-  readonly file: PoseFile;
-  /** Whether a folder was named, and not the file itself. */
-  readonly isByFolder: boolean;
-}
 
 /** The predictions in a folder stand for their corrections too, wherever those are. */
 export function versionIn(
@@ -41,19 +34,14 @@ export function versionIn(
   return state === "conflict" || isAbandoning ? undefined : version;
 }
 
-/**
- * Rejects every other version, and removes the marks of corrections, which the choice replaces.
- *
- * @param all The study's recordings.
- */
+/** Rejects every other version, and removes the marks of corrections, which the choice replaces. */
 export function* planSelection(
   inventory: Inventory,
-  selected: ReadonlyMap<RecordingVersions, Selection>,
-  all: readonly RecordingVersions[],
+  selected: ReadonlyMap<RecordingVersions, PoseFile>,
 ): Decision<Upkeep> {
   const { paths } = inventory;
   const { changes, marks }: Upkeep = { changes: [], marks: new Map() };
-  for (const [{ files, judge }, { file: chosen }] of selected) {
+  for (const [{ files, judge }, chosen] of selected) {
     const hasTwin = files.some((one) =>
       one.poses === chosen.poses && one.tracking !== chosen.tracking
     );
@@ -81,7 +69,6 @@ export function* planSelection(
       changes.push(...yield* planAdoption(inventory, chosen.path, chosen.tracking));
     }
   }
-  changes.push(...yield* ignoreCopyFolders(inventory, selected, all));
   return { changes, marks };
 }
 
@@ -113,50 +100,5 @@ export function* planAdoption(
   ];
   const ignored = yield* ignoringFolder(inventory, file);
   if (ignored) changes.push({ folder: ignored, apply: (record) => void delete record.is_ignored });
-  return changes;
-}
-
-/**
- * Extends a choice against a folder of copies to the files that a script adds to it later. A choice
- * is one against a folder if it names another folder, or if it is the second against a file there.
- *
- *     day1/predictions/a.slp   chosen
- *     filled/day1/a.slp        rejected
- *     filled/                  <- ignored, because no recorded or chosen file is in it
- */
-function* ignoreCopyFolders(
-  inventory: Inventory,
-  selected: ReadonlyMap<RecordingVersions, Selection>,
-  all: readonly RecordingVersions[],
-): Decision<RecordChange[]> {
-  const { paths } = inventory;
-  const kept = [
-    ...all.flatMap((
-      { trackings, file },
-    ) => [...trackings.flatMap(recordedFilesOf), ...file ? [file] : []]),
-    ...selected.values().map(({ file }) => file.path),
-  ];
-  const used = new Set(kept.flatMap((path) => paths.ancestorsOf(path)));
-  const against = all.flatMap((recording) => {
-    const choice = selected.get(recording);
-    return recording.files
-      .filter((one) =>
-        one.isDoubtful && (choice ? one.poses !== choice.file.poses : one.isRejected)
-      )
-      .map(({ path }) => ({
-        recording,
-        choice,
-        folder: paths.ancestorsOf(paths.dirname(path)).findLast((one) => !used.has(one)),
-      }));
-  });
-  const changes: RecordChange[] = [];
-  for (const [folder, some] of Map.groupBy(against, ({ folder }) => folder)) {
-    const isMeant = some.some(({ choice }) => choice?.isByFolder) ||
-      some.some(({ choice }) => choice) && new Set(some.map((one) => one.recording)).size > 1;
-    if (folder === undefined || !isMeant || (yield* folderRecordOf(inventory, folder)).is_ignored) {
-      continue;
-    }
-    changes.push({ folder, apply: (record) => void (record.is_ignored = true) });
-  }
   return changes;
 }

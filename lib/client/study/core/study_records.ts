@@ -75,7 +75,7 @@ export const folderRecordSchema = z.object({
   exports: z.record(z.string(), z.array(z.string())),
   /** The files in this folder that the user has decided against, for as long as they have these poses. */
   rejected: z.record(z.string(), z.object({ poses: z.string(), chosen: z.string() })).optional(),
-  /** Set if the user has decided against the unrecorded copies in and below this folder, also later ones. */
+  /** Set if the user has dropped the unrecorded pose files in and below this folder, also later ones. */
   is_ignored: z.literal(true).optional(),
   /** The files in this folder that the user has preferred to equal results. */
   preferred: z.array(z.string()).optional(),
@@ -167,8 +167,10 @@ export const tablesRecordSchema = z.object({
     z.string(),
     knownSchema.pick({ fingerprint: true, origin: true }).extend({ job: z.string().optional() }),
   ).optional(),
-  /** The paths that the user has dropped, for as long as they cannot be read. */
+  /** The paths that the user has dropped, for as long as they are missing or cannot be read. */
   dropped_paths: z.array(z.string()).optional(),
+  /** The digests of the poses that the user has dropped. An edit of such a file is a new question. */
+  dropped_poses: z.array(z.string()).optional(),
   /** The folders that have had files of a recording. They matter even while they cannot be read. */
   pose_folders: z.array(z.string()).optional(),
   /** By the name of their tables, without an extension. */

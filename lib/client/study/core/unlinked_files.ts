@@ -26,7 +26,9 @@ export function* unlinkedFiles(inventory: Inventory, study: SurveyedStudy): Deci
 }
 
 function* predictsOneVideo(inventory: Inventory, file: string): Decision<boolean> {
-  if (!(yield* inventory.ifPresent("outline", file))?.hasPredictions) return false;
+  const outline = yield* inventory.ifPresent("outline", file);
+  // A labels project has predictions too, once its owner has used them for labelling.
+  if (!outline?.hasPredictions || outline.isSparse) return false;
   const [video, other] = (yield* inventory.ifPresent("videoFiles", file)) ?? [];
   if (video === undefined || other !== undefined || isPoseFile(video)) return false;
   return !(yield* inventory.ifPresent("signature", file))?.isSelection;

@@ -25,8 +25,8 @@ export type CombinedStep =
   | { readonly type: "none" | "current" }
   /** The file at its path was edited, or cannot be read. */
   | { readonly type: "blocked" }
-  /** A recording lacks its table. The old file stays, unless a conflict has taken a part's table away. */
-  | { readonly type: "leave" | "remove" }
+  /** The study has a problem. The old file stays, because it may be the last place that has some poses. */
+  | { readonly type: "leave" }
   /** A file with the digest `unrecorded` is there. It is ours only if the new one has the same bytes. */
   | {
     readonly type: "write";
@@ -35,7 +35,7 @@ export type CombinedStep =
     readonly unrecorded: string | undefined;
   };
 
-/** A combined table that the user has deleted is no longer wanted. One that an export has removed still is. */
+/** A combined table that the user has deleted is no longer wanted. */
 export function* withCombinedWish(
   inventory: Inventory,
   record: TablesRecord,
@@ -65,13 +65,13 @@ interface CombinedInput {
   readonly home: string;
   readonly record: TablesRecord;
   readonly recordings: readonly ListedRecording[];
-  readonly hasUnknowns: boolean;
+  readonly hasOpenQuestions: boolean;
   digestOf(text: string): string;
 }
 
 export function* planCombined(
   inventory: Inventory,
-  { home, record, recordings, hasUnknowns, digestOf }: CombinedInput,
+  { home, record, recordings, hasOpenQuestions, digestOf }: CombinedInput,
 ): Decision<CombinedStep> {
   const known = record.combined;
   if (known === undefined) return { type: "none" };
@@ -80,12 +80,8 @@ export function* planCombined(
   const sha256 = found.state === "present" ? found.value : undefined;
   const isOwn = sha256 !== undefined && known.sha256.includes(sha256);
   if (sha256 !== undefined && !isOwn && known.sha256.length > 0) return { type: "blocked" };
-  const problems = recordings.flatMap(({ problem }) => problem?.type ?? []);
-  if (hasUnknowns || problems.length > 0) {
-    if (!isOwn) return { type: "none" };
-    // Invariants 2 and 3: it may be the last place that has the poses of a held recording.
-    const isSafe = !hasUnknowns && problems.every((type) => type === "conflict");
-    return { type: isSafe ? "remove" : "leave" };
+  if (hasOpenQuestions || recordings.some(({ problem }) => problem !== undefined)) {
+    return { type: isOwn ? "leave" : "none" };
   }
   const parts = recordings.flatMap(({ name }): CombinedPart[] => {
     const sha256 = record.tables[tableName(name, "csv")]?.sha256;

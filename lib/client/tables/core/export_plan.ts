@@ -2,7 +2,7 @@
  * Decides what an export does to the tables of a study.
  *
  * 1. Every video and pose file in the study is accounted for: it is behind a table, it is left out by a
- *    named rule, or it is reported.
+ *    named rule, or it is reported. A version that is not ruled out makes the export fail.
  * 2. Nothing is deleted, replaced or forgotten because of something unknown. An unknown file that could
  *    decide a table makes the export fail.
  * 3. A good table is removed only after its replacement is in place. That includes the combined table.
@@ -35,7 +35,7 @@ import { isMadeFrom } from "../../study/core/study_tables.ts";
 import { recordedFilesOf } from "../../study/core/tracking.ts";
 import type { PlacedExport } from "../../study/core/video_exports.ts";
 import { withCombinedWish } from "./combined_plan.ts";
-import { dropPaths, dropRecordings } from "./dropped_recordings.ts";
+import { dropPaths, dropRecordings, isNamedBy } from "./dropped_recordings.ts";
 import { isOtherContent } from "./known_recordings.ts";
 import { lastCopiesAmong, renamedTables } from "./last_copies.ts";
 import { sortedByName } from "./recording_names.ts";
@@ -47,7 +47,13 @@ import {
 } from "./study_listing.ts";
 import { problemKind, type TableProblem } from "./table_problem.ts";
 import { chooseTables, occupantOf, type TableContext, type TableSource } from "./table_sources.ts";
-import { mayDecideTable, missingCopyFolders, poseFolders } from "./unknown_folders.ts";
+import { findStrayFiles, type StrayFile } from "./stray_files.ts";
+import {
+  mayDecideTable,
+  missingCopies,
+  missingCopyFolders,
+  poseFolders,
+} from "./unknown_folders.ts";
 import { findUntrackedVideos, type SubmittedVideo } from "./untracked_videos.ts";
 
 /** What the user asks for, and what the export has done so far. */
@@ -100,8 +106,11 @@ export interface ExportPlan {
   readonly forWorker: ReadonlyMap<ReadyRecording, readonly ExportFormat[]>;
   /** The unknown files and folders that could decide a table, besides those of single recordings. */
   readonly unreadable: readonly Unreadable[];
-  /** The folders of proofreading copies that records name, and that are gone. */
-  readonly missingFolders: readonly string[];
+  /** The proofreading copies and their folders that records name, and that are gone. */
+  readonly missing: readonly string[];
+  /** Those that the user has not decided on. */
+  readonly strays: readonly StrayFile[];
+  readonly droppedFiles: readonly string[];
   /** The old tables that cannot be removed, because the user has edited them. */
   readonly edited: readonly string[];
 }
@@ -124,9 +133,25 @@ export function* planExport(
   const gone = yield* missingCopyFolders(inventory, study);
   unknown.push(...gone.flatMap(({ fault }) => fault ?? []));
   const missing = gone.map(({ place }) => place);
-  const droppable = [...new Set([...unknown.map(({ path }) => path), ...missing])];
-  record.dropped_paths = dropPaths(droppable.map(nameOf), record, drop);
-  const isKept = (path: string) => !record.dropped_paths?.includes(nameOf(path));
+  const givenUp: string[] = [];
+  for (const recording of study.recordings) {
+    const copies = yield* missingCopies(inventory, recording);
+    missing.push(...copies);
+    // A choice of a version is also one against those that have gone.
+    if (chosen.includes(recording.state.file ?? "")) givenUp.push(...copies);
+  }
+  const strays = yield* findStrayFiles(inventory, study);
+  const droppable = new Set([...unknown.map(({ path }) => path), ...missing]);
+  record.dropped_paths = dropPaths([...droppable].map(nameOf), record, [
+    ...drop,
+    ...givenUp.map(nameOf),
+  ]);
+  const named = strays.filter(({ path }) => drop.some((text) => isNamedBy(text, nameOf(path))));
+  record.dropped_poses = [
+    ...new Set([...record.dropped_poses ?? [], ...named.map(({ poses }) => poses)]),
+  ];
+  const droppedPaths = new Set(record.dropped_paths);
+  const isKept = (path: string) => !droppedPaths.has(nameOf(path));
   const unreadable = unknown.filter(({ path }) => isKept(path));
 
   const input = { record, untracked: untracked.videos, unreadable, chosen };
@@ -136,10 +161,23 @@ export function* planExport(
     context,
     request,
   });
-  const dropped = dropRecordings(listed, record, { typed: drop, shown: shownNames(planned) });
+  const dropped = dropRecordings(listed, record, {
+    typed: drop,
+    shown: shownNames(planned),
+    files: named.map(({ path }) => nameOf(path)),
+  });
   record.dropped = [...dropped.keys()];
   record.dropped_videos = Object.fromEntries(dropped);
   const isDropped = ({ name, file }: ListedRecording) => dropped.has(name) && file === undefined;
+
+  const droppedPoses = new Set([
+    ...record.dropped_poses,
+    ...listed.filter(isDropped).flatMap(({ state }) =>
+      state?.files.map(({ poses }) => poses) ?? []
+    ),
+  ]);
+  record.dropped_poses = [...droppedPoses];
+  const isOpen = ({ poses, isIgnored }: StrayFile) => !isIgnored && !droppedPoses.has(poses);
 
   const recordings = sortedByName(withHeldNames(planned.filter((one) => !isDropped(one))));
   const changes = yield* planChanges(inventory, recordings, { ...context, study });
@@ -168,9 +206,16 @@ export function* planExport(
     toWrite,
     forWorker,
     unreadable: [...unreadable, ...changes.unreadable],
-    missingFolders: missing.filter(isKept),
+    missing: missing.filter((path) => isKept(path) && !unknown.some((one) => one.path === path)),
+    strays: strays.filter(isOpen),
+    droppedFiles: strays.filter((one) => !isOpen(one)).map(({ path }) => path),
     edited: changes.edited,
   };
+}
+
+/** Whether a file or folder that belongs to no recording could change a table. */
+export function hasOpenQuestions({ unreadable, missing, strays }: ExportPlan): boolean {
+  return unreadable.length + missing.length + strays.length > 0;
 }
 
 function* recordWithOptions(
@@ -200,10 +245,10 @@ function* planRecordings(
   const forWorker = new Map<ReadyRecording, readonly ExportFormat[]>();
   for (const recording of recordings) {
     if (!isReady(recording) || recording.problem !== undefined) {
-      planned.push({
-        ...recording,
-        tables: yield* tablesDespiteProblem(inventory, recording, context),
-      });
+      const tables = isLost(recording)
+        ? yield* renamedTables(inventory, recording, context)
+        : undefined;
+      planned.push({ ...recording, tables });
       continue;
     }
     const choice = yield* chooseTables(inventory, recording, context);
@@ -220,17 +265,6 @@ function* planRecordings(
     }
   }
   return { planned, toWrite, forWorker };
-}
-
-/** Returns `undefined` if the recording is held. */
-function* tablesDespiteProblem(
-  inventory: Inventory,
-  recording: ListedRecording,
-  context: TableContext,
-): Decision<PlannedRecording["tables"]> {
-  // A conflict is certain, and its table may show the version that the user does not want.
-  if (recording.problem?.type === "conflict") return new Map();
-  return isLost(recording) ? yield* renamedTables(inventory, recording, context) : undefined;
 }
 
 function isLost({ problem }: ListedRecording): boolean {

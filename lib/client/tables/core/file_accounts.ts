@@ -3,13 +3,12 @@
 import { videoPattern } from "../../../base/video_type.ts";
 import { isEvaluationFile, isRenderedVideo } from "../../../sleap/runner/result_files.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
-import { inputOf, type RecordedInput } from "../../study/core/job_record.ts";
 import { isPoseFile, recordingName } from "../../study/core/pose_files.ts";
 import { visibleIn } from "../../study/core/study_folders.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
-import { unlinkedFiles } from "../../study/core/unlinked_files.ts";
 import { isVideoName, locate } from "../../study/core/video_search.ts";
 import type { ExportPlan } from "./export_plan.ts";
+import { isAmong, replacedInputs } from "./stray_files.ts";
 
 /** What an export has made of one video or pose file, or of a folder that it has not entered. */
 export interface StudyFile {
@@ -79,15 +78,16 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
   }
   for (const { name, video, state } of plan.dropped) {
     add(video.place, "dropped", name);
-    for (const { path } of state?.files ?? []) add(path, "unlinked");
+    for (const { path } of state?.files ?? []) add(path, "dropped");
   }
+  for (const { path } of plan.strays) add(path, "unlinked");
+  for (const path of plan.droppedFiles) add(path, "dropped");
   for (const path of plan.record.dropped_paths ?? []) {
     add(paths.resolve(study.home, path), "dropped");
   }
   for (const { path } of study.unreadable) add(path, "archive");
   for (const [path, rule] of study.leftOut) if (paths.isWithin(study.home, path)) add(path, rule);
-  const unlinked = yield* unlinkedFiles(inventory, study);
-  const inputs = replacedInputs(plan);
+  const inputs = replacedInputs(study);
   let reasonFor: ReturnType<typeof reasonsForOthers> | undefined;
   for (const folder of study.folders) {
     const names = (yield* visibleIn(inventory, folder)).files;
@@ -95,10 +95,9 @@ export function* accountForFiles(inventory: Inventory, plan: ExportPlan): Decisi
       if (!isPoseFile(name) && !isVideoName(name) && !isRenderedVideo(name)) continue;
       const path = paths.join(folder, name);
       if (accounts.has(path)) continue;
-      reasonFor ??= reasonsForOthers(study, unlinked);
+      reasonFor ??= reasonsForOthers(study);
       const reason = isEvaluationFile(name, names) ? "model" : reasonFor(path, name);
-      const isInput = (reason === "unlinked" || reason === "labels") &&
-        (yield* isAmong(inventory, inputs, path));
+      const isInput = reason === "labels" && (yield* isAmong(inventory, inputs, path));
       add(path, isInput ? "tracker_input" : reason);
     }
   }
@@ -136,50 +135,20 @@ function* labelledVideos(
   return apart.filter((file) => places.has(file));
 }
 
-/** Returns the pose files that were tracked, if their results are still there and have not lost to others. */
-function replacedInputs({ recordings }: ExportPlan): RecordedInput[] {
-  return recordings.flatMap(({ file, state }) => {
-    const contenders = state?.files.filter((one) => !file || one.tracking === file.tracking) ?? [];
-    return contenders.filter((one) => one.path === one.tracking.predictions && !one.isRejected)
-      .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
-      .filter(({ path }) => isPoseFile(path));
-  });
-}
-
-/** Returns whether a job has read exactly this file. A later edit of it is in no table. */
-function* isAmong(
-  inventory: Inventory,
-  inputs: readonly RecordedInput[],
-  file: string,
-): Decision<boolean> {
-  for (const { sha256, fingerprint } of inputs) {
-    // A fingerprint begins with the size, so a large package is not read for nothing.
-    if ((yield* inventory.ifPresent("file", file))?.bytes !== parseInt(fingerprint)) continue;
-    const found = yield* inventory.ifPresent(sha256 === null ? "fingerprint" : "sha256", file);
-    if (found === (sha256 ?? fingerprint)) return true;
-  }
-  return false;
-}
-
 function stateFor(reason: Reason): StudyFile["state"] {
   if (EXPORTED.includes(reason)) return "exported";
   return REPORTED.includes(reason) ? "reported" : "left_out";
 }
 
 /** Returns a function that accounts for a file which belongs to no recording. */
-function reasonsForOthers(
-  study: SurveyedStudy,
-  unlinked: ReadonlySet<string>,
-): (path: string, name: string) => Reason {
+function reasonsForOthers(study: SurveyedStudy): (path: string, name: string) => Reason {
   const withoutExtension = (path: string) => path.replace(/\.\w+$/, "");
   const trackedStems = new Set(study.videos.values().map(withoutExtension));
   return (path, name) => {
     if (name.startsWith(".")) return "hidden";
     if (isRenderedVideo(name)) return "rendered";
-    if (!isPoseFile(name)) {
-      const isConverted = !READABLE_VIDEO.test(name) && trackedStems.has(withoutExtension(path));
-      return isConverted ? "converted" : "untracked";
-    }
-    return unlinked.has(path) ? "unlinked" : "labels";
+    if (isPoseFile(name)) return "labels";
+    const isConverted = !READABLE_VIDEO.test(name) && trackedStems.has(withoutExtension(path));
+    return isConverted ? "converted" : "untracked";
   };
 }

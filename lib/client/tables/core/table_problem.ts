@@ -5,7 +5,7 @@ import { isPoseFile } from "../../study/core/pose_files.ts";
 
 export type TableProblem =
   | { readonly type: "conflict" }
-  /** A file may be a correction or not. Unlike a conflict, that leaves its last table in place. */
+  /** A file may be a correction or not. */
   | { readonly type: "doubt" }
   | { readonly type: "unreadable"; readonly fault: Unreadable }
   | { readonly type: "lost_predictions"; readonly predictions: string }
@@ -20,6 +20,8 @@ export type TableProblem =
   | { readonly type: "video_replaced"; readonly video: string; readonly file: string }
   /** Its file was replaced by one that comes from another tracking. */
   | { readonly type: "other_video"; readonly video: string; readonly file: string }
+  /** Its poses were tracked without their video, so they may be those of another recording. */
+  | { readonly type: "no_video" }
   /** Its video was renamed, and a worker would read the one that now has the old name. */
   | { readonly type: "video_renamed"; readonly video: string; readonly file: string }
   /** Another recording has to keep the name that this one should get. */
@@ -53,6 +55,7 @@ const KINDS: Readonly<Record<TableProblem["type"], ProblemKind>> = {
   stopped: "unfinished",
   video_replaced: "other_video",
   other_video: "other_video",
+  no_video: "other_video",
   video_renamed: "other_video",
   name_taken: "unfinished",
   edited: "edited",

@@ -3,10 +3,9 @@
 import { copiesListedIn } from "../../study/core/copy_links.ts";
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
 import type { PathRules } from "../../study/core/path_rules.ts";
-import { isPoseFile } from "../../study/core/pose_files.ts";
 import { folderFault, folderRecordOf } from "../../study/core/record_lookup.ts";
 import type { TablesRecord } from "../../study/core/study_records.ts";
-import type { SurveyedStudy } from "../../study/core/study_survey.ts";
+import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import type { SubmittedVideo } from "./untracked_videos.ts";
 import { isListed, visibleIn } from "../../study/core/study_folders.ts";
 
@@ -28,12 +27,11 @@ interface MissingFolder {
 
 /**
  * Any folder may hold results, except those of models, and a link to an archive of videos whose
- * results are known to lie elsewhere. A damaged pose file has nothing to export, so it matters only
- * where it may be the remains of a version.
+ * results are known to lie elsewhere.
  */
 export function* mayDecideTable(
   inventory: Inventory,
-  { path, kind, isDamaged }: Unreadable,
+  { path, kind }: Unreadable,
   { study: { home, recordings }, record, submitted }: {
     readonly study: SurveyedStudy;
     readonly record: TablesRecord;
@@ -41,13 +39,6 @@ export function* mayDecideTable(
   },
 ): Decision<boolean> {
   const { paths } = inventory;
-  if (isDamaged && isPoseFile(path)) {
-    const folder = paths.dirname(path);
-    return recordings.some(({ state }) =>
-      state.judge.members.map(paths.dirname).includes(folder)
-    ) ||
-      (record.pose_folders?.includes(paths.recordedPath(home, folder)) ?? false);
-  }
   if (kind !== "listing") return true;
   const isInside = (file: string | undefined) =>
     file !== undefined && paths.isWithin(path, paths.resolve(home, file));
@@ -105,6 +96,20 @@ export function* missingCopyFolders(
     missing.set(place, { place, fault: isAway ? { ...UNMOUNTED, path: place } : fault });
   }
   return [...missing.values()];
+}
+
+/** Returns the proofreading copies that records name, and that have gone. They may have had corrections. */
+export function* missingCopies(
+  inventory: Inventory,
+  { state: { trackings, versions } }: StudyRecording,
+): Decision<string[]> {
+  const missing: string[] = [];
+  for (const { path, record } of trackings.flatMap(({ copies }) => copies)) {
+    // A chosen file has no base. It is missed as a lost version, like a copy whose corrections were seen.
+    if (record.base === undefined || versions.includes(path)) continue;
+    if ((yield* inventory.fact("file", path)).state === "absent") missing.push(path);
+  }
+  return missing;
 }
 
 /**

@@ -15,5 +15,7 @@ export const poseOutlineSchema = z.object({
   source: z.string().nullable(),
   hasPredictions: z.boolean(),
   hasLabels: z.boolean(),
+  /** Whether it has labels, and poses in fewer than half of the first video's frames. */
+  isSparse: z.boolean(),
 });
 export type PoseOutline = z.infer<typeof poseOutlineSchema>;

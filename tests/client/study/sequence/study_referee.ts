@@ -1,6 +1,7 @@
 /**
  * Judges each export by the poses that the files really have, and answers its questions as their owner
- * would. It uses none of the study code, and excuses only what docs/studies.md names.
+ * would. It uses none of the study code. After exit code 0, no table may be stale, misnamed or doubled,
+ * and no version may have been passed over without a question.
  */
 
 import { ok } from "node:assert/strict";
@@ -22,7 +23,7 @@ export function keyOf({ video, model = 0, edits }: Poses): string {
 
 const isBelow = (folder: string, path: string) => (path + sep).startsWith(folder + sep);
 const continues = (later: Poses, earlier: Poses) =>
-  later.video === earlier.video && later.model === earlier.model &&
+  later.video === earlier.video && (later.model ?? 0) === (earlier.model ?? 0) &&
   earlier.edits.every((edit) => later.edits.includes(edit));
 
 const isCopy = (path: string) => sourceOf(path) !== undefined;
@@ -49,23 +50,16 @@ export class StudyReferee {
   readonly #world: StudyWorld;
   /** The versions that the owner has decided against. */
   readonly #rejected = new Set<string>();
+  /** The stray versions that an export has asked about. */
+  readonly #offered = new Set<string>();
   /** The file from which each version of a table was made, by the index. */
   readonly #sources = new Map<string, string>();
-  /** The folders in which the owner has decided against files of these videos. */
-  readonly #against = new Map<string, Set<string>>();
   /** The videos for which a script has saved its poses under the name of a file that counts. */
   readonly #scripted = new Set<string>();
-  /** The proofreading copies over which the owner has saved other poses. */
-  readonly #givenUp: Poses[] = [];
   /** The folders into which the owner has had copies made, and where they are now. */
   #reviewFolders: { readonly made: string; readonly now: string }[] = [];
   /** The files that a command has written, and that the owner has not saved over. */
   #asWritten: string[] = [];
-  /** The versions that a job has given new tracks. */
-  readonly #tracked = new Set<string>();
-  readonly #trackerResults = new Set<string>();
-  /** Poses that were tracked while their path led to no video, or to another one. */
-  readonly #withoutVideo: Poses[] = [];
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -81,25 +75,17 @@ export class StudyReferee {
       this.#world.at(names.at(-1) ?? ""),
       verb === "gather" ? basename(source) : "",
     );
-    const old = existsSync(target) && isCopy(target) ? posesIn(target) : undefined;
     // The record in a folder of results may be all that names their copies.
     if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
       this.#reviewFolders = [];
     }
-    if (verb === "track-poses") this.#tracked.add(keyOf(posesIn(source)));
     const isByProgram = ["review", "track", "predict", "track-poses"].includes(verb ?? "");
     const before = this.#world.files(".slp");
     await this.#world.run(command);
     this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
     if (isByProgram) {
-      const written = this.#world.files(".slp").filter((path) => !before.includes(path));
-      this.#asWritten.push(...written);
-      for (const poses of verb === "track-poses" ? written.map(posesIn) : []) {
-        this.#trackerResults.add(keyOf(poses));
-        if (this.#world.videoAt(poses.path ?? "") !== poses.video) this.#withoutVideo.push(poses);
-      }
+      this.#asWritten.push(...this.#world.files(".slp").filter((path) => !before.includes(path)));
     }
-    if (old && existsSync(target) && !continues(posesIn(target), old)) this.#givenUp.push(old);
     // A new review in the place of a missing folder starts over.
     if (verb === "review" && existsSync(join(target, RECORD))) {
       const others = this.#reviewFolders.filter(({ made }) => made !== target);
@@ -168,22 +154,18 @@ export class StudyReferee {
     const files = world.files(".slp", home).filter((path) =>
       !inner.some((one) => isBelow(one, path))
     );
-    for (const path of files) this.#checkFile(path, tables, report);
-    if (!said.includes("proofreading copies")) {
-      for (const path of this.#copiesOutside(report, files, inner)) {
-        this.#checkFile(path, tables, report);
-      }
+    for (const path of [...files, ...this.#copiesOutside(report, files, inner)]) {
+      this.#checkFile(path, tables, report);
     }
-    const proven = tables.filter(({ poses }) => !this.#isKnownOnlyByPath(poses, files));
-    for (const { path, poses } of proven) {
+    for (const { path, poses } of tables) {
       const name = relative(report.folder, path).replace(/\.csv$/, "");
       const video = world.videoAt(join(home, `${name}.mp4`)) ?? poses.video;
       ok(video === poses.video, `${path} shows ${poses.video}, but is named after ${video}`);
       ok(!isSmoothed(poses) || this.#scripted.has(poses.video), `${path} shows a script's copy`);
-      const isCurrent = world.files(".slp").some((file) => keyOf(posesIn(file)) === keyOf(poses));
-      ok(isCurrent, `no file has the poses of ${path}`);
+      const source = report.recordings.find(({ tables }) => tables.csv === path)?.file;
+      ok(source && keyOf(posesIn(source)) === keyOf(poses), `${path} differs from ${source}`);
       const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
-      const twins = proven.filter((one) => one.poses.video === poses.video);
+      const twins = tables.filter((one) => one.poses.video === poses.video);
       ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
     }
     for (const { path, poses } of mayHaveDropped || inner.length > 0 ? [] : this.#before) {
@@ -217,14 +199,18 @@ export class StudyReferee {
       return [`${command} --drop ${relative(dirname(report.folder), place)}`];
     }
     const row = report.recordings.find(({ problem }) => problem && problem !== "unfinished");
-    ok(row !== undefined, `the owner cannot settle: ${report.problems}`);
+    if (row === undefined) return this.#settleFile(report, command);
     const own = report.files.filter(({ recording }) => recording === row.name).map(({ file }) =>
       file
     );
     const listed = own.filter((path) => path.endsWith(".slp"));
     const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
+    const said = report.problems.join("\n");
+    if (row.problem === "other_video" && said.includes(`--drop ${row.name}`)) {
+      for (const path of listed) this.#rejected.add(keyOf(posesIn(path)));
+      return [`${command} --drop ${row.name}`];
+    }
     if (row.problem === "other_video") {
-      const said = report.problems.join("\n");
       const video = own.findLast((path) =>
         path.endsWith(".mp4") && said.includes(`${basename(path)} is not the video`)
       );
@@ -251,18 +237,38 @@ export class StudyReferee {
       rank(path) >= 0 || this.#scripted.has(posesIn(path).video)
     )
       .sort((one, other) => rank(other) - rank(one));
+    for (const path of versions) this.#rejected.add(keyOf(posesIn(path)));
     if (best === undefined) return [`${command} --drop ${row.name}`];
-    for (const path of versions.filter((one) => keyOf(posesIn(one)) !== keyOf(posesIn(best)))) {
-      this.#rejected.add(keyOf(posesIn(path)));
-      for (let folder = dirname(path); isBelow(world.root, folder); folder = dirname(folder)) {
-        this.#against.set(
-          folder,
-          new Set([...this.#against.get(folder) ?? [], posesIn(path).video]),
-        );
-      }
-    }
     this.#rejected.delete(keyOf(posesIn(best)));
     return [`${command} --use ${world.nameOf(best)}`];
+  }
+
+  /** The owner takes a stray file if it has the latest edit of its video, and otherwise gives it up. */
+  #settleFile({ files, problems, folder }: ExportReport, command: string): string[] {
+    const world = this.#world;
+    const home = dirname(folder);
+    const stray = files.find(({ reason }) => reason === "unlinked")?.file;
+    if (stray === undefined) {
+      const [, quoted, plain] = /--drop (?:'([^']+)'|(\S+))/.exec(problems.join("\n")) ?? [];
+      const name = quoted ?? plain;
+      ok(name !== undefined, `the owner cannot settle: ${problems}`);
+      const place = resolve(home, name);
+      this.#reviewFolders = this.#reviewFolders.filter(({ made }) => made !== place);
+      return [`${command} --drop ${name}`];
+    }
+    const poses = posesIn(stray);
+    const others = world.files(".slp").filter((path) => path !== stray).map(posesIn)
+      .filter(({ video }) => video === poses.video);
+    const isLatest =
+      Math.max(0, ...poses.edits) > Math.max(0, ...others.flatMap((one) => one.edits));
+    const isWanted = isLatest && !isSmoothed(poses) && !this.#offered.has(keyOf(poses));
+    this.#offered.add(keyOf(poses));
+    for (const one of isWanted ? others : [poses]) this.#rejected.add(keyOf(one));
+    return [
+      isWanted
+        ? `${command} --use ${world.nameOf(stray)}`
+        : `${command} --drop ${relative(home, stray)}`,
+    ];
   }
 
   /** Returns the copies that the owner has had made of the study's results, in a folder outside it. */
@@ -293,71 +299,18 @@ export class StudyReferee {
     );
   }
 
-  /** A file must be behind a table, be decided against, or be named for a reason that the manual gives. */
+  /** A file's poses and edits must be in a table, unless the owner has decided against them. */
   #checkFile(path: string, tables: readonly OldTable[], report: ExportReport): void {
     const poses = posesIn(path);
-    const own = tables.filter((table) => table.poses.video === poses.video);
-    const isShown = poses.edits.length === 0
-      ? own.length > 0
-      : own.some((one) => continues(one.poses, poses));
-    if (isShown || this.#rejected.has(keyOf(poses))) return;
-    const account = report.files.find(({ file }) => file.toLowerCase() === path.toLowerCase());
-    if (account?.reason === "other_study") return;
-    if (account?.reason === "other_version" && this.#givenUp.some((one) => continues(one, poses))) {
-      return;
-    }
-    if (account?.reason === "other_version" && this.#hasNoTraceOfDescent(poses)) return;
-    // The tracks of a job are no corrections, so their copy is not missed once that job's files are gone.
-    const isLeftBehind = this.#trackerResults.has(keyOf(poses)) &&
-      !existsSync(sourceOf(path) ?? path);
-    if (account?.reason === "other_version" && isLeftBehind) return;
-    // A script's version of a recorded file outdates a copy that has no corrections of its own.
-    const isOutdated = this.#scripted.has(poses.video) && isCopy(path) &&
-      own.some((one) =>
-        continues({ ...one.poses, model: Math.floor(one.poses.model ?? 0) }, poses)
-      );
-    if (account?.reason === "other_version" && isOutdated) return;
-    const problem = `${path} (${keyOf(poses)}) is ${account?.reason}`;
-    ok(account?.state === "reported" && report.warnings.length > 0, `${problem}, and in no table`);
-    const isIgnored = this.#against.entries().some(([folder, videos]) =>
-      folder !== this.#world.root && videos.size > 1 && isBelow(folder, path)
+    // A script's version of a table keeps the edits of its input.
+    const isShown = tables.some(({ poses: one }) =>
+      continues(one, poses) || continues({ ...one, model: Math.floor(one.model ?? 0) }, poses)
     );
-    // Only the files of a tracking that has a table show its origin.
-    const isLinked = report.recordings.some(({ file }) =>
-      file && poses.origin && posesIn(file).origin === poses.origin
-    );
-    const isReplaced = this.#scripted.has(poses.video);
-    const isInput = this.#tracked.has(keyOf(poses));
+    const { reason } = report.files.find(({ file }) => file.toLowerCase() === path.toLowerCase()) ??
+      {};
     ok(
-      isSmoothed(poses) || isInput || isReplaced || isIgnored || !isLinked,
-      `${problem}, although its origin is known`,
-    );
-  }
-
-  /** Only the study's own predictions of such poses show which video they are of. */
-  #isKnownOnlyByPath(poses: Poses, files: readonly string[]): boolean {
-    const predictions = files.filter((path) => existsSync(`${path}.provenance.json`))
-      .filter((path) => !basename(path).startsWith("tracked")).map(posesIn);
-    // A script may have shifted the result since.
-    const comesFrom = (one: Poses, tracked: Poses) =>
-      continues({ ...one, model: Math.floor(one.model ?? 0) }, tracked);
-    return this.#withoutVideo.filter((tracked) => comesFrom(poses, tracked)).some((tracked) =>
-      files.map(posesIn).filter((one) => comesFrom(one, tracked)).some((one) =>
-        !predictions.some(({ video, model, path }) =>
-          video === one.video && model === one.model && path === one.path
-        )
-      )
-    );
-  }
-
-  /** Returns whether a file beside a copy of `poses` counts, and no earlier version is left to compare. */
-  #hasNoTraceOfDescent(poses: Poses): boolean {
-    const files = this.#world.files(".slp");
-    return files.filter((path) => isCopy(path) && continues(posesIn(path), poses)).some((copy) =>
-      [...this.#sources.values()].some((source) =>
-        dirname(source) === dirname(copy) && files.includes(source) && !isRecorded(source) &&
-        !files.map(posesIn).some((one) => continues(poses, one) && continues(posesIn(source), one))
-      )
+      isShown || this.#rejected.has(keyOf(poses)),
+      `${path} (${keyOf(poses)}) was passed over as ${reason}`,
     );
   }
 

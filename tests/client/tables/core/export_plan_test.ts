@@ -33,7 +33,7 @@ function tablesIn(study: GeneratedStudy, files: Files) {
 }
 
 function hasSucceeded({ plan }: Outcome): boolean {
-  return plan.unreadable.length + plan.edited.length === 0 &&
+  return [plan.unreadable, plan.missing, plan.strays, plan.edited].flat().length === 0 &&
     !plan.recordings.some((one) => one.problem);
 }
 
@@ -145,5 +145,5 @@ Deno.test("every plan keeps the invariants, and a study without faults gets its 
   await fc.assert(fc.property(seeds, (seed) => void (successes += runStudy(seed))), {
     numRuns: STUDIES,
   });
-  ok(successes > 4 * STUDIES, `only ${successes} exports have succeeded`);
+  ok(successes > (QUIET_STEPS + 0.5) * STUDIES, `only ${successes} exports have succeeded`);
 });

@@ -7,7 +7,11 @@ import { planUpkeep } from "../../../../lib/client/study/core/record_upkeep.ts";
 import type { FolderRecord } from "../../../../lib/client/study/core/study_records.ts";
 import { surveyStudy } from "../../../../lib/client/study/core/study_survey.ts";
 import { planCombined } from "../../../../lib/client/tables/core/combined_plan.ts";
-import { type ExportPlan, planExport } from "../../../../lib/client/tables/core/export_plan.ts";
+import {
+  type ExportPlan,
+  hasOpenQuestions,
+  planExport,
+} from "../../../../lib/client/tables/core/export_plan.ts";
 import {
   accountForFiles,
   type StudyFile,
@@ -112,7 +116,7 @@ export class GeneratedStudy {
       home,
       record,
       recordings,
-      hasUnknowns: plan.unreadable.length > 0,
+      hasOpenQuestions: hasOpenQuestions(plan),
       digestOf: String,
     };
     const combined = decide((inventory) => planCombined(inventory, input));
@@ -138,7 +142,6 @@ export class GeneratedStudy {
     });
     if (isInterrupted) return { plan, accounts };
     for (const table of plan.removals) files.delete(this.at(`tables/${table}`));
-    if (combined.type === "remove") files.delete(this.at("tables-combined.csv"));
     if (combined.type === "write") {
       const sha256 = combined.parts.map((part) => part.sha256).sort().join();
       files.set(this.at("tables-combined.csv"), { sha256 });
@@ -214,6 +217,7 @@ export class GeneratedStudy {
         source: trackedAt,
         hasPredictions: true,
         hasLabels: false,
+        isSparse: false,
       },
       videoFiles: [trackedAt],
     });

@@ -161,5 +161,6 @@ Deno.test("an outline has what the file records, and null for the rest", async (
     source: null,
     hasPredictions: true,
     hasLabels: false,
+    isSparse: false,
   });
 });
