@@ -2,6 +2,8 @@
 
 import { merge, object } from "@optique/core/constructs";
 import { message } from "@optique/core/message";
+import { optional } from "@optique/core/modifiers";
+import { argument } from "@optique/core/primitives";
 import { inForeground } from "../downloader/launch.ts";
 import { count } from "../text/amount.ts";
 import type { FinishedRun } from "../remote/run/following.ts";
@@ -12,12 +14,13 @@ import { foundJson, foundText, type PredictionCount } from "../sleap/labels/pred
 import { qualityJson } from "../sleap/quality/quality_table.ts";
 import { listedFiles } from "../sleap/runner/result_files.ts";
 import { defineCommand } from "./command/command.ts";
-import { lastJobArgument, outputOption, resolveJobId } from "./job/job_option.ts";
+import { outputOption, resolveStudyJobId } from "./job/job_option.ts";
 import { withRoom } from "./job/job_session.ts";
 import { fetchAndOpen } from "./job/opened_results.ts";
 import type { ResultsReport } from "./job/result_summary.ts";
 import { printJobEnd, requireFreeResultsFolder, showJob } from "./job/shown_job.ts";
 import { logOptions } from "./option/log_option.ts";
+import { nameValue } from "./option/name_value.ts";
 import { roomOptions } from "./option/room_option.ts";
 import { rtcOption } from "./option/rtc_option.ts";
 import { WORKER_EXITS } from "./terminal/exit_code.ts";
@@ -26,7 +29,10 @@ import { type Measured, missingJson } from "./view/job_report.ts";
 
 const parser = merge(
   object("Job", {
-    job: lastJobArgument,
+    job: optional(argument(nameValue("JOB"), {
+      description:
+        message`Job ID, ID prefix or run name (default: your last job, of this study if you are in one)`,
+    })),
     output: outputOption,
     open: toggle("--open", message`Open the predictions in SLEAP`),
     rtc: rtcOption,
@@ -47,7 +53,7 @@ export const resultsCommand = defineCommand({
   parser,
   async run(flags, io) {
     if (flags.open) return await fetchAndOpen(flags, io);
-    const jobId = await resolveJobId(flags, io);
+    const jobId = await resolveStudyJobId(flags, io);
     using _foreground = await inForeground([jobId], io.env);
     return await withRoom(flags, io, async (room) => {
       const { output, json } = flags;

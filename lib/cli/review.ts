@@ -31,7 +31,7 @@ const parser = merge(
   object("Review", {
     job: optional(argument(nameValue("JOB"), {
       description:
-        message`Job ID, ID prefix, run name or results folder (default: your last prediction)`,
+        message`Job ID, ID prefix, run name or results folder (default: this study's last prediction)`,
     })),
     output: option("--output", path({ metavar: "FILE" }), {
       description: message`New .slp project to write, or with --swaps a folder`,
@@ -74,8 +74,11 @@ export const reviewCommand = defineCommand({
     if (job !== undefined && await jobs.meansFolder(job, io.err)) {
       return print(null, await jobs.reviewFolder(job, { output, frames, swaps }));
     }
-    const last = job === undefined ? await jobs.lastPrediction(io.err) : undefined;
-    const jobId = last ?? await resolveJobId(flags, io);
+    const last = job === undefined ? await jobs.lastJob(Deno.cwd(), "prediction", io.err) : {};
+    if (last.home !== undefined && last.job === undefined) {
+      return print(null, await jobs.reviewFolder(last.home, { output, frames, swaps }));
+    }
+    const jobId = last.job ?? await resolveJobId(flags, io);
     using _foreground = await inForeground([jobId], io.env);
     return await withRoom(flags, io, async (room) => {
       const isLastJob = job === undefined;

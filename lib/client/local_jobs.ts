@@ -14,8 +14,10 @@ import { LocalStore } from "./local/local_store.ts";
 import type { TaskFlags } from "./local/saved_flags.ts";
 import type { LocalModels } from "./models/local_models.ts";
 import type { Review, ReviewOptions } from "./review/review_types.ts";
+import type { StudyOfFolder } from "./study/jobs_in_study.ts";
 import type { ResultState } from "./study/single_result.ts";
 import { isWorkPlace } from "./study/core/study_records.ts";
+import type { TableOrigin } from "./tables/table_origin.ts";
 import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";
 
@@ -129,14 +131,31 @@ export class LocalJobs {
     );
   }
 
-  /** Returns the last prediction that was submitted here, even if a training has followed it. */
-  async lastPrediction(onUnreadable: (reason: string) => void): Promise<JobId | undefined> {
+  /**
+   * Returns the study around `folder` with its last job, or outside a study the last job of all.
+   *
+   * @param kind `prediction` passes over trainings.
+   */
+  async lastJob(
+    folder: string,
+    kind: "prediction" | "any",
+    onUnreadable: (reason: string) => void,
+  ): Promise<Partial<StudyOfFolder>> {
+    const { lastJobOfStudy } = await import("./study/jobs_in_study.ts");
     const summaries = await this.#store.summaries(() => {});
-    return (await this.list(onUnreadable)).find(({ jobId }) => {
+    const jobs = (await this.list(onUnreadable)).map(({ jobId }) => jobId).filter((id) => {
       // A job that was only followed here may be of any kind.
-      const { folders = [], singleFolder } = summaries.get(parentJobId(jobId)) ?? {};
-      return (singleFolder !== null || folders.length > 0) && !folders.some(isWorkPlace);
-    })?.jobId;
+      const { folders = [], singleFolder } = summaries.get(parentJobId(id)) ?? {};
+      const isWanted = kind === "any" || singleFolder !== null || folders.length > 0;
+      return isWanted && !folders.some(isWorkPlace);
+    });
+    return await lastJobOfStudy(folder, jobs, this.#store) ?? { job: jobs[0] };
+  }
+
+  /** @throws {UsageError} If the file is not a current table of a study. */
+  async tableOrigin(table: string): Promise<TableOrigin> {
+    const { tableOrigin } = await import("./tables/table_origin.ts");
+    return await tableOrigin(table, this.#store.predictions);
   }
 
   /** Returns a job's results folder, and the results if they are downloaded. */

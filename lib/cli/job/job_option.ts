@@ -74,6 +74,23 @@ export async function resolveJobId(
   );
 }
 
+/**
+ * Like {@linkcode resolveJobId}, but in a study the default is that study's last job.
+ *
+ * @throws {UsageError} Also if this computer has submitted none of that study's jobs.
+ */
+export async function resolveStudyJobId(
+  flags: JobSessionFlags & { readonly job: string | undefined },
+  io: Io,
+): Promise<JobId> {
+  if (flags.job !== undefined) return await resolveJobId(flags, io);
+  const { home, job } = await (await localJobsOf(io)).lastJob(Deno.cwd(), "any", io.err);
+  if (job !== undefined || home === undefined) return job ?? await resolveJobId(flags, io);
+  throw new UsageError(
+    `This computer has submitted no job of the study in ${home}. Name a job from \`sleap-rtc jobs\`.`,
+  );
+}
+
 export async function localJobsOf(io: Io): Promise<LocalJobs> {
   const { installationFolder } = await import("../../settings/config.ts");
   const { LocalJobs } = await import("../../client/local_jobs.ts");

@@ -9,7 +9,7 @@ import { installationFolder } from "../../settings/config.ts";
 import { predictionsIn } from "../../sleap/labels/result_contents.ts";
 import { EXIT } from "../terminal/exit_code.ts";
 import type { Io } from "../terminal/io.ts";
-import { resolveJobId } from "./job_option.ts";
+import { resolveStudyJobId } from "./job_option.ts";
 import type { JobSessionFlags } from "./job_session.ts";
 import { openInSleap } from "./sleap_label.ts";
 
@@ -25,7 +25,7 @@ export async function fetchAndOpen(
   },
   io: Io,
 ): Promise<number> {
-  const jobId = await resolveJobId(flags, io);
+  const jobId = await resolveStudyJobId(flags, io);
   // Ctrl-C reaches both processes. Trap it here, and let the child print the next steps.
   const interruption = io.interruption();
   const { executable, leading } = selfCommand();

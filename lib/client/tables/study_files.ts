@@ -11,10 +11,10 @@ import {
   INDEX_NAME,
   tableName,
   TABLES_FOLDER,
-  TABLES_RECORD,
   type TablesRecord,
 } from "../study/core/study_records.ts";
 import type { StudyState } from "../study/study_state.ts";
+import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { changeUnlessBusy } from "./busy_file.ts";
 import type { CombinedStep } from "./core/combined_plan.ts";
 import { digestOf } from "./work_folder.ts";

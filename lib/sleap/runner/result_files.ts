@@ -23,6 +23,8 @@ export const MODEL_LOG_NAME = "training_log.csv";
 
 /** The table's name beside a batch's predictions. */
 export const QUALITY_TABLE = "quality.csv";
+/** The hidden record of a study's tables, which marks its folder. */
+export const TABLES_RECORD = ".sleap-rtc-tables.json";
 
 /** Returns whether the file's folder holds a model. */
 export function marksModelFolder(path: string): boolean {

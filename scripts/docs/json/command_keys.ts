@@ -5,6 +5,7 @@
 
 import type { Review, ReviewCopy } from "../../../lib/client/review/review_types.ts";
 import type { ExportReport } from "../../../lib/client/tables/export_contract.ts";
+import type { OriginStep, TableOrigin } from "../../../lib/client/tables/table_origin.ts";
 import type { Keys, KeysOf, KeyTable } from "./key_table.ts";
 import { MISSING_MODEL_KEYS } from "./result_keys.ts";
 
@@ -70,6 +71,29 @@ export const COMMAND_OUTPUT = {
       task_states: ["list", "The [state of each task](#task-state)"],
       failures: ["list", "The first three [failed tasks](#failed-task)"],
     },
+  },
+  "Table origin": {
+    about: "`why TABLE` prints these keys.",
+    keys: {
+      table: ["text", "The table"],
+      video: ["text", "Its video, or the path that it was tracked at"],
+      file: ["text", "The `.slp` file that it shows"],
+      corrected: ["boolean", "Whether that file differs from the predictions"],
+      model: ["text or null", "The model's name, as in the index"],
+      steps: ["list", "The [jobs](#origin-step) that have made its poses and tracks, in order"],
+    } satisfies KeysOf<TableOrigin>,
+  },
+  "Origin step": {
+    about: "The `steps` of `why TABLE` have these keys.",
+    keys: {
+      job_id: ["text", "The job's run"],
+      submitted_at: ["text", "When it was submitted"],
+      sleap_nn_version: ["text or null", "The version that has run it"],
+      model_files: ["list", "The `path` and `sha256` of each file of its models"],
+      options: ["list", "Its options, as flags of `track`"],
+      command: ["list or null", "The words of the command that repeats it, without `--output`"],
+      obstacle: ["text or null", "Why there is no such command"],
+    } satisfies KeysOf<OriginStep>,
   },
   "Task state": {
     about: "The `task_states` of `why` have these keys.",

@@ -216,6 +216,8 @@ export interface JobFacts {
 export class Laptop {
   readonly store: LocalStore;
   hasRoom = true;
+  /** What its exports have said while they ran. */
+  readonly notes: string[] = [];
   readonly #home: string;
 
   constructor(home: string) {
@@ -332,7 +334,7 @@ export class Laptop {
       jobsFolder: this.#home,
       store: this.store,
       signal: new AbortController().signal,
-      tell() {},
+      tell: (note) => void this.notes.push(note),
       ignoredFlags: () => Promise.resolve([]),
       run: async ({ files, subfolders, output, formats }) => {
         if (!this.hasRoom) throw new Error("Not in a room");

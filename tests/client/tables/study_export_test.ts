@@ -16,11 +16,7 @@ import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
-import {
-  FOLDER_RECORD,
-  TABLES_RECORD,
-  tablesRecordSchema,
-} from "../../../lib/client/study/core/study_records.ts";
+import { FOLDER_RECORD, tablesRecordSchema } from "../../../lib/client/study/core/study_records.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { LabelTable } from "../../../lib/sleap/labels/training_package/label_table.ts";
@@ -40,6 +36,11 @@ import {
   tableIn,
   write,
 } from "../study/study_scene.ts";
+import { findMovedVideos } from "../../../lib/client/review/moved_videos.ts";
+import { requestOf } from "../../../lib/client/review/prediction_origin.ts";
+import { ForeignLabels } from "../../../lib/sleap/labels/foreign_labels.ts";
+import { findLocalVideos } from "../../../lib/sleap/labels/videos/local_videos.ts";
+import { TABLES_RECORD } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 
 const FIRST = "day1/predictions/cage1.predictions.slp";
@@ -523,6 +524,38 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     deepEqual(files.map(({ reason }) => reason), [...reasons, "unlinked", "unreadable"]);
     const dropped = requireTables(await run({ drop: ["final", "labels.v001.slp"] }));
     deepEqual(dropped.files.map(({ reason }) => reason), [...reasons, "dropped", "dropped"]);
+  },
+  async "a review follows a video that the study has found, and a training is offered it"(
+    { laptop, at, run },
+  ) {
+    const old = at("day2/cage3.mp4");
+    await laptop.track(at("day2/predictions/cage3"), "day2cage3", { videoPath: old });
+    const moved = write(at("treated/rat7.mp4"), "");
+    renameSync(old, moved);
+    requireTables(await run());
+    await using labels = new ForeignLabels();
+    const file = at("day2/predictions/cage3.predictions.slp");
+    deepEqual([...await findMovedVideos(file, await requestOf(file), labels)], [[0, [moved]]]);
+    const [listed = []] = await labels.listVideos([file]);
+    const place = { labelsPath: edit(file, [], at("fixes.slp")), scope: 0, isNeeded: true };
+    const [found] = await findLocalVideos(listed.map((one) => ({ ...one, ...place })), {}, labels);
+    deepEqual([found?.match, found?.unconfirmed.map(({ paths }) => paths)], [undefined, [[moved]]]);
+  },
+  async "an export names a file once, when it starts to count as a correction"(
+    { laptop, at, run },
+  ) {
+    const named = async () => {
+      laptop.notes.length = 0;
+      await run();
+      return laptop.notes.filter((note) => note.startsWith("Using")).join().split(/[\\/]/).at(-1);
+    };
+    equal(await named(), "");
+    edit(at(FIRST), [1]);
+    equal(await named(), "cage1.predictions.slp");
+    edit(at(FIRST), [2]);
+    equal(await named(), "");
+    edit(at("day1/predictions/cage2.predictions.slp"), [1], at("day1/predictions/final.slp"));
+    equal(await named(), "final.slp");
   },
   async "a stray version holds the combined table back"({ at, run, track }) {
     await run({ combined: true });

@@ -46,6 +46,7 @@ export interface StudyJob {
     readonly model_name?: string;
     readonly options: Readonly<Record<string, unknown>>;
   };
+  readonly worker?: Readonly<Record<string, unknown>>;
   readonly results: readonly RecordedResult[];
   readonly export_revision?: number;
   readonly earlier_exports?: readonly SavedExport[];

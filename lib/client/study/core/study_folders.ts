@@ -1,8 +1,9 @@
 /** Decides which folders belong to a study, and which others may be searched for its files. */
 
 import { isStorageFolder } from "../../../base/system_file.ts";
+import { TABLES_RECORD } from "../../../sleap/runner/result_files.ts";
 import { type Decision, type Inventory, type Listing, remembered } from "./inventory.ts";
-import { TABLES_RECORD, TABLES_WORK } from "./study_records.ts";
+import { TABLES_WORK } from "./study_records.ts";
 
 /** Levels above a folder that are searched for its videos. Three reach over `study/day1/predictions`. */
 const LEVELS_MAX = 3;

@@ -18,10 +18,9 @@ export const OLD_COPY_RECORD = ".sleap-rtc-copies.json";
 /** Follows the name of a file whose corrections are in another file. */
 export const CORRECTION_ENDING = ".provenance.corrected.json";
 
-/** The folder that `export` fills, and the hidden record beside it, which marks a study's folder. */
+/** The folder that `export` fills. */
 export const TABLES_FOLDER = "tables";
-export const TABLES_RECORD = ".sleap-rtc-tables.json";
-/** The hidden folder beside those, to which its jobs download. */
+/** The hidden folder beside it, to which its jobs download. */
 export const TABLES_WORK = ".sleap-rtc-tables";
 /** They lie outside the folder, so that a script can take every file in it for a recording's table. */
 export const INDEX_NAME = `${TABLES_FOLDER}-index.csv`;

@@ -1,5 +1,6 @@
 /** Lists a whole study: its folders, its recordings, and what cannot be read in it. */
 
+import { TABLES_RECORD } from "../../../sleap/runner/result_files.ts";
 import { ownedFilesIn } from "./file_owners.ts";
 import type { Decision, Inventory, Unreadable } from "./inventory.ts";
 import { isPoseFile } from "./pose_files.ts";
@@ -21,7 +22,7 @@ import {
   visibleIn,
 } from "./study_folders.ts";
 import { guessHome, wholeTree } from "./study_reach.ts";
-import { TABLES_FOLDER, TABLES_RECORD } from "./study_records.ts";
+import { TABLES_FOLDER } from "./study_records.ts";
 import { filesOf, type Tracking } from "./tracking.ts";
 import { groupByBodyParts } from "./tracking_lookup.ts";
 import { findMovedVideos } from "./video_search.ts";

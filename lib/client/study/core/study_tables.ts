@@ -2,16 +2,11 @@
 
 import type { VideoExport } from "../../../sleap/quality/core/proofreading.ts";
 import { EXPORT_FORMATS, type ExportFormat } from "../../../sleap/runner/prediction_export.ts";
+import { TABLES_RECORD } from "../../../sleap/runner/result_files.ts";
 import { mayLackPoses } from "./export_revision.ts";
 import { type Decision, type Inventory, remembered } from "./inventory.ts";
 import { exportedAround } from "./study_folders.ts";
-import {
-  tableName,
-  type TableRecord,
-  TABLES_FOLDER,
-  TABLES_RECORD,
-  type TablesRecord,
-} from "./study_records.ts";
+import { tableName, type TableRecord, TABLES_FOLDER, type TablesRecord } from "./study_records.ts";
 import { recordedFilesOf, type Tracking } from "./tracking.ts";
 import type { InputJudge } from "./video_exports.ts";
 

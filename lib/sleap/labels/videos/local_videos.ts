@@ -2,6 +2,7 @@
 
 import { readdir, realpath, stat } from "node:fs/promises";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { memoized } from "../../../base/memoized.ts";
 import { videoPattern } from "../../../base/video_type.ts";
 import { mayLookUp } from "../../../os/disk/confinement.ts";
 import { isWithin } from "../../../os/platform/paths.ts";
@@ -21,6 +22,7 @@ import {
   tailRoutes,
   type VideoRoute,
 } from "./resolver.ts";
+import { studyVideos } from "./study_videos.ts";
 
 /** The formats that SLEAP reads. Labels from someone else could otherwise get any file uploaded. */
 const IS_VIDEO = videoPattern("movie", "image", "tiff", "hdf5", "labels");
@@ -61,10 +63,11 @@ export async function findLocalVideos<Video extends LocalReference>(
     formerPaths.set(labels, path);
     return path;
   };
+  const studyOf = memoized(studyVideos);
   // A map cannot name a temporary folder, so an unpacked file is known as `project.zip/videos/a.mp4`.
   const { archive = "", folder = "" } = search.archive ?? {};
   return await resolveVideos(videos, {
-    routes: (video) => localRoutes(video, search, formerPathOf),
+    routes: (video) => localRoutes(video, search, { formerPathOf, studyOf }),
     find: async (wanted) => {
       const path = await finder.find(rebased(wanted, archive, folder));
       return path === undefined ? undefined : { path, name: rebased(path, folder, archive) };
@@ -83,7 +86,10 @@ function rebased(path: string, from: string, to: string): string {
 async function* localRoutes(
   video: LocalReference,
   { moved = [], maps = [], archive }: LocalSearch,
-  formerPathOf: (labels: string) => Promise<string | undefined>,
+  { formerPathOf, studyOf }: {
+    formerPathOf(labels: string): Promise<string | undefined>;
+    readonly studyOf: typeof studyVideos;
+  },
 ): AsyncGenerator<VideoRoute[]> {
   const [replaced] = mapRoutes(video, moved, "own");
   if (replaced !== undefined) return yield [replaced];
@@ -103,7 +109,10 @@ async function* localRoutes(
   if (mapped.length > 0) return yield* isAbsolute(first) ? [exact, ...mapped] : [...mapped, exact];
   yield exact;
   const near = nearRoutes(video, await formerPathOf(labelsPath));
-  yield [...near, ...isUnpacked ? packedRoutes(video, archive.files) : guessRoutes(video)];
+  if (isUnpacked) return yield [...near, ...packedRoutes(video, archive.files)];
+  const known = ((await studyOf(folder)).get(first) ?? [])
+    .map((place): VideoRoute => ({ kind: "guess", relocate: () => place }));
+  yield [...near, ...known, ...guessRoutes(video)];
 }
 
 /**

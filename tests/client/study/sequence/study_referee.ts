@@ -206,7 +206,10 @@ export class StudyReferee {
     const listed = own.filter((path) => path.endsWith(".slp"));
     const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
     const said = report.problems.join("\n");
-    if (row.problem === "other_video" && said.includes(`--drop ${row.name}`)) {
+    const lacksVideo = report.problems.some((line) =>
+      line.split(": Its poses were tracked without")[0]?.split(/, | and /).includes(row.name)
+    );
+    if (lacksVideo) {
       for (const path of listed) this.#rejected.add(keyOf(posesIn(path)));
       return [`${command} --drop ${row.name}`];
     }
