@@ -7,20 +7,21 @@ import { taskOf } from "./core/job_record.ts";
 import type { PoseFile, RecordingVersions } from "./core/recording_state.ts";
 import { planSelection, versionIn } from "./core/selection_plan.ts";
 import type { SurveyedStudy } from "./core/study_survey.ts";
-import { planAcceptance } from "./core/unlinked_files.ts";
+import { planAcceptance, unlinkedFiles } from "./core/unlinked_files.ts";
 import type { StudyState } from "./study_state.ts";
 import { applyUpkeep } from "./study_upkeep.ts";
 import { unreadableText } from "./study_warnings.ts";
 
-/** Makes the unlinked files that the paths name versions of their videos. Returns whether there were any. */
+/** Makes the unlinked files that the paths name versions of their videos. Returns those files. */
 export async function acceptUnlinked(
   paths: readonly string[],
   study: SurveyedStudy,
   state: StudyState,
-): Promise<boolean> {
-  const changes = await state.decide(planAcceptance, study, paths);
+): Promise<ReadonlySet<string>> {
+  const files = (await state.decide(unlinkedFiles, study)).intersection(new Set(paths));
+  const changes = await state.decide(planAcceptance, study, files);
   await applyUpkeep(state, { changes, marks: new Map() });
-  return changes.length > 0;
+  return files;
 }
 
 /**

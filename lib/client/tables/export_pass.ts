@@ -57,6 +57,8 @@ export class ExportPasses implements AsyncDisposable {
   readonly warnings = new Set<string>();
   /** The files that have started to count as corrections. */
   readonly corrections = new Set<string>();
+  /** The absolute paths whose videos the user has accepted with `--use`. */
+  chosen: readonly string[] = [];
   #options: ExportOptions;
   readonly #context: SummaryContext;
   readonly #meter = new ProgressMeter();
@@ -68,7 +70,6 @@ export class ExportPasses implements AsyncDisposable {
   readonly #observers = new AsyncDisposableStack();
   #observed: ObservedStudy;
 
-  /** @param options Its paths must be absolute. */
   constructor(observed: ObservedStudy, options: ExportOptions, context: SummaryContext) {
     this.#observed = observed;
     this.#options = options;
@@ -136,6 +137,7 @@ export class ExportPasses implements AsyncDisposable {
     const warn = (warning: string) => void this.warnings.add(warning);
     const plan = await state.decide(planExport, study, {
       ...this.#options,
+      use: this.chosen,
       saved,
       submitted: await readSubmittedVideos(study, this.#context.store, warn),
       drafts: this.#drafts,

@@ -65,7 +65,7 @@ export async function exportStudy(
   for (const path of options.use ?? []) {
     use.push(await state.decide(asListed, study.home, resolve(path)));
   }
-  await using passes = new ExportPasses({ study, state }, { ...options, use }, {
+  await using passes = new ExportPasses({ study, state }, options, {
     ...context,
     store,
   });
@@ -76,11 +76,12 @@ export async function exportStudy(
   });
   if (hasWaited) await passes.observe();
   if (use.length > 0) {
-    if (await acceptUnlinked(use, passes.observed.study, passes.observed.state)) {
-      await passes.observe();
-    }
+    const accepted = await acceptUnlinked(use, passes.observed.study, passes.observed.state);
+    if (accepted.size > 0) await passes.observe();
     const recordings = passes.observed.study.recordings.map((one) => one.state);
     const setAside = await selectVersions(use, recordings, passes.observed.state);
+    // Nobody has been told yet if such a file has the poses of another video, so the choice cannot accept that.
+    passes.chosen = use.filter((path) => !accepted.has(path));
     for (const warning of setAsideWarnings(setAside)) passes.warnings.add(warning);
     await passes.observe();
   }

@@ -3,6 +3,7 @@
 import { TABLES_RECORD } from "../../../sleap/runner/result_files.ts";
 import { ownedFilesIn } from "./file_owners.ts";
 import type { Decision, Inventory, Unreadable } from "./inventory.ts";
+import { isTrackerOnly } from "./job_record.ts";
 import { isPoseFile } from "./pose_files.ts";
 import { folderFault } from "./record_lookup.ts";
 import type { TrackedVideo } from "./recording_groups.ts";
@@ -115,6 +116,16 @@ export function* surveyStudy(
     stopped: yield* stoppedResults(inventory, unused),
     unreadable,
   };
+}
+
+/** Whether its poses were tracked without their video. A study of nothing but poses has no video to confuse. */
+export function lacksVideo(
+  { video, state: { files, file } }: Pick<StudyRecording, "video" | "state">,
+  { recordings }: SurveyedStudy,
+): boolean {
+  const { tracking } = files.find(({ path }) => path === file) ?? {};
+  return video.isUnverified === true && isTrackerOnly(tracking?.provenance) &&
+    recordings.some((one) => one.video.fingerprint !== undefined);
 }
 
 /** Returns the subfolders that have been exported by themselves. */

@@ -34,15 +34,15 @@ function* predictsOneVideo(inventory: Inventory, file: string): Decision<boolean
   return !(yield* inventory.ifPresent("signature", file))?.isSelection;
 }
 
-/** Records the unlinked files that `--use` names. */
+/** Records unlinked files as versions. */
 export function* planAcceptance(
   inventory: Inventory,
   study: SurveyedStudy,
-  named: readonly string[],
+  files: ReadonlySet<string>,
 ): Decision<RecordChange[]> {
   const { ownerOf } = yield* ownedFilesIn(inventory, yield* wholeTree(inventory, study.home));
   const changes: RecordChange[] = [];
-  for (const file of (yield* unlinkedFiles(inventory, study)).intersection(new Set(named))) {
+  for (const file of files) {
     const tracking = ownerOf.get(file) ?? (yield* trackingAt(inventory, file));
     changes.push(...yield* planAdoption(inventory, file, tracking));
   }

@@ -4,7 +4,7 @@ import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { inputOf, type RecordedInput } from "../../study/core/job_record.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
 import { ignoringFolder } from "../../study/core/saved_files.ts";
-import type { SurveyedStudy } from "../../study/core/study_survey.ts";
+import { lacksVideo, type SurveyedStudy } from "../../study/core/study_survey.ts";
 import { unlinkedFiles } from "../../study/core/unlinked_files.ts";
 
 /** It stops the export until the user takes it with `--use`, or leaves it out with `--drop`. */
@@ -66,14 +66,16 @@ function foldersInUse(
 }
 
 /** Returns the pose files that were tracked, if their results are still there and have not lost to others. */
-export function replacedInputs({ recordings }: SurveyedStudy): RecordedInput[] {
-  return recordings.flatMap(({ state: { files, file } }) => {
-    const current = files.find(({ path }) => path === file);
-    return files.filter((one) => !current || one.tracking === current.tracking)
-      .filter((one) => one.path === one.tracking.predictions && !one.isRejected)
-      .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
-      .filter(({ path }) => isPoseFile(path));
-  });
+export function replacedInputs(study: SurveyedStudy): RecordedInput[] {
+  return study.recordings.filter((one) => !lacksVideo(one, study)).flatMap(
+    ({ state: { files, file } }) => {
+      const current = files.find(({ path }) => path === file);
+      return files.filter((one) => !current || one.tracking === current.tracking)
+        .filter((one) => one.path === one.tracking.predictions && !one.isRejected)
+        .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
+        .filter(({ path }) => isPoseFile(path));
+    },
+  );
 }
 
 /** Returns whether a job has read exactly this file. A later edit of it is in no table. */

@@ -1,13 +1,16 @@
 /** Lists every recording that a study has or should have, with its name and what keeps it from a table. */
 
 import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
-import { isTrackerOnly } from "../../study/core/job_record.ts";
 import { spellingKey } from "../../study/core/path_spelling.ts";
 import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile, RecordingVersions } from "../../study/core/recording_state.ts";
 import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
-import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
+import {
+  lacksVideo,
+  type StudyRecording,
+  type SurveyedStudy,
+} from "../../study/core/study_survey.ts";
 import { type EarlierRecording, isOtherContent, matchEarlier } from "./known_recordings.ts";
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
@@ -152,16 +155,11 @@ function* examine(
   const accepted = isChosen && doubts.size > 0 ? [...doubts.keys()] : known?.accepted;
   const [problem] = [...doubts].flatMap(([key, doubt]) => accepted?.includes(key) ? [] : doubt);
   if (file === undefined) return { ...listed, accepted, problem: problem ?? whyNoneCounts(state) };
-  if (video.isUnverified && isTrackerOnly(file.tracking.provenance) && knowsVideos(study)) {
+  if (lacksVideo({ video, state }, study)) {
     return { ...listed, accepted, problem: { type: "no_video" } };
   }
   const origin = (yield* inventory.ifPresent("outline", file.path))?.origin ?? undefined;
   return { ...listed, file, origin, accepted, problem };
-}
-
-/** A study of nothing but poses has no video to confuse. */
-function knowsVideos({ recordings }: SurveyedStudy): boolean {
-  return recordings.some(({ video }) => video.fingerprint !== undefined);
 }
 
 /** Another video's file can make two trackings look as if they had different body parts. */

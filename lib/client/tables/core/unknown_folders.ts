@@ -105,7 +105,7 @@ export function* missingCopies(
 ): Decision<string[]> {
   const missing: string[] = [];
   for (const { path, record } of trackings.flatMap(({ copies }) => copies)) {
-    // A chosen file has no base. It is missed as a lost version, like a copy whose corrections were seen.
+    // A file that has counted is missed as a lost version instead. One that was only chosen has no base.
     if (record.base === undefined || versions.includes(path)) continue;
     if ((yield* inventory.fact("file", path)).state === "absent") missing.push(path);
   }
