@@ -24,34 +24,28 @@ export const MTU_ADVICE =
   "lower the MTU of the VPN or network interface, for example to 1280, or ask the network's " +
   "administrator to clamp the TCP MSS and to let ICMP through";
 
+interface PacketCheck {
+  readonly room: ServerAddress;
+  readonly signal: AbortSignal;
+  readonly answerMs?: number;
+}
+
 /**
  * Returns a finding if the server answers a small request, but a large request or response never arrives.
  *
  * @throws The signal's reason, if it is aborted.
  */
-export async function checkLargePackets(
-  { room, signal, answerMs = ANSWER_MS }: {
-    readonly room: ServerAddress;
-    readonly signal: AbortSignal;
-    readonly answerMs?: number;
-  },
-): Promise<Finding | undefined> {
-  const ask = async (request: Omit<ServerRequest, "signal">, limitMs = answerMs) => {
-    const late = AbortSignal.timeout(limitMs);
-    const outcome = await requestServer(room, {
-      ...request,
-      signal: AbortSignal.any([signal, late]),
-    })
-      .then(() => "answered", () => late.aborted ? "silent" : "failed");
-    signal.throwIfAborted();
-    return outcome;
-  };
+export async function checkLargePackets(options: PacketCheck): Promise<Finding | undefined> {
+  const { room, answerMs = ANSWER_MS } = options;
   const headers = { "x-padding": randomBytes(PADDING_BYTES).toString("hex") };
-  const sent = await ask({ path: "/health", headers });
-  const received = await ask({ path: "/openapi.json" }, DOWNLOAD_FACTOR * answerMs);
+  const sent = await ask({ path: "/health", headers }, options);
+  const received = await ask({ path: "/openapi.json" }, {
+    ...options,
+    answerMs: DOWNLOAD_FACTOR * answerMs,
+  });
   if (sent !== "silent" && received !== "silent") return undefined;
   // The server may have stopped answering altogether.
-  if (await ask({ path: "/health" }) !== "answered") return undefined;
+  if (!await answersSmallRequest(options)) return undefined;
   const direction = sent !== "silent" ? "from" : received !== "silent" ? "to" : "to and from";
   return {
     part: "server",
@@ -60,4 +54,21 @@ export async function checkLargePackets(
     next: MTU_ADVICE,
     kind: "server_unreachable",
   };
+}
+
+/** @throws The signal's reason, if it is aborted. */
+export async function answersSmallRequest(options: PacketCheck): Promise<boolean> {
+  return await ask({ path: "/health" }, options) === "answered";
+}
+
+async function ask(
+  request: Pick<ServerRequest, "path" | "headers">,
+  { room, signal, answerMs = ANSWER_MS }: PacketCheck,
+): Promise<"answered" | "silent" | "failed"> {
+  const late = AbortSignal.timeout(answerMs);
+  const either = AbortSignal.any([signal, late]);
+  const outcome = await requestServer(room, { ...request, isPlain: true, signal: either })
+    .then(() => "answered" as const, () => late.aborted ? "silent" as const : "failed" as const);
+  signal.throwIfAborted();
+  return outcome;
 }

@@ -18,7 +18,7 @@ import { decodeJson } from "../protocol/decoding/decode.ts";
 import { SOFTWARE_VERSION } from "../protocol/name/version.ts";
 import type { RoomAccess } from "../settings/config.ts";
 import type { Finding } from "./finding.ts";
-import { MTU_ADVICE } from "./packet_check.ts";
+import { answersSmallRequest, checkLargePackets, MTU_ADVICE } from "./packet_check.ts";
 
 /** Timeout for connecting and receiving the response. */
 const ANSWER_MS = 5 * SECOND_MS;
@@ -50,7 +50,11 @@ export async function* checkServer(
   signal.throwIfAborted();
   if (typeof answer !== "string") {
     const fault = await explainConnectionError(answer, { server, authority }, signal);
-    return yield broken(
+    const check = { room: { server, authority }, signal, answerMs };
+    const mayLosePackets = fault === undefined && server.startsWith("http:") &&
+      await answersSmallRequest(check);
+    const lost = mayLosePackets ? await checkLargePackets(check) : undefined;
+    return yield lost ?? broken(
       fault === undefined
         ? `Connected to ${server}${by}, but received no response`
         : `Cannot connect to ${server}: ${fault.reason}`,

@@ -30,6 +30,8 @@ export interface ServerRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** Skips TLS at an `http://` address, whose handshake needs large packets. Only for requests without a secret. */
+  readonly isPlain?: true;
   readonly signal: AbortSignal;
 }
 
@@ -42,6 +44,7 @@ export interface ServerResponse {
 
 /** Options for one connection. */
 export interface ConnectionChoices extends Pick<ConnectionOptions, "rejectUnauthorized"> {
+  readonly isPlain?: true | undefined;
   /** Called whenever TCP has connected, before a handshake. */
   readonly connected?: (() => void) | undefined;
 }
@@ -50,7 +53,7 @@ export interface ConnectionChoices extends Pick<ConnectionOptions, "rejectUnauth
 export function connectionOptions(
   { server, authority }: ServerAddress,
   signal: AbortSignal,
-  { connected, ...tls }: ConnectionChoices = {},
+  { connected, isPlain, ...tls }: ConnectionChoices = {},
 ): Pick<RequestOptions, "createConnection" | "rejectUnauthorized"> & { readonly ca?: string[] } {
   const proxy = proxyOf(server);
   const url = new URL(server);
@@ -67,7 +70,7 @@ export function connectionOptions(
   const trust = authority === undefined ? tls : { ...tls, ca: [authority, ...rootCertificates] };
   const isDirect = proxy === undefined && isIP(target.host) !== 0;
   if (isDirect && (isSecure || !CAN_TAKE_OVER_SOCKETS)) return trust;
-  if (!isSecure) return connectWith(() => connectPreferringTls(open, signal));
+  if (!isSecure) return connectWith(isPlain ? open : () => connectPreferringTls(open, signal));
   return connectWith(async () =>
     connectTls({ ...tlsName(target.host), ...trust, socket: await open() })
   );
@@ -85,7 +88,8 @@ export async function requestServer(
 ): Promise<ServerResponse> {
   const { server } = address;
   try {
-    return await send(server, request, connectionOptions(address, request.signal));
+    const { signal, isPlain } = request;
+    return await send(server, request, connectionOptions(address, signal, { isPlain }));
   } catch (error) {
     const proxy = proxyOf(server);
     const hasNoTunnel = error instanceof ProxyError && NO_TUNNEL_STATUSES.includes(error.status);
