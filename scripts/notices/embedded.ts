@@ -23,9 +23,7 @@ function versioned(part: Component, binary: string, pattern: RegExp, vendor?: st
 }
 
 function addonParts(binary: string): Component[] {
-  const openssl = binary.includes("OpenSSL 1.")
-    ? github("openssl/openssl", "OpenSSL", "1998-2019 The OpenSSL Project")
-    : github("openssl/openssl", "Apache-2.0");
+  const openssl = github("openssl/openssl", "Apache-2.0");
   const gcc = github("gcc-mirror/gcc", "GPL-3.0-or-later WITH GCC-exception-3.1");
   return [
     versioned(openssl, binary, /OpenSSL (\d+\.\d+\.\d+[a-z]*) +\d+ \w{3} \d{4}/, "openssl"),

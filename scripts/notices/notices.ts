@@ -18,7 +18,6 @@ const ACCEPTED = [
   "HDF5",
   "MPL-2.0",
   "NIST-Software",
-  "OpenSSL",
   "Unicode-3.0",
   "Zlib",
 ];

@@ -63,12 +63,11 @@ Deno.test("a part without a licence file needs a copyright holder, and gets the 
   match(formatNotices("", [{ ...part, copyright: "A lab" }]), /\(c\) A lab.*hereby granted/s);
 });
 
-Deno.test("the binary decides OpenSSL's version and licence, and which crates need a review", () => {
+Deno.test("the binary decides OpenSSL's version, and which crates need a review", () => {
   const openssl = (binary: string) => {
     const [part] = embeddedParts("@node-datachannel/linux-x64-gnu@0.33.7", binary);
     return [part?.version, part?.license];
   };
-  deepEqual(openssl("OpenSSL 1.1.1w  11 Sep 2023"), ["1.1.1w", "OpenSSL"]);
   deepEqual(openssl("OpenSSL 3.3.1 4 Jun 2024"), ["3.3.1", "Apache-2.0"]);
   throws(() => openssl(""), /Cannot find the version of openssl/);
   throws(

@@ -53,14 +53,13 @@ Deno.test({
         components.filter(({ scope }) => scope === "optional").map(({ name }) => name),
         TARGETS.map(({ addon }) => addon).sort(),
       );
-      // SECURITY.md states this.
+      const hasOpenSsl = ({ dependsOn }: (typeof dependencies)[number]) =>
+        dependsOn.some((part) => part.startsWith("openssl@3."));
       deepEqual(
-        dependencies.filter(({ dependsOn }) => dependsOn.includes("openssl@1.1.1w")).map((
-          { ref },
-        ) => ref),
-        ["@node-datachannel/linux-arm64-gnu@0.33.7", "@node-datachannel/linux-x64-gnu@0.33.7"],
+        dependencies.filter(hasOpenSsl).map(({ ref }) => ref),
+        TARGETS.map(({ addon }) => `${addon}@0.33.7`).sort(),
       );
-      ok(components.some(({ cpe }) => cpe?.startsWith("cpe:2.3:a:openssl:openssl:1.1.1w:")));
+      ok(components.some(({ cpe }) => cpe?.startsWith("cpe:2.3:a:openssl:openssl:3.")));
     }),
 });
 

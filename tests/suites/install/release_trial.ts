@@ -79,7 +79,7 @@ Deno.test("the compiled release", async (t) => {
     const { peer_id } = await worker.line(isReady, "that the worker is ready", LONG_HANG_MS);
     assert.ok((await run(bin, "discover", "--json")).includes(String(peer_id)));
 
-    // SECURITY.md says which processes load the addon, with its old OpenSSL.
+    // Only a process that uses the addon loads its native code.
     if (Deno.build.os !== "linux") return;
     const other = start(
       bin,
