@@ -312,6 +312,11 @@ export interface TrackOptions extends PublicJobOptions {
   readonly after?: string;
   /** Whether to skip the finished videos of a batch, and to complete the results of stopped ones. */
   readonly resume?: boolean;
+  /**
+   * Whether to track videos again that have predictions from another model or other options. Those move
+   * to a folder `.replaced` beside them when the new ones are downloaded, unless they were proofread.
+   */
+  readonly replace?: boolean;
   /** The minimum score for a predicted point. */
   readonly peakThreshold?: number;
   /** Only these frames, such as `0-99,150`. */

@@ -56,6 +56,7 @@ import { describeJob } from "./public_options.ts";
 import { type StudyStep, studySteps } from "../client/study/study_jobs.ts";
 import { findTrainingFault, findTrainingModels } from "../client/submit/awaited_training.ts";
 import {
+  continuedJobOf,
   planOfRequest,
   type PreparedPlan,
   preparePlan,
@@ -301,10 +302,10 @@ export class Room implements PublicRoom {
 
   /**
    * Returns a new job, which its `follow` or `detach` submits. Do not dispose of the plan before
-   * that.
+   * that. A repeated `--replace` of one video gets the job that it has submitted before.
    */
   newJob(plan: PreparedPlan): Job {
-    return new Job(plan, this.#connection, this.#flags);
+    return new Job(continuedJobOf(plan) ?? plan, this.#connection, this.#flags);
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Submits a job, and follows or detaches it. */
 
+import { continuedJobOf } from "../client/submit/prepared_plan.ts";
 import { inForeground } from "../downloader/launch.ts";
 import type { JobDescription } from "../planning/job_description.ts";
 import { type PlanContext, planJob } from "../planning/job_plan.ts";
@@ -8,7 +9,7 @@ import { detachJob } from "./detach/detached_job.ts";
 import { Detachment } from "./job/detachment.ts";
 import { planContext, sendPlanned } from "./job/job_planning.ts";
 import type { SubmissionFlags } from "./job/job_submission.ts";
-import { showJob } from "./job/shown_job.ts";
+import { printJobEnd, showJob } from "./job/shown_job.ts";
 import { withAcceptedVideos } from "./job/video_question.ts";
 import type { Io } from "./terminal/io.ts";
 
@@ -42,14 +43,18 @@ async function sendJob(
   };
   return await sendPlanned(plan, flags, io, async (prepared, room) => {
     const job = room.newJob(prepared);
+    const continued = continuedJobOf(prepared);
+    const saved = continued && await job.downloaded(undefined, true);
+    if (saved) return await printJobEnd(job.id, saved, shown, io);
     const { detacher } = io;
     if (detacher !== undefined) {
       const isOutputShown = shown.verbose;
       return await detachJob(job, { room, detacher, isOutputShown }, shown, io);
     }
-    const earlier = prepared.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ?? [];
+    const earlier = prepared.videos?.flatMap(({ earlier }) => earlier?.id ?? []) ??
+      (continued ? [continued] : []);
     using _foreground = earlier.length > 0 ? await inForeground(earlier, io.env) : undefined;
     const isPrediction = description.kind === "track";
-    return await showJob(job, { detachment: new Detachment(), isPrediction }, shown, io);
+    return await showJob(job, { detachment: new Detachment(continued), isPrediction }, shown, io);
   });
 }

@@ -85,6 +85,10 @@ export const trackParser = merge(
       "--resume",
       message`Skip the finished videos of a batch, and complete the results of stopped ones`,
     ),
+    replace: toggle(
+      "--replace",
+      message`Track videos again, and set their earlier predictions aside; corrections stay`,
+    ),
     ...submissionOptions,
   }),
   object({ options: trackingOptions }),
@@ -102,6 +106,7 @@ export const trackCommand = defineCommand({
   examples: [
     "sleap-rtc track day1 --model latest",
     "sleap-rtc track day1/*.mp4 day2 --model run --resume",
+    "sleap-rtc track day1 --model latest --replace",
     "sleap-rtc track study --recursive --model run --output results",
     "sleap-rtc track recordings --model run --watch",
     "sleap-rtc track clip.mp4 --model centroid-run --model centered-run --frames 0-999",

@@ -69,6 +69,7 @@ const descriptionSchema = z.discriminatedUnion("kind", [
     ignoreFlags: z.array(z.enum(QUALITY_FLAG_KINDS)).readonly().optional(),
     shards: z.union([z.literal("off"), z.int().min(1).max(DEPENDENCIES_MAX)]).optional(),
     resume: z.boolean().default(false),
+    replace: z.boolean().default(false),
     /** The result stems of videos that a rerun leaves out. */
     skip: paths.optional(),
   }),

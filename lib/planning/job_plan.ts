@@ -22,6 +22,7 @@ import { asUsageError, type PreparedJob, type SentJob } from "./input_option.ts"
 import { describesExport, type JobDescription, type JobOptions } from "./job_description.ts";
 import { refuseMispackedModels } from "./mispacked_model.ts";
 import {
+  isVideoInput,
   namedFiles,
   needsLookup,
   needsResumeLookup,
@@ -187,16 +188,25 @@ async function planTracking(
     ? await separateModels(description, modelFiles)
     : description;
   if (expand === namedFiles && describesExport({ ...description, models })) {
+    if (description.replace) {
+      throw new UsageError("An export replaces no predictions. Remove --replace.");
+    }
     return await planExport(description, context);
   }
   const training = await trainingOf({ ...description, models }, context);
   const { files, subfolders, isOne, notes } = await expand(inputs, {
     recursive: description.recursive,
-    resume: description.resume,
+    resume: description.resume || description.replace,
     needsLabels: !readsVideos || (models.length === 0 && !training) || excludeUserLabeled ||
       (only ?? videoIndex) !== undefined,
   });
   notes.forEach((note) => context.tell(note));
+  const other = description.replace ? files.find((path) => !isVideoInput(path)) : undefined;
+  if (other !== undefined) {
+    throw new UsageError(
+      `--replace tracks video files again, which ${other} is not. Name the videos, or remove --replace.`,
+    );
+  }
   const [file = ""] = files;
   if (typeof description.shards === "number" && description.shards > 1) {
     requireQueue(description, "--shards");
@@ -245,7 +255,8 @@ async function planTracking(
   }
   return {
     isBatch: true,
-    description,
+    // A replacement is a resumed batch, so that repeating it continues.
+    description: { ...description, resume: description.resume || description.replace },
     files,
     subfolders,
     modelFolders: folders,

@@ -220,6 +220,11 @@ export function watchedFolders(
   return Promise.resolve({ files: named, isOne: false, notes: [] });
 }
 
+/** Returns whether an input is a video file, and not labels, a project or a sequence of images. */
+export function isVideoInput(path: string): boolean {
+  return !/\.(slp|zip)$/i.test(path) && !isFolder(path);
+}
+
 /** The error for a path that cannot be watched. */
 export function notAFolder(path: string): UsageError {
   return badInput(`--watch needs a folder, which ${path} is not.`);

@@ -45,9 +45,10 @@ export function sendPlanned(
     ? plan.description.only !== undefined
     : !!plan.job.videos?.length;
   return withRoom({ ...flags, keepsRights }, io, async (room) => {
-    // The folder of a resumed prediction may have its partial results.
-    const isResumed = description?.kind === "track" && description.resume;
-    if (!plan.isBatch && !flags.dryRun && !isResumed && description?.output !== undefined) {
+    // The folder of a prediction may have the results that it completes or replaces.
+    const mayHaveResults = description?.kind === "track" &&
+      (description.resume || description.replace);
+    if (!plan.isBatch && !flags.dryRun && !mayHaveResults && description?.output !== undefined) {
       await requireNewFolder(description.output);
     }
     await using prepared = await room.prepare(plan, { isDryRun: flags.dryRun });

@@ -14,6 +14,7 @@ const CURRENT_OPTIONS: Readonly<Record<string, string>> = {
   predict: "--predict",
   sweep: "--sweep",
   exports: "--export",
+  replace: "--replace",
   mounts: "--mount",
   maps: "--map",
 };

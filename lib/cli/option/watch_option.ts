@@ -29,7 +29,7 @@ export type WatchFlags = InferValue<typeof watchOptions>;
 
 /** @throws {UsageError} If an option needs `--watch`, or cannot be used with it. */
 export function checkWatchFlags(
-  flags: WatchFlags & Record<"detach" | "dryRun" | "noWait" | "legacy", boolean> & {
+  flags: WatchFlags & Record<"detach" | "dryRun" | "noWait" | "replace" | "legacy", boolean> & {
     readonly notify: readonly string[];
   },
 ): void {
@@ -42,6 +42,11 @@ export function checkWatchFlags(
   if (flags.detach) {
     throw new UsageError(
       "--watch cannot be detached. To watch in the background, run `sleap-rtc service install track`.",
+    );
+  }
+  if (flags.replace) {
+    throw new UsageError(
+      "A watch keeps existing predictions. Run the command once with --replace, and then with --watch.",
     );
   }
   const [excluded] = Object.entries({

@@ -30,7 +30,9 @@ import type { SubmittedTask } from "../view/submission_record.ts";
 import { exportsAmong, makersOf, readPlacedVideos } from "./batch_quality.ts";
 import { reportBatch } from "./batch_report.ts";
 import type { Delivery } from "./delivery.ts";
+import type { EarlierTracking } from "./earlier_trackings.ts";
 import type { JobFollower } from "./job_follower.ts";
+import { awaitsReplacement } from "./replacement.ts";
 import { otherVideos, withWholeStudy } from "./study_results.ts";
 import type { TaskDriver } from "./task_driver.ts";
 
@@ -53,6 +55,8 @@ export interface BatchVideo {
   readonly earlier: SubmittedTask | undefined;
   /** The provenance records of its partial results, which a resumed batch completes. */
   readonly stopped?: readonly string[] | undefined;
+  /** The predictions that it has in the study, if it is tracked again with `--replace`. */
+  readonly trackings?: readonly EarlierTracking[] | undefined;
 }
 
 /** Selects the videos of an earlier batch. */
@@ -92,6 +96,8 @@ export class BatchDelivery implements Delivery {
   /** Whether other jobs may have videos that belong in its quality table. */
   #joinsStudy = false;
   #hasTasks = false;
+  /** Whether it has brought new predictions of a video that had some. */
+  #hasReplaced = false;
   #pausedAt: Instant = FAR_PAST;
 
   constructor(id: JobId, context: JobContext, follower: JobFollower, observer: BatchObserver) {
@@ -134,7 +140,9 @@ export class BatchDelivery implements Delivery {
     for (const video of listed) {
       const { id, name, place, entry } = video;
       const local = await store.tasks.readAfterCleanup(id, { place, keeper }, log);
-      const { task, state, download, predictions } = local;
+      const { task, state, download } = local;
+      const isReplaced = local.predictions === "foreign" && await awaitsReplacement(place, entry);
+      const predictions = isReplaced ? "absent" : local.predictions;
       // A later job has exported the file again or completed it, and its results stand for this one's.
       const isStopped = task !== undefined && wasStopped([task]);
       const isRenewed = (place instanceof ExportPlace || isStopped) && predictions === "foreign";
@@ -253,7 +261,13 @@ export class BatchDelivery implements Delivery {
     const all = batch && this.#joinsStudy
       ? await withWholeStudy(batch, placed, this.#context)
       : placed;
-    const table = { log, study, known: this.#known, isAppended: this.#observer.appendsQuality };
+    const table = {
+      log,
+      study,
+      known: this.#known,
+      isAppended: this.#observer.appendsQuality,
+      hasReplaced: this.#hasReplaced,
+    };
     const { videos, quality } = await reportBatch(this.#id, { videos: warned, placed, all }, table);
     for (const id of this.#unassessed) await store.tasks.markAssessed(id);
     const jobId = this.#hasTasks ? this.#id : undefined;
@@ -318,6 +332,7 @@ export class BatchDelivery implements Delivery {
         if (partial !== undefined) return this.reject(video, new StoppedVideo(partial));
         try {
           if (!(place instanceof ExportPlace)) place.requirePredictions(result);
+          this.#hasReplaced ||= entry?.replaces !== undefined && entry.stem === place.stem;
           const countFile = (path: string) => this.#reader.labels.countPredictions(path);
           const found = await countAt(
             place,

@@ -26,6 +26,7 @@ import { downloadedQuality, withoutResults } from "../../sleap/quality/result_qu
 import { QUALITY_FLAG_KINDS, type QualityFlagKind } from "../../sleap/quality/video_quality.ts";
 import { isQualityFile, QUALITY_NAME, QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
+import { setTableAside } from "../local/replaced_results.ts";
 import type { VideoPlace, VideoResults } from "../local/video_place.ts";
 import {
   hasStudyColumns,
@@ -51,6 +52,8 @@ export interface TableOptions {
   readonly study: Study;
   /** Whether to add the videos to the table of earlier jobs, as a watch does. */
   readonly isAppended?: boolean | undefined;
+  /** Whether an existing table describes predictions that the batch has just replaced. */
+  readonly hasReplaced?: boolean | undefined;
 }
 
 /** A video that has a place, and the results that are there if it has succeeded. */
@@ -99,7 +102,7 @@ export function exportsAmong(videos: readonly VideoAtPlace[]): string[] {
 export async function saveBatchQuality(
   id: JobId,
   videos: readonly VideoAtPlace[],
-  { log, study, state, isAppended }: TableOptions & { readonly state: StudyState },
+  { log, study, state, isAppended, hasReplaced }: TableOptions & { readonly state: StudyState },
 ): Promise<BatchQuality> {
   const inputs = videos.map(({ input }) => input);
   const rows = assessQuality(inputs, study.ignoredFlags);
@@ -117,6 +120,7 @@ export async function saveBatchQuality(
           recognize: (path) => uneditedRows(path, folders),
         });
       }
+      if (hasReplaced && await isSuperseded(wanted, inputs)) await setTableAside(wanted, id);
       const save = isAppended ? appendQualityTable : saveQualityTable;
       return await save(wanted, id, inputs, study.ignoredFlags);
     } catch (error) {
@@ -214,6 +218,21 @@ async function uneditedRows(
   return isUnedited(old, await mapInGroups(rows, readTableSource)) ? rows : undefined;
 }
 
+/** Returns whether a table cannot be renewed in place, although `inputs` has all of its videos. */
+async function isSuperseded(path: string, inputs: readonly QualityInput[]): Promise<boolean> {
+  const old = await readTable(path);
+  if (old === undefined || isUnedited(old, inputs)) return false;
+  const names = new Set(inputs.map((input) => csvCell(rowName(input))));
+  return withoutStudyColumns(old).split("\r\n").slice(1, -1).every((line) =>
+    names.has(videoOf(line))
+  );
+}
+
+/** Returns the first cell of a row, with its quotes. */
+function videoOf(line: string): string {
+  return /^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "";
+}
+
 function isUnedited(table: string, inputs: readonly QualityInput[]): boolean {
   const measured = withoutStudyColumns(table);
   return measured === earlierTable(measured, inputs);
@@ -232,7 +251,6 @@ function earlierTable(old: string, inputs: readonly QualityInput[]): string {
     qualityCsv(assessQuality(some, ignored), columns);
   const listed = new Set(lines);
   const byVideo = new Map<string, QualityInput>();
-  const videoOf = (line: string) => /^"(?:[^"]|"")*"/.exec(line)?.[0] ?? "";
   // Only a row without figures can be that of a video without predictions.
   const unmeasured = new Set(
     lines.filter((line) => line.startsWith(",,", videoOf(line).length)).map(videoOf),

@@ -11,7 +11,11 @@ import {
 } from "../../remote/run/job_request.ts";
 import { provenancePathOf } from "../../sleap/runner/result_files.ts";
 import { readProvenance, type RequestInfo } from "../../remote/run/provenance.ts";
-import { localFiles, RequestComparison } from "../../remote/run/request_info.ts";
+import {
+  localFiles,
+  RequestComparison,
+  type RequestDifference,
+} from "../../remote/run/request_info.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
 import { FileSet } from "../../os/disk/file_set.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
@@ -19,8 +23,28 @@ import { ForeignLabels } from "../../sleap/labels/foreign_labels.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
 import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import { exportCommand } from "../view/export_command.ts";
+import type { NamedModel } from "../view/job_names.ts";
 import type { KnownPrediction, KnownPredictions } from "./known_predictions.ts";
 import type { SavedRun } from "./local_tasks.ts";
+
+/** How the job that has made predictions of an input differs from the one that would now. */
+interface JobChange {
+  readonly difference: RequestDifference;
+  readonly recorded: NamedModel;
+  readonly wanted: NamedModel;
+  /** Whether `export` can supply all that they lack. */
+  readonly isOnlyExports: boolean;
+}
+
+/** Predictions of the right input, from another model or other options. */
+export class OutdatedPredictions extends UsageError {
+  readonly change: JobChange;
+
+  constructor(message: string, change: JobChange) {
+    super(message);
+    this.change = change;
+  }
+}
 
 /** Checks the existing predictions of one batch. */
 export class EarlierPredictions implements AsyncDisposable {
@@ -52,6 +76,7 @@ export class EarlierPredictions implements AsyncDisposable {
    *
    * @param lastJob The last job that this computer sent for that destination.
    * @param askWorkers Returns the digest of the videos that only workers have, if any can tell.
+   * @throws {OutdatedPredictions} If only its model or its options differ.
    * @throws {UsageError} If the file was made from something else, or nothing says from what.
    */
   async verify(
@@ -97,7 +122,21 @@ export class EarlierPredictions implements AsyncDisposable {
     }
     const difference = await this.#comparison.difference(info, job);
     if (difference !== undefined) {
-      throw mismatch(`was made ${difference}`, await this.#exportAdvice(predictions, info, job));
+      const advice = await this.#exportAdvice(predictions, info, job);
+      const error = mismatch(`was made ${difference.words}`, advice);
+      if (difference.part === "inputs" || difference.part === "videos") throw error;
+      const wanted = {
+        model_name: job.published?.name,
+        model_job: job.modelJob,
+        models: { files: localFiles(job).models.map((path) => ({ path })) },
+      };
+      const isOnlyExports = advice !== undefined;
+      throw new OutdatedPredictions(error.message, {
+        difference,
+        recorded: info,
+        wanted,
+        isOnlyExports,
+      });
     }
     const { worker_videos: [remote], worker_videos_digest: recorded } = info;
     const current = askWorkers && recorded ? await askWorkers() : recorded;

@@ -58,6 +58,13 @@ export class VideoPlace {
     return new VideoPlace(this.pathOf(PARTIAL_PREFIX).slice(0, -1));
   }
 
+  /** The place of the video's next predictions, if those here must stay: `trial1.retracked`, `trial1.retracked-2`. */
+  get successor(): VideoPlace {
+    const [ending, number = "1"] = /\.retracked(?:-(\d+))?$/.exec(this.stem) ?? [];
+    if (ending === undefined) return new VideoPlace(`${this.stem}.retracked`);
+    return new VideoPlace(`${this.stem.slice(0, -ending.length)}.retracked-${Number(number) + 1}`);
+  }
+
   /** Returns the path of a result. */
   pathOf(result: string): string {
     return `${this.stem}.${result.replaceAll("/", ".")}`;

@@ -1,6 +1,6 @@
 /** Finds the videos of a batch that already have predictions or a task, before it is submitted. */
 
-import { basename, dirname } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { Failure } from "../../base/failure.ts";
 import type { JobId } from "../../base/id.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
@@ -18,6 +18,7 @@ import { exportStems, resultStems } from "../../planning/result_stems.ts";
 import { isOldJob, oldBatchEntry } from "../compat/old_jobs.ts";
 import type { JobContext, RoomConnection } from "../connection/job_context.ts";
 import type { BatchVideo } from "../follow/batch_delivery.ts";
+import { type Destination, findEarlierTrackings } from "../follow/earlier_trackings.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { VideoPlace } from "../local/video_place.ts";
 import { StudyState } from "../study/study_state.ts";
@@ -25,6 +26,7 @@ import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { readRunLog } from "../tasks/run_log.ts";
 import { partialStudyWarnings, supersededFiles } from "./current_exports.ts";
 import { checkFinished, type FinishedVideo } from "./finished_videos.ts";
+import { outdatedRefusal, replacesAll } from "./replacement_plan.ts";
 import { withScanProgress } from "./scan_progress.ts";
 import { downloadStopped, partialRecordsOf } from "./stopped_predictions.ts";
 
@@ -116,13 +118,14 @@ async function scanFiles(
       context.tell(warning)
     );
   }
+  const taken = new Set(stems);
   const skipped = new Set(description.skip);
   const inputs = new FileSet([...files, ...description.files]);
   const videos: (Omit<BatchVideo, "found"> & FinishedVideo)[] = [];
   const finished: FinishedVideo[] = [];
   const report = (progress: string) => context.tell(`Looking for predictions: ${progress}`);
   for await (const [index, file] of withScanProgress(files, signal, report)) {
-    const place = exportPlaces[index] ?? new VideoPlace(stems[index] ?? file);
+    const place = exportPlaces[index] ?? latestPlace(new VideoPlace(stems[index] ?? file), taken);
     if (skipped.has(place.stem)) continue;
     const { predictions, folder: outputFolder } = place;
     const corrected = superseded?.get(predictions);
@@ -152,14 +155,56 @@ async function scanFiles(
     }
   }
   requireTaskCount(videos.length - finished.length);
-  const counts = await checkFinished(finished, plan, { known: store.predictions, study, options });
+  const known = store.predictions;
+  const { counts, outdated } = await checkFinished(finished, plan, { known, study, options });
+  if (outdated.size > 0 && !description.replace) {
+    const jobs = await store.summaries(context.tell);
+    throw outdatedRefusal(outdated, (id) => {
+      const training = jobs.get(id);
+      return training && { run_name: training.runName };
+    });
+  }
   requireTaskCount(videos.length - counts.size);
-  const stopped = description.resume && !isExportOnly ? await partialRecordsOf(stems) : undefined;
-  return videos.map((video) => ({
-    ...video,
-    found: counts.get(video),
-    stopped: stopped?.get(video.place.stem),
-  }));
+  const open = description.replace ? videos.filter((video) => !counts.has(video)) : [];
+  const trackingsByVideo = await findEarlierTrackings(destinationsOf(open, plan), known, signal);
+  const scanned = videos.map((video): BatchVideo => {
+    const found = counts.get(video);
+    const trackings = found ? [] : trackingsByVideo.get(resolve(video.file)) ?? [];
+    const isOccupied = outdated.has(video) &&
+      !trackings.some((one) =>
+        one.type === "untouched" && one.predictions === video.place.predictions
+      );
+    const place = isOccupied ? successorOf(video.place, taken) : video.place;
+    const last = isOccupied ? submitted.get(place.stem) : video.earlier;
+    const earlier = last && replacesAll(last, trackings) ? last : undefined;
+    return { ...video, place, earlier, found, trackings };
+  });
+  if (!description.resume || isExportOnly) return scanned;
+  const stopped = await partialRecordsOf(scanned.map(({ place }) => place.stem));
+  return scanned.map((video) => ({ ...video, stopped: stopped.get(video.place.stem) }));
+}
+
+/** Returns the next place of a video that is not the usual place of another. */
+function successorOf(place: VideoPlace, taken: ReadonlySet<string>): VideoPlace {
+  const next = place.successor;
+  return taken.has(next.stem) ? successorOf(next, taken) : next;
+}
+
+/** A proofread video that was tracked again has its newest predictions under another name. */
+function latestPlace(place: VideoPlace, taken: ReadonlySet<string>): VideoPlace {
+  const next = successorOf(place, taken);
+  return next.hasPredictionsSync() ? latestPlace(next, taken) : place;
+}
+
+function destinationsOf(
+  videos: readonly FinishedVideo[],
+  { description }: BatchPlan,
+): Destination[] {
+  const { output } = description;
+  const folders = new Set(
+    videos.map(({ place }) => output ? resolve(output) : dirname(place.stem)),
+  );
+  return [...folders].map((folder) => ({ folder, parent: output ? undefined : dirname(folder) }));
 }
 
 function requireTaskCount(open: number): void {

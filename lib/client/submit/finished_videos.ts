@@ -12,8 +12,9 @@ import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
 import { FOLDER_VIDEO } from "../../planning/folder_contents.ts";
 import type { PreparedJob, SentJob } from "../../planning/input_option.ts";
 import { type BatchPlan, buildRequest, prepareInput } from "../../planning/job_plan.ts";
+import { isVideoInput } from "../../planning/named_files.ts";
 import type { PredictionCount } from "../../sleap/labels/prediction_summary.ts";
-import { EarlierPredictions } from "../local/earlier_predictions.ts";
+import { EarlierPredictions, OutdatedPredictions } from "../local/earlier_predictions.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { SavedRun } from "../local/local_tasks.ts";
@@ -38,11 +39,18 @@ interface CommonJob {
   readonly stamp: string | undefined;
 }
 
+/** The videos that need no work, with their counts, and those that only `--replace` tracks again. */
+export interface CheckedVideos {
+  readonly counts: ReadonlyMap<FinishedVideo, PredictionCount>;
+  readonly outdated: ReadonlyMap<FinishedVideo, OutdatedPredictions>;
+}
+
 /**
  * Returns the counts of the videos' predictions. A long check reports its progress, and keeps it if
  * it is interrupted. A file whose exports are outdated has no count.
  *
- * @throws {UsageError} If predictions are unreadable, or not those that the plan would make.
+ * @throws {UsageError} If predictions are unreadable, or neither those that the plan would make nor
+ *   ones that `--replace` is meant for.
  */
 export async function checkFinished(
   videos: readonly FinishedVideo[],
@@ -52,7 +60,8 @@ export async function checkFinished(
     readonly study: StudyState;
     readonly options: LinkedOptions;
   },
-): Promise<Map<FinishedVideo, PredictionCount>> {
+): Promise<CheckedVideos> {
+  const outdated = new Map<FinishedVideo, OutdatedPredictions>();
   const counts = new Map<FinishedVideo, PredictionCount>();
   await using earlier = new EarlierPredictions(known);
   const first = videos.find(isPlain);
@@ -74,20 +83,27 @@ export async function checkFinished(
       continue;
     }
     const { count } = known.get(predictions, fileStampSync(predictions));
-    counts.set(video, count ?? await earlier.count(predictions));
-    const warning = await verify(
-      video,
-      plan,
-      { earlier, options },
-      isPlain(video) ? common : undefined,
-    );
-    if (warning !== undefined && plan.description.resume) kept.push({ predictions, warning });
+    const found = count ?? await earlier.count(predictions);
+    try {
+      const warning = await verify(
+        video,
+        plan,
+        { earlier, options },
+        isPlain(video) ? common : undefined,
+      );
+      counts.set(video, found);
+      if (warning !== undefined && plan.description.resume) kept.push({ predictions, warning });
+    } catch (error) {
+      if (!(error instanceof OutdatedPredictions) || !isVideoInput(video.file)) throw error;
+      if (error.change.isOnlyExports && !plan.description.replace) throw error;
+      outdated.set(video, error);
+    }
   }
   if (kept.length > 1) plan.context.tell(keptText(kept.map(({ predictions }) => predictions)));
   for (const { warning } of kept) {
     plan.context.tell(warning, kept.length > 1 ? "detail" : undefined);
   }
-  return counts;
+  return { counts, outdated };
 }
 
 function keptText(files: readonly string[]): string {

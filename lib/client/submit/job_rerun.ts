@@ -67,7 +67,8 @@ export async function rerunDescription(
       }
       return { ...description, resume: true, skip: [...description.skip ?? [], ...skipped] };
     }
-    if (output !== undefined) return { ...description, resume: false, output };
+    const anew = { ...description, resume: false, replace: false };
+    if (output !== undefined) return { ...anew, output };
     if (submission.tasks[0]?.is_export) return description;
     if (!tasks.some(isPending) && !await hasPredictions(submission)) return description;
     if (description.output === undefined) {
@@ -76,12 +77,18 @@ export async function rerunDescription(
           "Add --failed to track only the rest, or choose a new folder with --output.",
       );
     }
-    return { ...description, resume: false, output: await freeFolder(description.output, room) };
+    return { ...anew, output: await freeFolder(description.output, room) };
   }
   if (failed && job !== undefined && !isRepeatable(job)) {
     throw new UsageError(`${jobId} has not failed (${job.state}). Remove --failed to rerun it.`);
   }
-  const anew = description.kind === "track" ? { ...description, resume: false } : description;
+  const isReplacing = description.kind === "track" && description.replace;
+  // A replacement without results has yet to take the place of the earlier predictions.
+  const hasNoResults = job?.state === "failed" || job?.state === "cancelled";
+  if (isReplacing && hasNoResults && output === undefined) return { ...description, resume: false };
+  const anew = description.kind === "track"
+    ? { ...description, resume: false, replace: false }
+    : description;
   if (output !== undefined) return { ...anew, output };
   if (anew.output === undefined) return anew;
   const done = tasks.some(isPending) ? undefined : jobId;

@@ -4,6 +4,7 @@
  */
 
 import { basename } from "node:path";
+import type { JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -36,6 +37,8 @@ import {
   keepingNote,
   measureBatch,
 } from "./batch_size.ts";
+import { replacementNotes } from "./replacement_plan.ts";
+import { prepareReplacement, type SingleReplacement } from "./single_replacement.ts";
 import { resumeSingle, withStoppedFrames } from "./stopped_predictions.ts";
 import { askWorkerVideoDigest } from "./worker_video_digest.ts";
 
@@ -45,7 +48,7 @@ export interface PreparedRequest extends AsyncDisposable {
 }
 
 /** A job of one input. */
-interface PreparedSingle extends PreparedRequest {
+interface PreparedSingle extends PreparedRequest, SingleReplacement {
   /** Absent if the job cannot be run again. */
   readonly description: JobDescription | undefined;
   readonly videos?: undefined;
@@ -84,6 +87,7 @@ export async function preparePlan(
     using locking = new DisposableStack();
     if (!isDryRun) locking.use(await lockBatch(plan, connection.options));
     const prepared = await prepareBatch(plan, await scanBatch(plan, connection), connection);
+    for (const note of replacementNotes(prepared.videos, isDryRun)) plan.context.tell(note);
     const lock = locking.move();
     const dispose = () => {
       lock.dispose();
@@ -103,9 +107,19 @@ export async function preparePlan(
   await using made = new AsyncDisposableStack();
   const { request } = made.use(await requestWithVideos(options, job, given, connection.options));
   const isResumed = description?.kind === "track" && description.resume;
-  const resumed = isResumed ? await resumeSingle(request, connection, context.tell) : request;
+  const replacement: SingleReplacement = description?.kind === "track" && description.replace
+    ? await prepareReplacement(request, connection, { isResumed, tell: context.tell })
+    : { request };
+  const { trackings, continues } = replacement;
+  const resumed = isResumed && continues === undefined
+    ? await resumeSingle(replacement.request, connection, context.tell)
+    : replacement.request;
+  const notes = replacementNotes([{ file: job.packagePath, trackings }], isDryRun);
+  if (continues !== undefined) notes.push(`The same command has already submitted ${continues}.`);
+  for (const note of notes) context.tell(note);
   const kept = made.move();
-  return { request: resumed, description, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const dispose = () => kept.disposeAsync();
+  return { ...replacement, request: resumed, description, [Symbol.asyncDispose]: dispose };
 }
 
 /** Names the editable inputs that are too large for workers to copy from their mount. */
@@ -168,6 +182,11 @@ export async function prepareBatch(
   return { ...prepared, unsubmitted: { size, request } };
 }
 
+/** Returns the earlier job that takes the place of a plan's own, if its command was only repeated. */
+export function continuedJobOf(plan: PreparedPlan): JobId | undefined {
+  return plan.videos === undefined ? plan.continues : undefined;
+}
+
 /** Returns how long to keep reconnecting to a lost worker. A batch's video is lost only when it moves. */
 export function planReattachMs(plan: PreparedPlan): number {
   if (plan.videos === undefined) return plan.request.reattachMs;
@@ -209,7 +228,10 @@ export async function requestOfInput(
   const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));
   await warnOfLinkedInputs(request, tell);
-  const resumed = await withStoppedFrames(request, video.stopped ?? [], tell);
+  const resumed = await withStoppedFrames(request, video.stopped ?? [], {
+    tell,
+    mayStartOver: description.replace,
+  });
   const kept = made.move();
   return { request: { ...resumed, ...shared }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }

@@ -25,6 +25,7 @@ import { followJob } from "../follow/following.ts";
 import type { ResultTarget } from "../local/local_tasks.ts";
 import { findTasks, knownTasks, subscribeToJobs } from "../tasks/job_tasks.ts";
 import { unfinished } from "../tasks/task_traits.ts";
+import type { Submission } from "../view/submission_record.ts";
 
 /** The downloaded results of a stopped prediction. */
 interface StoppedResults {
@@ -90,7 +91,7 @@ export async function resumeSingle(
     const folder = dirname(join(outputFolder, `${layout?.[0]?.to ?? ""}name`));
     for (const path of partialRecords(folder, "", await namesIn(folder))) records.add(path);
   }
-  const resumed = await withStoppedFrames(request, [...records], tell);
+  const resumed = await withStoppedFrames(request, [...records], { tell });
   if (resumed.completes === undefined) {
     throw new UsageError(
       `--resume continues a batch or a stopped prediction, but ${
@@ -107,16 +108,24 @@ export async function resumeSingle(
   return resumed;
 }
 
+/** Returns this computer's last job on one input. */
+export async function lastSingleSubmission(
+  input: string,
+  { store, options: { room } }: RoomConnection,
+  tell: NoteListener,
+): Promise<Submission | undefined> {
+  return (await store.submissions(tell)).find(({ room_id, is_batch, tasks }) =>
+    room_id === room.roomId && !is_batch && tasks[0]?.package === input
+  );
+}
+
 /** Returns where this computer's last job on one input saves its results. */
 async function lastSubmission(
   input: string,
   connection: RoomConnection,
   tell: NoteListener,
 ): Promise<ResultTarget | undefined> {
-  const { store, options: { room } } = connection;
-  const submission = (await store.submissions(tell)).find(({ room_id, is_batch, tasks }) =>
-    room_id === room.roomId && !is_batch && tasks[0]?.package === input
-  );
+  const submission = await lastSingleSubmission(input, connection, tell);
   if (submission === undefined) return undefined;
   const { job_id: id } = submission;
   const context = await connection.open();
@@ -128,7 +137,7 @@ async function lastSubmission(
     );
   }
   if (awaitsDownload(tasks)) await followJob(id, context, { isFetchOnly: true, watch() {} });
-  return await store.target(id, undefined);
+  return await connection.store.target(id, undefined);
 }
 
 /**
@@ -136,12 +145,13 @@ async function lastSubmission(
  * them beside the request's own inputs, so they are not part of the new results' provenance.
  *
  * @param records The paths of their provenance records.
+ * @param mayStartOver Whether to ignore the results of another model or other options.
  * @throws {UsageError} If all those of its input were made with another model or other options.
  */
 export async function withStoppedFrames(
   request: JobRequest,
   records: readonly string[],
-  tell: NoteListener,
+  { tell, mayStartOver = false }: { readonly tell: NoteListener; readonly mayStartOver?: boolean },
 ): Promise<JobRequest> {
   const original: OriginalJob = request.original ?? request;
   const comparison = new RequestComparison();
@@ -156,7 +166,7 @@ export async function withStoppedFrames(
     if (difference !== undefined) {
       if (asked.inputs.files[0]?.path !== packagePlace(request)) continue;
       mismatch ??= new UsageError(
-        `${predictions} cannot be completed: it was made ${difference}. ` +
+        `${predictions} cannot be completed: it was made ${difference.words}. ` +
           "Repeat the stopped command, or move its results away.",
       );
       continue;
@@ -174,7 +184,7 @@ export async function withStoppedFrames(
     const sent = { path: STOPPED_FRAMES_PATH, local: join(dirname(path), frames.path) };
     return { ...request, original, completes, others: [...request.others ?? [], sent] };
   }
-  if (mismatch !== undefined) throw mismatch;
+  if (mismatch !== undefined && !mayStartOver) throw mismatch;
   return request;
 }
 

@@ -46,6 +46,7 @@ import { isProgress, type ObservedEvent } from "../view/job_event.ts";
 import type { SubmissionHeader, SubmittedTask } from "../view/submission_record.ts";
 import { signParts, splitJob } from "./job_splitting.ts";
 import { type PreparedPlan, requestOfInput } from "./prepared_plan.ts";
+import { replacementFields } from "./replacement_plan.ts";
 import {
   findWorkers,
   requireEligible,
@@ -216,7 +217,7 @@ export class JobSubmitter {
   async #signVideo(
     request: AddressedRequest,
     reading: InputReading,
-    { file, subfolder, place }: BatchVideo,
+    { file, subfolder, place, trackings }: BatchVideo,
     context: JobContext,
   ): Promise<SignedTask> {
     const inputs = await reading.manifest;
@@ -229,7 +230,11 @@ export class JobSubmitter {
     this.#outputs.set(output, mark?.path === output ? mark : await markFolder(output));
     const identity = { id, name: file, subfolder, count: this.#newTasks };
     const signed = await signTask(request, inputs, identity, context);
-    return withEntry(signed, { ...placeFields(place), ...mark && { destination: mark } });
+    return withEntry(signed, {
+      ...placeFields(place),
+      ...replacementFields(trackings, place.folder),
+      ...mark && { destination: mark },
+    });
   }
 
   async #signWhole(
@@ -249,7 +254,12 @@ export class JobSubmitter {
     const tasks = parts === undefined
       ? [await signTask(request, inputs, { id, name: packagePlace(request), count: 1 }, context)]
       : await signParts({ id, whole: request, inputs }, parts, context);
-    return tasks.map((task) => withEntry(task, { ...mark && { destination: mark } }));
+    const trackings = this.plan.videos === undefined ? this.plan.trackings : undefined;
+    const fields = {
+      ...replacementFields(trackings, request.outputFolder),
+      ...mark && { destination: mark },
+    };
+    return tasks.map((task) => withEntry(task, fields));
   }
 
   /** A job of one task starts on a free worker if it can. All other tasks go to a keeper. */

@@ -2,7 +2,6 @@
 
 import { isJobId, type JobId } from "../../base/id.ts";
 import { count } from "../../text/amount.ts";
-import type { RequestInfo } from "../../remote/run/provenance.ts";
 import { runNameOf } from "../../protocol/given_name.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { TaskInfo } from "../../protocol/job/task.ts";
@@ -71,10 +70,20 @@ export function trainingName(runName: string): string {
   return runName.replace(/(?<=.)\.\d+(\.[a-z_]+)?$/, "");
 }
 
+/** The part of a provenance record that names a prediction's model. */
+export interface NamedModel {
+  readonly model_name?: string | undefined;
+  readonly model_job?: string | undefined;
+  readonly models: { readonly files: readonly { readonly path: string }[] };
+}
+
+/** The part of a training's task that names its model. */
+export type NamedTraining = Pick<TaskInfo, "part" | "run_name">;
+
 /** Returns the name of the model that a prediction uses, as `models` lists it. */
 export function modelName(
-  { model_name, model_job, models }: RequestInfo,
-  trainingOf: (id: JobId) => TaskInfo | undefined,
+  { model_name, model_job, models }: NamedModel,
+  trainingOf: (id: JobId) => NamedTraining | undefined,
 ): string | undefined {
   if (model_name !== undefined) return model_name;
   const names = models.files.map(({ path }) => {

@@ -36,6 +36,11 @@ export const submittedTaskSchema = z.object({
   subfolder: z.string().exactOptional(),
   /** Set if the task only exports `package`. */
   is_export: z.literal(true).exactOptional(),
+  /**
+   * Set if `--replace` has found earlier predictions of its video. Lists those that its download sets
+   * aside, each with its path from `output_folder`, and the run that has made it.
+   */
+  replaces: z.array(z.object({ path: z.string(), run: jobIdSchema })).exactOptional(),
   request_sha256: sha256Schema.exactOptional(),
   request_facts: requestFactsSchema.exactOptional(),
   /** Why it could not be submitted. */

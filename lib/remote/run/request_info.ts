@@ -103,14 +103,24 @@ export function resultOptions(spec: JobSpec): [name: string, value: unknown][] {
   return Object.entries(optionsOf(spec)).filter(([name]) => !NEUTRAL_OPTIONS.includes(name));
 }
 
+/** The first way in which a job differs from a recorded one. */
+export interface RequestDifference {
+  readonly part: "inputs" | "videos" | "models" | "options";
+  /** Follows "was made". */
+  readonly words: string;
+}
+
 /** Compares jobs with recorded ones. It reads a file that several jobs share completely only once. */
 export class RequestComparison {
   readonly #digests = new Map<string, string>();
   /** All jobs of a batch have the same models. */
   #models: { readonly version: string; readonly files: FileGroup } | undefined;
 
-  /** Returns words to follow "was made", or `undefined` if `job` asks for the recorded results. */
-  async difference(recorded: RequestInfo, job: OriginalJob): Promise<string | undefined> {
+  /** Returns `undefined` if `job` asks for the recorded results. Inputs are compared first. */
+  async difference(
+    recorded: RequestInfo,
+    job: OriginalJob,
+  ): Promise<RequestDifference | undefined> {
     const files = localFiles(job);
     for (
       const [group, words] of [
@@ -124,7 +134,11 @@ export class RequestComparison {
         // The files of a model that was never on this computer are not recorded.
         if (recorded.models.files.length === 0) {
           if (await areResultsOf(recorded.model_job, files.models)) continue;
-          return recorded.model_job ? `with the model of ${recorded.model_job}` : "without a model";
+          const { model_job: training } = recorded;
+          return {
+            part: group,
+            words: training ? `with the model of ${training}` : "without a model",
+          };
         }
       }
       // Earlier releases could record the digest of one model with the date of its replacement.
@@ -140,14 +154,15 @@ export class RequestComparison {
         trustsDates,
       });
       if (changed !== undefined) {
-        return `${words} (${changed})`;
+        return { part: group, words: `${words} (${changed})` };
       }
     }
     const options = optionsOf(job.spec);
     const changed = Object.keys({ ...recorded.options, ...options }).filter((name) =>
       !NEUTRAL_OPTIONS.includes(name) && !isDeepStrictEqual(recorded.options[name], options[name])
     );
-    return changed.length === 0 ? undefined : `with different options (${changed.join(", ")})`;
+    if (changed.length === 0) return undefined;
+    return { part: "options", words: `with different options (${changed.join(", ")})` };
   }
 
   async #describeModels(paths: readonly string[], job: OriginalJob): Promise<FileGroup> {

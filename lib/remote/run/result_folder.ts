@@ -51,6 +51,8 @@ export class ResultFolder {
   readonly stagingFolder: string;
   /** Set if the destination saves the provenance record itself. */
   readonly saveRecord?: (record: Provenance) => Promise<void>;
+  /** Called once all results are staged and checked, before any is moved into place. */
+  beforeComplete?: (results: Manifest) => Promise<void>;
   readonly #jobId: JobId;
   readonly #layout: ResultLayout | undefined;
   readonly #lock: string;

@@ -112,7 +112,7 @@ Deno.test("earlier predictions are checked by content", (test) =>
       await Deno.rename(one, `${one}.old`);
       await Deno.rename(other, one);
       match(
-        await new RequestComparison().difference(recorded, given.original ?? given) ?? "",
+        (await new RequestComparison().difference(recorded, given.original ?? given))?.words ?? "",
         /different video/,
       );
     });
@@ -130,7 +130,8 @@ Deno.test("earlier predictions are checked by content", (test) =>
       // Version 0.3.0 recorded the old digest with the new fingerprint.
       batch.modelDescriptions.clear();
       match(
-        await new RequestComparison().difference(await describe(), batch.original ?? batch) ?? "",
+        (await new RequestComparison().difference(await describe(), batch.original ?? batch))
+          ?.words ?? "",
         /different model/,
       );
     });

@@ -600,7 +600,7 @@ test("every name waits for a pair whose second model still trains", async (proje
   const difference = (model_job: string) =>
     new RequestComparison().difference({ ...recorded, model_job }, job);
   equal(await difference(SECOND), undefined);
-  equal(await difference(FIRST), `with the model of ${FIRST}`);
+  equal((await difference(FIRST))?.words, `with the model of ${FIRST}`);
 });
 
 test("latest does not wait for a training that failed unobserved", async (project) => {

@@ -1,6 +1,7 @@
 /** Tests that a resumed batch reads only what has changed, and notices every change. */
 
 import { deepEqual, equal, fail, match, ok, rejects } from "node:assert/strict";
+import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { RoomConnection } from "../../../lib/client/connection/job_context.ts";
 import { KnownPredictions } from "../../../lib/client/local/known_predictions.ts";
@@ -159,7 +160,37 @@ test("other options, records, videos and models are noticed after a good scan", 
   await Deno.utime(at("day/b.mp4"), 1, 1);
   await rejects(scan(), /different input/);
   await Deno.writeTextFile(at("model/best.ckpt"), "others");
-  await rejects(scan(), /different model/);
+  await rejects(scan(), /different input/);
+  await Deno.writeTextFile(at("day/b.mp4"), "b");
+  await rejects(scan(), /2 videos in .*day have predictions from another model/);
+});
+
+test("predictions of another model are refused with the option that replaces them", async (study) => {
+  const { scan, at } = study;
+  await cp(at("model"), at("second"), { recursive: true });
+  await Deno.writeTextFile(at("second/best.ckpt"), "others");
+  const models = [at("second")];
+  for (const resume of [false, true]) {
+    await rejects(
+      scan({ models, resume }),
+      /: 2 videos in .*day have predictions from the model model\. Add --replace to use second\.$/,
+    );
+  }
+  await rejects(
+    scan({ peakThreshold: 0.5 }),
+    /with different options \(peak_threshold\)\. Add --replace to track again\.$/,
+  );
+  deepEqual((await scan({ models, resume: false, replace: true })).animals, [undefined, undefined]);
+  deepEqual((await scan({ resume: false, replace: true })).animals, [1, 1]);
+});
+
+test("--replace refuses the predictions of another video, and inputs that are no videos", async (study) => {
+  const { scan, at, predictionsOf } = study;
+  await Deno.writeTextFile(at("day/a.mp4"), "next week");
+  await rejects(scan({ replace: true }), /different input.*Move it away/);
+  const files = ["a", "b"].map(predictionsOf);
+  await rejects(scan({ replace: true, files }), /--replace tracks video files again/);
+  await rejects(scan({ replace: true, files, models: [], exports: ["csv"] }), /Remove --replace/);
 });
 
 test("a long scan reports its progress", async ({ scan, notes }) => {

@@ -1,0 +1,95 @@
+/** Prepares `track --replace` for one video, and recognizes a command that was only repeated. */
+
+import { dirname, resolve } from "node:path";
+import { z } from "zod";
+import type { JobId } from "../../base/id.ts";
+import type { NoteListener } from "../../base/note.ts";
+import { UsageError } from "../../base/usage_error.ts";
+import { wasStopped } from "../../keeper/core/job_summary.ts";
+import { shownPath } from "../../os/shown_path.ts";
+import { jobOfRunId } from "../../protocol/job/run.ts";
+import { type JobRequest, packagePlace } from "../../remote/run/job_request.ts";
+import { RequestComparison } from "../../remote/run/request_info.ts";
+import { requireEmpty } from "../../remote/run/safe_move.ts";
+import type { RoomConnection } from "../connection/job_context.ts";
+import { type EarlierTracking, findEarlierTrackings } from "../follow/earlier_trackings.ts";
+import { subscribeToJobs } from "../tasks/job_tasks.ts";
+import type { Submission } from "../view/submission_record.ts";
+import { lastSingleSubmission } from "./stopped_predictions.ts";
+
+const replacingSchema = z.object({ replace: z.literal(true) });
+
+/** The request of a video that is tracked again. */
+export interface SingleReplacement {
+  readonly request: JobRequest;
+  readonly trackings?: readonly EarlierTracking[];
+  /** The job or the finished task that the same command has submitted before. */
+  readonly continues?: JobId;
+}
+
+/**
+ * @param isResumed Whether the output folder may have partial results.
+ * @throws {UsageError} If another job still tracks the video, or the repeated command's results were edited.
+ * @throws {Failure} If the output folder has only other files.
+ */
+export async function prepareReplacement(
+  given: JobRequest,
+  connection: RoomConnection,
+  { isResumed, tell }: { readonly isResumed: boolean; readonly tell: NoteListener },
+): Promise<SingleReplacement> {
+  const { store, options: { signal } } = connection;
+  const video = packagePlace(given);
+  const folder = resolve(given.outputFolder);
+  const hasOwnFolder = given.layout === undefined;
+  const destination = hasOwnFolder
+    ? { folder }
+    : { folder: resolve(folder, "predictions"), parent: folder };
+  const found = await findEarlierTrackings([destination], store.predictions, signal);
+  const trackings = found.get(video) ?? [];
+  // The earlier results stay in the folder until the new ones arrive, so it is not the job's own.
+  const request = { ...given, layout: given.layout ?? [{ from: "", to: "" }] };
+  const last = await lastSingleSubmission(video, connection, tell);
+  const continues = last && await continuedJob(last, { request, trackings }, connection);
+  if (continues !== undefined) return { request, continues };
+  const hasEarlier = trackings.some(({ predictions }) => dirname(predictions) === folder);
+  if (hasOwnFolder && !hasEarlier && !isResumed) await requireEmpty(folder);
+  return { request, trackings };
+}
+
+async function continuedJob(
+  last: Submission,
+  { request, trackings }: { request: JobRequest; trackings: readonly EarlierTracking[] },
+  connection: RoomConnection,
+): Promise<JobId | undefined> {
+  // The last task of a job in shards is their merge.
+  const entry = last.tasks.at(-1);
+  if (entry === undefined) return undefined;
+  const { store } = connection;
+  const context = await connection.open();
+  await subscribeToJobs([last.job_id], context);
+  const place = await store.target(entry.id, undefined);
+  const { task, state, download } = await store.tasks.read(entry.id, {
+    place,
+    keeper: context.keeper,
+  });
+  if (state === "failed" || state === "cancelled" || task && wasStopped([task])) return undefined;
+  const isRepeated = replacingSchema.safeParse(last.description).success &&
+    entry.output_folder === resolve(request.outputFolder) && entry.request_facts !== undefined &&
+    !await new RequestComparison().difference(entry.request_facts, request.original ?? request);
+  const video = shownPath(entry.package);
+  if (state === "queued" || state === "running" || download === "due" || download === "partial") {
+    if (isRepeated) return last.job_id;
+    throw new UsageError(
+      `The predictions of ${last.job_id} for ${video} have not arrived yet, so they cannot be replaced. ` +
+        `Run \`sleap-rtc follow ${last.job_id}\` or cancel that job, and repeat this command.`,
+    );
+  }
+  const own = trackings.find(({ run }) => run && jobOfRunId(run) === entry.id);
+  if (!isRepeated || own === undefined) return undefined;
+  if (await store.tasks.results(entry.id) !== undefined) return entry.id;
+  throw new UsageError(
+    `${video} was already tracked with this model and these options. Its predictions are in ${
+      shownPath(own.predictions)
+    }. To track it once more, remove --replace.`,
+  );
+}
