@@ -56,7 +56,6 @@ import { describeJob } from "./public_options.ts";
 import { type StudyStep, studySteps } from "../client/study/study_jobs.ts";
 import { findTrainingFault, findTrainingModels } from "../client/submit/awaited_training.ts";
 import {
-  continuedJobOf,
   planOfRequest,
   type PreparedPlan,
   preparePlan,
@@ -305,7 +304,7 @@ export class Room implements PublicRoom {
    * that. A repeated `--replace` of one video gets the job that it has submitted before.
    */
   newJob(plan: PreparedPlan): Job {
-    return new Job(continuedJobOf(plan) ?? plan, this.#connection, this.#flags);
+    return new Job(plan.continues ?? plan, this.#connection, this.#flags);
   }
 
   /**

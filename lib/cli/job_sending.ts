@@ -1,6 +1,5 @@
 /** Submits a job, and follows or detaches it. */
 
-import { continuedJobOf } from "../client/submit/prepared_plan.ts";
 import { inForeground } from "../downloader/launch.ts";
 import type { JobDescription } from "../planning/job_description.ts";
 import { type PlanContext, planJob } from "../planning/job_plan.ts";
@@ -43,7 +42,7 @@ async function sendJob(
   };
   return await sendPlanned(plan, flags, io, async (prepared, room) => {
     const job = room.newJob(prepared);
-    const continued = continuedJobOf(prepared);
+    const continued = prepared.continues;
     const saved = continued && await job.downloaded(undefined, true);
     if (saved) return await printJobEnd(job.id, saved, shown, io);
     const { detacher } = io;

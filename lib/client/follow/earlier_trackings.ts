@@ -68,7 +68,9 @@ function trackingsOf(
     const { predictions, provenance, downloaded } = tracking;
     if (predictions === undefined) return [];
     const run = jobIdSchema.safeParse(provenance?.job_id).data;
-    const own = files.filter((file) => file.tracking === tracking);
+    // A study gives the copies of replaced predictions to the tracking that has taken their place.
+    const own = files.filter((file) => file.tracking === tracking)
+      .filter(({ path, copy }) => path !== copy?.path || (copy.record.run ?? run) === run);
     const isAsDownloaded = own.every(({ path, sha256 }) =>
       path !== predictions || sha256 === downloaded
     );

@@ -4,7 +4,6 @@
  */
 
 import { basename } from "node:path";
-import type { JobId } from "../../base/id.ts";
 import { type NoteListener, tellAll } from "../../base/note.ts";
 import { count } from "../../text/amount.ts";
 import { SECOND_MS } from "../../base/time.ts";
@@ -63,6 +62,8 @@ interface PreparedBatch extends BatchPlan {
   readonly shared: Pick<JobRequest, "digests" | "modelDescriptions">;
   /** Keeps a second command waiting until the batch is submitted. */
   readonly lock?: Disposable;
+  /** Each video has its own earlier task. */
+  readonly continues?: undefined;
 }
 
 /** A plan that is ready to submit. */
@@ -180,11 +181,6 @@ export async function prepareBatch(
   context.tell(batchSizeText(size, hasModels, isExportOnly && "file"), "detail");
   const request = buildRequest(description, job, { ...context, outputFolder: first.place.folder });
   return { ...prepared, unsubmitted: { size, request } };
-}
-
-/** Returns the earlier job that takes the place of a plan's own, if its command was only repeated. */
-export function continuedJobOf(plan: PreparedPlan): JobId | undefined {
-  return plan.videos === undefined ? plan.continues : undefined;
 }
 
 /** Returns how long to keep reconnecting to a lost worker. A batch's video is lost only when it moves. */

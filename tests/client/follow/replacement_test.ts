@@ -166,7 +166,8 @@ for (const [where, correct] of Object.entries(CORRECTIONS)) {
       deepEqual(job.types, [early ? "kept" : "untouched"]);
       const corrected = early ?? await correct(study);
       await job.setAside();
-      const next = await track((existsSync(usual.predictions) ? usual.successor : usual).stem, 2);
+      const place = existsSync(usual.predictions) ? usual.successor : usual;
+      const next = await track(place.stem, 2);
       deepEqual(posesIn(corrected).edits, [7]);
       const report = await run();
       throws(() => requireTables(report));
@@ -176,6 +177,9 @@ for (const [where, correct] of Object.entries(CORRECTIONS)) {
       }
       deepEqual(await exported({ use: [corrected] }), [1, 7]);
       deepEqual(await exported({ use: [next] }), [2]);
+      await (await submit(3, place)).download();
+      deepEqual(await exported(), [3]);
+      deepEqual(posesIn(corrected).edits, [7]);
     });
   }
 }
