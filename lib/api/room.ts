@@ -301,10 +301,10 @@ export class Room implements PublicRoom {
 
   /**
    * Returns a new job, which its `follow` or `detach` submits. Do not dispose of the plan before
-   * that.
+   * that. A repeated `--replace` of one video gets the job that it has submitted before.
    */
   newJob(plan: PreparedPlan): Job {
-    return new Job(plan, this.#connection, this.#flags);
+    return new Job(plan.continues ?? plan, this.#connection, this.#flags);
   }
 
   /**

@@ -36,6 +36,8 @@ import {
   keepingNote,
   measureBatch,
 } from "./batch_size.ts";
+import { replacementNotes } from "./replacement_plan.ts";
+import { prepareReplacement, type SingleReplacement } from "./single_replacement.ts";
 import { resumeSingle, withStoppedFrames } from "./stopped_predictions.ts";
 import { askWorkerVideoDigest } from "./worker_video_digest.ts";
 
@@ -45,7 +47,7 @@ export interface PreparedRequest extends AsyncDisposable {
 }
 
 /** A job of one input. */
-interface PreparedSingle extends PreparedRequest {
+interface PreparedSingle extends PreparedRequest, SingleReplacement {
   /** Absent if the job cannot be run again. */
   readonly description: JobDescription | undefined;
   readonly videos?: undefined;
@@ -60,6 +62,8 @@ interface PreparedBatch extends BatchPlan {
   readonly shared: Pick<JobRequest, "digests" | "modelDescriptions">;
   /** Keeps a second command waiting until the batch is submitted. */
   readonly lock?: Disposable;
+  /** Each video has its own earlier task. */
+  readonly continues?: undefined;
 }
 
 /** A plan that is ready to submit. */
@@ -84,6 +88,7 @@ export async function preparePlan(
     using locking = new DisposableStack();
     if (!isDryRun) locking.use(await lockBatch(plan, connection.options));
     const prepared = await prepareBatch(plan, await scanBatch(plan, connection), connection);
+    for (const note of replacementNotes(prepared.videos, isDryRun)) plan.context.tell(note);
     const lock = locking.move();
     const dispose = () => {
       lock.dispose();
@@ -103,9 +108,19 @@ export async function preparePlan(
   await using made = new AsyncDisposableStack();
   const { request } = made.use(await requestWithVideos(options, job, given, connection.options));
   const isResumed = description?.kind === "track" && description.resume;
-  const resumed = isResumed ? await resumeSingle(request, connection, context.tell) : request;
+  const replacement: SingleReplacement = description?.kind === "track" && description.replace
+    ? await prepareReplacement(request, connection, { isResumed, tell: context.tell })
+    : { request };
+  const { trackings, continues } = replacement;
+  const resumed = isResumed && continues === undefined
+    ? await resumeSingle(replacement.request, connection, context.tell)
+    : replacement.request;
+  const notes = replacementNotes([{ file: job.packagePath, trackings }], isDryRun);
+  if (continues !== undefined) notes.push(`The same command has already submitted ${continues}.`);
+  for (const note of notes) context.tell(note);
   const kept = made.move();
-  return { request: resumed, description, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+  const dispose = () => kept.disposeAsync();
+  return { ...replacement, request: resumed, description, [Symbol.asyncDispose]: dispose };
 }
 
 /** Names the editable inputs that are too large for workers to copy from their mount. */
@@ -209,7 +224,10 @@ export async function requestOfInput(
   const quiet = { ...context, outputFolder: video.place.folder, tell: () => {} };
   const { request } = made.use(await requestWithVideos(description, job, quiet, options));
   await warnOfLinkedInputs(request, tell);
-  const resumed = await withStoppedFrames(request, video.stopped ?? [], tell);
+  const resumed = await withStoppedFrames(request, video.stopped ?? [], {
+    tell,
+    mayStartOver: description.replace,
+  });
   const kept = made.move();
   return { request: { ...resumed, ...shared }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
