@@ -4,8 +4,15 @@ import { deepEqual } from "node:assert/strict";
 import { join } from "node:path";
 import type { Proofreading } from "../../lib/sleap/quality/core/proofreading.ts";
 import { assessQuality } from "../../lib/sleap/quality/quality_rules.ts";
+import { withoutResults } from "../../lib/sleap/quality/result_quality.ts";
 import { archivedFiles, offeredFiles, unreplacedFiles } from "../../lib/web/offered_files.ts";
-import { matchingRows, sortedRows, type TaskRow, taskRows } from "../../lib/web/page/task_rows.ts";
+import {
+  matchingRows,
+  qualitySummary,
+  sortedRows,
+  type TaskRow,
+  taskRows,
+} from "../../lib/web/page/task_rows.ts";
 import { pageQualityOf } from "../../lib/web/quality_tables.ts";
 import { write } from "../client/study/study_scene.ts";
 import { framesFrom, measured } from "../sleap/quality/sample_measures.ts";
@@ -119,5 +126,20 @@ Deno.test("a study's table is searched by words, and sorted by any column", () =
       names(matchingRows(rows, words))
     ),
     ["Nest", "cage9", "cage9", "cage10", ""],
+  );
+});
+
+Deno.test("the summary and the search agree on the flagged videos, and a failed one is not among them", () => {
+  const rows = taskRows(
+    [],
+    assessQuality([
+      { video: "broken.mp4", taskId: undefined, ...withoutResults("failed") },
+      measured("lost.mp4", { animal_counts: [{ animals: 1, ...framesFrom(0, 299) }] }),
+      measured("clean.mp4"),
+    ]).map(pageQualityOf),
+  );
+  deepEqual(
+    [qualitySummary(rows, false), matchingRows(rows, "flagged").map(({ name }) => name)],
+    ["1 of 2 flagged, 1 not measured", ["lost.mp4"]],
   );
 });

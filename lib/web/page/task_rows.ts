@@ -1,6 +1,6 @@
 /** Joins a job's tasks with its study's quality table, and searches and sorts them. Pure. */
 
-import { formatRate, formatShare } from "../../text/amount.ts";
+import { count, formatRate, formatShare } from "../../text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { stateText } from "./quality_text.ts";
 
@@ -90,11 +90,33 @@ export function taskRows(tasks: readonly PageTask[], table: readonly PageQuality
     .map((task) => {
       const quality = worst.get(task.jobId);
       // The table is more recent than a task's own state while its batch runs.
-      const isFlagged = quality
-        ? task.state === "done" && quality.flags.length > 0
-        : task.isFlagged;
+      const isFlagged = quality ? isMeasured(quality) && quality.flags.length > 0 : task.isFlagged;
       return { ...task, isFlagged, quality };
     });
+}
+
+/** Sums up the table. As in the terminal, a video without measurements is neither flagged nor clean. */
+export function qualitySummary(rows: readonly TaskRow[], hasOtherJobs: boolean): string {
+  const among = (matches: (row: PageQuality) => boolean) =>
+    rows.filter(({ quality }) => quality && matches(quality)).length;
+  const measured = among(isMeasured);
+  const flagged = rows.filter(({ isFlagged }) => isFlagged).length;
+  const warned = among(({ warning }) => Boolean(warning));
+  const corrected = among(({ proofreading }) => proofreading?.state === "corrected");
+  const conflicts = among(({ proofreading }) => proofreading?.state === "conflict");
+  const stale = among(({ proofreading }) => proofreading?.exports === "stale");
+  return (hasOtherJobs ? "With the study's other jobs: " : "") + [
+    measured > 0 ? `${flagged} of ${measured} flagged` : "Not measured, so none flagged",
+    measured > 0 && measured < rows.length && `${rows.length - measured} not measured`,
+    warned > 0 && `${warned} with a warning on body parts`,
+    corrected > 0 && `${corrected} corrected`,
+    conflicts > 0 && count(conflicts, "conflict"),
+    stale > 0 && `${stale} with stale exports`,
+  ].filter(Boolean).join(", ");
+}
+
+function isMeasured({ unmeasured }: PageQuality): boolean {
+  return unmeasured === "";
 }
 
 export function proofreadText({ quality }: TaskRow): string {

@@ -2,7 +2,6 @@
 
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect } from "preact/hooks";
-import { count } from "../../text/amount.ts";
 import type { PageQuality, PageTask } from "./job_model.ts";
 import { JobLink, JobStateDot, Panel, Table, usePaging } from "./panel.tsx";
 import { QualityLimits, QualityVerdict } from "./quality.tsx";
@@ -10,6 +9,7 @@ import {
   FIGURES,
   matchingRows,
   proofreadText,
+  qualitySummary,
   sortedRows,
   type TaskOrder,
   type TaskRow,
@@ -95,7 +95,7 @@ export function TasksPanel({ isBatch, tasks, quality }: TasksProps): VNode {
     <>
       {quality.length > 0 && (
         <>
-          <p class="muted">{summary(all, all.length > tasks.length)}</p>
+          <p class="muted">{qualitySummary(all, all.length > tasks.length)}</p>
           <select
             aria-label="Order"
             value={named ?? ""}
@@ -132,22 +132,4 @@ export function TasksPanel({ isBatch, tasks, quality }: TasksProps): VNode {
 
 function mark(text: string, tone: string): ComponentChildren {
   return text && <span class={`dot ${tone}`}>{text}</span>;
-}
-
-function summary(rows: readonly TaskRow[], hasOtherJobs: boolean): string {
-  const among = (matches: (row: PageQuality) => boolean) =>
-    rows.filter(({ quality }) => quality && matches(quality)).length;
-  const flagged = among(({ flags }) => flags.length > 0);
-  const warned = among(({ warning }) => Boolean(warning));
-  const corrected = among(({ proofreading }) => proofreading?.state === "corrected");
-  const conflicts = among(({ proofreading }) => proofreading?.state === "conflict");
-  const stale = among(({ proofreading }) => proofreading?.exports === "stale");
-  const isMeasured = flagged + among(({ unmeasured }) => unmeasured === "") > 0;
-  return (hasOtherJobs ? "Whole study: " : "") + [
-    isMeasured ? `${flagged} of ${rows.length} flagged` : "Not measured, so none flagged",
-    warned > 0 && `${warned} with a warning on body parts`,
-    corrected > 0 && `${corrected} corrected`,
-    conflicts > 0 && count(conflicts, "conflict"),
-    stale > 0 && `${stale} with stale exports`,
-  ].filter(Boolean).join(", ");
 }

@@ -2,13 +2,13 @@
 
 import { deepEqual, doesNotMatch, equal, fail, match, notEqual, ok } from "node:assert/strict";
 import { join } from "node:path";
-import { TextWriter, Uint8ArrayReader, ZipReader } from "@zip.js/zip.js";
 import { z } from "zod";
 import { writeSamplePackage } from "../../../lib/sleap/labels/training_package/label_writer.ts";
 import type { VideoMeasures } from "../../../lib/sleap/quality/quality_record.ts";
 import { QUALITY_NAME } from "../../../lib/sleap/runner/result_files.ts";
 import { fixture } from "../../fixtures/fixture.ts";
 import { posesOf, writeTables } from "../../sleap/labels/label_tables.ts";
+import { unzip } from "../../web/unzip.ts";
 import { CHROMIUM } from "./harness/browser.ts";
 import { eventually, HANG_MS } from "./harness/condition.ts";
 import { sparePort } from "./harness/daemon.ts";
@@ -169,17 +169,6 @@ async function canQuality(
 async function inviteFor({ lab }: Stage, name: string): Promise<Record<string, string>> {
   const invite = lab.start(["invite", "--for", name, "--role", "user", "--json"]);
   return { SLEAP_RTC_INVITE: JSON.parse((await endsWith(invite, 0, HANG_MS)).stdout).invite };
-}
-
-/** Returns the files of a ZIP archive, with their content as text. */
-async function unzip(bytes: Uint8Array): Promise<Map<string, string>> {
-  const reader = new ZipReader(new Uint8ArrayReader(bytes), { useWebWorkers: false });
-  const files = new Map<string, string>();
-  for (const entry of await reader.getEntries()) {
-    if (entry.directory) continue;
-    files.set(entry.filename, await entry.getData(new TextWriter(), { checkCrc32: true }));
-  }
-  return files;
 }
 
 Deno.test({
@@ -344,7 +333,10 @@ Deno.test({
 
       await test.step("a batch is sorted by its flags, or by score", async () => {
         const names = () => page.locator("#tasks a").allTextContents();
-        await browser.sees("Videos", /2 of 4 flagged.*blank.*no flags.*not measured/);
+        await browser.sees(
+          "Videos",
+          /1 of 2 flagged, 2 not measured.*blank.*no flags.*not measured/,
+        );
         deepEqual(await names(), ["broken.mp4", HOSTILE, "clean.mp4", "long.mp4"]);
         await browser.sees("Videos", "Accuracy itself is not checked");
         await inspect("quality");
@@ -503,7 +495,7 @@ Deno.test({
           (request) => windows.push(.../(?<=poses\/)\d+/.exec(request.url()) ?? []),
         );
         await page.goto(own.at(batch));
-        await browser.sees("Videos", "2 of 4 flagged");
+        await browser.sees("Videos", "1 of 2 flagged, 2 not measured");
         await open("long.mp4");
         await browser.sees("Predictions", "Skeletons only. This browser cannot decode the video");
         await goTo(LONG_FRAMES - 10);
@@ -624,7 +616,7 @@ Deno.test({
       });
 
       await test.step("letters reach the player from another panel, but not from a text field", async () => {
-        await browser.sees("Videos", "2 of 4 flagged");
+        await browser.sees("Videos", "1 of 2 flagged, 2 not measured");
         await open("clean.mp4");
         await browser.sees("Predictions", "4 places to check");
         await page.getByLabel("Search the log").pressSequentially("no");
@@ -663,7 +655,7 @@ Deno.test({
 
       await test.step("the player leads to the next video of the searched and sorted table", async () => {
         await page.goto(own.at(batch));
-        await browser.sees("Videos", "2 of 4 flagged");
+        await browser.sees("Videos", "1 of 2 flagged, 2 not measured");
         await page.getByLabel("Search videos").fill("done");
         for (let clicks = 0; clicks < 2; clicks++) await click("Input");
         deepEqual(await page.locator("#tasks a").allTextContents(), [
@@ -685,7 +677,7 @@ Deno.test({
 
       await test.step("a shared dashboard elsewhere plays and saves from the worker, and cannot act", async () => {
         await page.goto(remote.at(batch));
-        await browser.sees("Videos", /2 of 4 flagged.*blank/);
+        await browser.sees("Videos", /1 of 2 flagged, 2 not measured.*blank/);
         const { name, bytes } = await save("All results");
         const files = await unzip(bytes);
         equal(name, "day1.zip");
