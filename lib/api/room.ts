@@ -71,6 +71,7 @@ import { ListedFlags } from "../client/tasks/listed_flags.ts";
 import { LiveTraining } from "../client/tasks/live_training.ts";
 import { resultOf } from "../client/view/follow_result.ts";
 import { type ObservedEvent, onlyProgress } from "../client/view/job_event.ts";
+import type { WholeStudy } from "../client/tasks/whole_study.ts";
 import type { JobRow } from "../client/view/job_row.ts";
 import type { JobView } from "../client/view/task_view.ts";
 import type { FolderWatchOptions } from "../client/watch/folder_watch.ts";
@@ -245,6 +246,12 @@ export class Room implements PublicRoom {
   /** Adds how far the running jobs are, as far as their workers answer in time. */
   withProgress(jobs: readonly JobView[]): Promise<JobView[]> {
     return withPolledProgress(jobs, this.#connection.progress);
+  }
+
+  /** Returns the rest of the exported study that a batch with these rows belongs to, if any. */
+  async wholeStudy(id: JobId, rows: readonly VideoQuality[]): Promise<WholeStudy | undefined> {
+    const { readWholeStudy } = await import("../client/tasks/whole_study.ts");
+    return await readWholeStudy(id, rows, this.#connection.store);
   }
 
   /** Returns the part that each of this computer's batches plays in its study. */

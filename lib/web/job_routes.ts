@@ -18,7 +18,7 @@ import { cleanText } from "../text/terminal_text.ts";
 import { unmatchedPartsWarnings, validationText } from "../sleap/labels/core/metrics_overview.ts";
 import { LabelsRefused } from "../sleap/labels/training_package/refusal.ts";
 import { readFrameTimes } from "../sleap/labels/videos/frame_timeline.ts";
-import { archiveDownload, fileDownload } from "./browser_download.ts";
+import { archiveDownload, archiveOutline, fileDownload } from "./browser_download.ts";
 import { performAction } from "./job_actions.ts";
 import { deliveringTasks, pageDetailOf } from "./job_detail.ts";
 import { type FoundJob, JobSource } from "./job_source.ts";
@@ -34,6 +34,7 @@ import { QualityTables } from "./quality_tables.ts";
 import { RemoteJobs } from "./remote_jobs.ts";
 import { type CachedResults, ResultCache } from "./result_cache.ts";
 import type { RoomFeed } from "./room_feed.ts";
+import type { ShownStudy } from "./shown_study.ts";
 
 /** What the readers of a dashboard may do. */
 export interface RouteOptions {
@@ -57,6 +58,7 @@ export class JobRoutes implements AsyncDisposable {
   readonly #logs: LogTails;
   readonly #remote: RemoteJobs;
   readonly #results: ResultCache;
+  readonly #quality: QualityTables;
   /** The action in progress on each job. */
   readonly #actions = new Map<JobId, Promise<unknown>>();
   readonly #app = new Hono();
@@ -68,7 +70,7 @@ export class JobRoutes implements AsyncDisposable {
     this.#remote = new RemoteJobs(room);
     this.#jobs = new JobSource(room, options.computer);
     this.#results = new ResultCache(this.#jobs, this.#remote);
-    const quality = new QualityTables(options.computer ?? room);
+    this.#quality = new QualityTables(room, this.#jobs, options.computer);
     const sources = { jobs: this.#jobs, remote: this.#remote };
     this.#logs = new LogTails(this.#jobs.log);
     this.#app.get("/api/models", async (c) => c.json(await this.#models()));
@@ -85,7 +87,9 @@ export class JobRoutes implements AsyncDisposable {
       )
       .get("/quality", async (c) => {
         const id = parseJobId(c.req.param("id"));
-        if ((await this.#detail(id)).qualityVersion !== "") return c.json(await quality.rows(id));
+        const detail = await this.#detail(id);
+        if (isBatch(detail)) return c.json(await this.#quality.studyRows(id));
+        if (detail.qualityVersion !== "") return c.json(await this.#quality.rows(id));
         throw refusal(403, "This job is not a prediction of yours that has results");
       })
       .get("/previews", async (c) => {
@@ -123,13 +127,12 @@ export class JobRoutes implements AsyncDisposable {
       })
       .get("/archive", async ({ req }) => {
         const id = await this.#savable(req.param("id"));
-        const { qualityVersion, sources: own } = await this.#detail(id);
-        const isBatch = qualityVersion !== "" && own.length === 0;
-        return archiveDownload(
-          await this.#find(id),
-          isBatch ? await quality.study(id) : [],
-          sources,
-        );
+        return await archiveDownload(await this.#find(id), await this.#archivedStudy(id), sources);
+      })
+      .get("/archive/outline", async (c) => {
+        const id = await this.#savable(c.req.param("id"));
+        const study = await this.#archivedStudy(id);
+        return c.json(await archiveOutline(await this.#find(id), study, sources));
       })
       .post(
         "/:action",
@@ -214,6 +217,10 @@ export class JobRoutes implements AsyncDisposable {
     throw refusal(403, `This dashboard has no results of ${id} that you may download`);
   }
 
+  async #archivedStudy(id: JobId): Promise<ShownStudy> {
+    return isBatch(await this.#detail(id)) ? await this.#quality.study(id) : { rows: [] };
+  }
+
   async #pageResults(id: JobId): Promise<PageResults | null> {
     const source = await this.#source(id);
     try {
@@ -263,6 +270,11 @@ export class JobRoutes implements AsyncDisposable {
     const outcome = await acting;
     return { ...outcome, message: cleanText(outcome.message) };
   }
+}
+
+/** Returns whether the page is that of a batch of this person's, which has results. */
+function isBatch({ qualityVersion, sources }: PageDetail): boolean {
+  return qualityVersion !== "" && sources.length === 0;
 }
 
 function parseJobId(text: string | undefined): JobId {

@@ -78,6 +78,19 @@ export class JobSource {
     };
   }
 
+  /** Returns the page of each of these tasks that is this person's. The room's jobs must be watched. */
+  async pagesOf(tasks: readonly JobId[]): Promise<Map<JobId, JobId>> {
+    const pages = new Map<JobId, JobId>();
+    for (const [id, own] of Map.groupBy(tasks, parentJobId)) {
+      const view = await this.#room.jobWithId(id).watchedView();
+      if (!view?.isOurs) continue;
+      // The results of a split job are on the job's own page.
+      const isSplit = view.tasks.some(({ role }) => role !== undefined);
+      for (const task of own) pages.set(task, isSplit ? id : task);
+    }
+    return pages;
+  }
+
   /** Follows the output of a job or task. */
   readonly log: LogSource = (id, options) => this.#lines(id, options);
 

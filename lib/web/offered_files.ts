@@ -112,6 +112,15 @@ export function unreplacedFiles(offered: readonly OfferedFile[]): OfferedFile[] 
   return offered.filter((file) => file.warning !== "" && !archived.has(formatOf(file)));
 }
 
+/** Returns the name of each of a video's tables in its study, and why it must not be analysed, if so. */
+export function tableWarnings(
+  proofreading: Proofreading | undefined,
+): (readonly [name: string, warning: string])[] {
+  return (proofreading?.exports ?? []).flatMap(({ table, state }) =>
+    table === undefined ? [] : [[table, EXPORT_WARNINGS[state]] as const]
+  );
+}
+
 /** Other people may write to a study, and a link in it could lead to any file of this computer. */
 export async function isPlainFile(path: string, results: string): Promise<boolean> {
   if (!(await infoIfPresent(path))?.isFile) return false;

@@ -9,8 +9,10 @@ import { cleanText } from "../text/terminal_text.ts";
 import { type Proofreading, staleExports } from "../sleap/quality/core/proofreading.ts";
 import type { VideoQuality } from "../sleap/quality/video_quality.ts";
 import { exportFormatOf } from "../sleap/runner/prediction_export.ts";
+import type { JobSource } from "./job_source.ts";
 import type { PageProofreading, PageQuality } from "./page/job_model.ts";
 import { withSwapShare } from "./page/quality_text.ts";
+import { type ShownStudy, shownStudy } from "./shown_study.ts";
 
 /** Jobs whose records are remembered. Higher: more memory; lower: workers are asked again. */
 const JOBS_MAX = 16;
@@ -18,11 +20,16 @@ const JOBS_MAX = 16;
 /** The quality tables of one dashboard. The caller checks that the jobs are this person's. */
 export class QualityTables {
   readonly #room: Room;
+  readonly #source: JobSource;
+  readonly #isShared: boolean;
   /** Each `Job` caches its records. Its reads run one at a time, so that each is fetched once. */
   readonly #jobs = new Map<JobId, { readonly job: Job; readonly turn: Promise<unknown> }>();
 
-  constructor(room: Room) {
-    this.#room = room;
+  /** @param computer Has this computer's downloads, if the dashboard is shared under a key of its own. */
+  constructor(room: Room, source: JobSource, computer: Room | undefined) {
+    this.#room = computer ?? room;
+    this.#source = source;
+    this.#isShared = computer !== undefined;
   }
 
   /**
@@ -31,22 +38,38 @@ export class QualityTables {
    * @throws {Failure} If the room is unreachable.
    */
   async rows(id: JobId): Promise<PageQuality[]> {
-    const all = await this.study(parentJobId(id));
-    const own = id === parentJobId(id) ? all : all.filter(({ taskId }) => taskId === id);
-    const warnings = await this.#room.missingPartWarnings(own);
-    const rows = own.map((row) => ({
-      ...pageQualityOf(row),
-      warning: cleanText(warnings.get(row.predictions ?? "") ?? ""),
-    }));
-    if (id === parentJobId(id)) return rows;
+    if (id === parentJobId(id)) return await this.#forPage(await this.#read(id));
+    const all = await this.#read(parentJobId(id));
+    const rows = await this.#forPage(all.filter(({ taskId }) => taskId === id));
     const later = all.slice(all.findLastIndex(({ taskId }) => taskId === id) + 1);
     const nextTaskId =
       later.find((row) => row.taskId && (row.figures ?? row.predictions))?.taskId ?? "";
     return rows.map((row) => ({ ...row, nextTaskId }));
   }
 
-  /** Returns a row for each video of a job's study. */
-  study(jobId: JobId): Promise<VideoQuality[]> {
+  /** Returns a row for each video of a batch's study. */
+  async studyRows(batch: JobId): Promise<PageQuality[]> {
+    return await this.#forPage((await this.study(batch)).rows);
+  }
+
+  /** Returns as much of a batch's study as the dashboard's readers may see. */
+  async study(batch: JobId): Promise<ShownStudy> {
+    const own = await this.#read(batch);
+    const whole = await this.#room.wholeStudy(batch, own);
+    const makers = whole?.others.flatMap(({ makers }) => makers.flatMap((id) => id ?? [])) ?? [];
+    const pages = await this.#source.pagesOf(makers);
+    return shownStudy(own, whole, { pages, isShared: this.#isShared });
+  }
+
+  async #forPage(rows: readonly VideoQuality[]): Promise<PageQuality[]> {
+    const warnings = await this.#room.missingPartWarnings(rows);
+    return rows.map((row) => ({
+      ...pageQualityOf(row),
+      warning: cleanText(warnings.get(row.predictions ?? "") ?? ""),
+    }));
+  }
+
+  #read(jobId: JobId): Promise<VideoQuality[]> {
     const { job = this.#room.jobWithId(jobId), turn } = this.#jobs.get(jobId) ?? {};
     const rows = Promise.resolve(turn).then(() => job.quality());
     this.#jobs.delete(jobId);

@@ -1,6 +1,6 @@
 /** Fetches single jobs from the dashboard's server. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "../../base/error_message.ts";
 import { takeToken } from "./feed.ts";
 import type { PageAction, PageDetail, PageOutcome, PageResults } from "./job_model.ts";
@@ -12,7 +12,7 @@ let visits = 0;
 addEventListener("focus", () => visits++);
 
 /** Returns a version that also changes when the reader returns, perhaps from proofreading in SLEAP. */
-export function sinceReturn(version: string): string {
+function sinceReturn(version: string): string {
   return version && `${version} ${visits}`;
 }
 
@@ -76,6 +76,35 @@ export function poll(
     }
   })();
   return () => ended.abort();
+}
+
+/** A resource of a job, as far as it has been loaded. */
+export interface LoadedAnswer<Answer> {
+  readonly answer?: Answer | undefined;
+  /** Why the last request failed. */
+  readonly problem: string;
+}
+
+/** Loads a job's resource whenever `version` changes, but never twice at a time, nor while it is empty. */
+export function useAnswer<Answer>(id: string, path: string, version: string): LoadedAnswer<Answer> {
+  const [state, setState] = useState<LoadedAnswer<Answer>>({ problem: "" });
+  const latest = useRef(version);
+  latest.current = version;
+  useEffect(() => {
+    let loaded = "";
+    return poll(async (signal) => {
+      const wanted = sinceReturn(latest.current);
+      if (wanted === loaded) return true;
+      const answer = await fetchJson<Answer>(jobUrl(id, path), { signal });
+      setState((old) => ({
+        answer: JSON.stringify(old.answer) === JSON.stringify(answer) ? old.answer : answer,
+        problem: "",
+      }));
+      loaded = wanted;
+      return true;
+    }, (problem) => setState(({ answer }) => ({ answer, problem })));
+  }, [id, path, version === ""]);
+  return state;
 }
 
 /** Keeps jobs up to date while `isLive`, and loads their results whenever there are new ones. */

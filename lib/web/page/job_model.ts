@@ -33,6 +33,14 @@ export interface PageDetail {
   readonly qualityVersion: string;
 }
 
+/** The state of a job's ZIP: `GET /api/jobs/ID/archive/outline`. */
+export interface PageArchive {
+  /** Without any, there is no ZIP. */
+  readonly hasResults: boolean;
+  /** The lines of its text files, which say what it leaves out. */
+  readonly omissions: readonly string[];
+}
+
 /** A task that can have results: `GET /api/jobs/TASK/results` and `GET /api/jobs/TASK/previews`. */
 export interface ResultSource {
   readonly taskId: string;

@@ -70,7 +70,13 @@ export function JobPage({ id, isLive }: { readonly id: string; readonly isLive: 
       <PreviewsPanel models={models} isLive={isLive} />
       {!isBatch && <QualityPanel rows={quality.rows} />}
       {detail.maySave && (
-        <FilesPanel id={id} results={results} models={models} quality={quality.rows} />
+        <FilesPanel
+          id={id}
+          detail={detail}
+          results={results}
+          models={models}
+          quality={quality.rows}
+        />
       )}
       {detail.mayReadLog
         ? <LogPanel id={id} isLive={isLive} isFolded={isBatch} />

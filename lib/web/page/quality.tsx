@@ -1,10 +1,11 @@
 /** Loads a prediction's quality table, and shows the measurements of its videos. */
 
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { fetchJson, jobUrl, poll, sinceReturn } from "./api.ts";
+import { useAnswer } from "./api.ts";
 import type { PageQuality } from "./job_model.ts";
 import { Facts, Panel, wrappable } from "./panel.tsx";
+
+const NO_ROWS: readonly PageQuality[] = [];
 
 /** A quality table, as far as it has been loaded. */
 export interface LoadedQuality {
@@ -12,26 +13,10 @@ export interface LoadedQuality {
   readonly problem: string;
 }
 
-/** Loads the table whenever `version` changes, but never twice at a time. */
+/** Loads the table whenever `version` changes. */
 export function useQuality(id: string, version: string): LoadedQuality {
-  const [quality, setQuality] = useState<LoadedQuality>({ rows: [], problem: "" });
-  const latest = useRef(version);
-  latest.current = version;
-  useEffect(() => {
-    let loaded = "";
-    return poll(async (signal) => {
-      const wanted = sinceReturn(latest.current);
-      if (wanted === loaded) return true;
-      const rows = await fetchJson<PageQuality[]>(jobUrl(id, "/quality"), { signal });
-      setQuality((old) => ({
-        rows: JSON.stringify(old.rows) === JSON.stringify(rows) ? old.rows : rows,
-        problem: "",
-      }));
-      loaded = wanted;
-      return true;
-    }, (problem) => setQuality(({ rows }) => ({ rows, problem })));
-  }, [id, version === ""]);
-  return quality;
+  const { answer = NO_ROWS, problem } = useAnswer<readonly PageQuality[]>(id, "/quality", version);
+  return { rows: answer, problem };
 }
 
 /** The reasons to check a video, or else why it was not measured, or that there are none. */
