@@ -6,7 +6,7 @@
 
 import { count } from "../text/amount.ts";
 import type { SplitInfo } from "../remote/run/provenance.ts";
-import { sha256OfBytes } from "../files/transfer/file_digest.ts";
+import { sha256OfText } from "../files/transfer/file_digest.ts";
 import { readSavedTraining } from "../sleap/config/saved_training.ts";
 import { compareModels } from "../sleap/config/training_config.ts";
 import { type Overlap, worstOverlap } from "../sleap/labels/core/validation_overlap.ts";
@@ -123,5 +123,5 @@ function overlapNotes(type: string, overlap: Overlap): string[] {
 /** With equal settings, sleap-nn draws the same split from frames in the same order. */
 function frameOrder(frames: readonly Frame[]): string {
   const places = frames.map(({ file, frame, isNegative }) => [file, frame, isNegative]);
-  return sha256OfBytes(new TextEncoder().encode(JSON.stringify(places)));
+  return sha256OfText(JSON.stringify(places));
 }

@@ -11,7 +11,7 @@ import { mayExistSync } from "../../os/disk/existence.ts";
 import { probeSync } from "../../os/disk/probe.ts";
 import { saveWithoutOverwriting } from "../../remote/run/safe_move.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import { withSlashes } from "../../os/platform/paths.ts";
 import { decodeJson } from "../../protocol/decoding/decode.ts";
@@ -122,7 +122,7 @@ async function oneForEachRecording(
 }
 
 function tableDigest(table: string): string {
-  return sha256OfBytes(new TextEncoder().encode(withoutStudyColumns(table)));
+  return sha256OfText(withoutStudyColumns(table));
 }
 
 /** Without a readable index, the table counts as edited. */

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import type { SavedResults } from "../../remote/run/result_folder.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
 import { infoIfPresent } from "../../os/folder_content.ts";
 import { poseOutlineSchema } from "../../sleap/labels/core/pose_outline.ts";
@@ -123,7 +123,7 @@ export class KnownPredictions {
       new StampedCache(
         this.#jobsFolder,
         FORMAT,
-        sha256OfBytes(new TextEncoder().encode(folder)).slice(0, 32),
+        sha256OfText(folder).slice(0, 32),
       );
     this.#caches.set(folder, cache);
     return cache;

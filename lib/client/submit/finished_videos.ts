@@ -5,7 +5,7 @@ import { someNames } from "../../text/name_list.ts";
 import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
 import type { LinkedOptions } from "../../remote/room/linked_session.ts";
 import { localFiles, resultOptions } from "../../remote/run/request_info.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { fileStampSync } from "../../os/disk/file_stamp.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { SOFTWARE_VERSION } from "../../protocol/name/version.ts";
@@ -159,5 +159,5 @@ function jobStamp(job: PreparedJob): string | undefined {
     paths,
     stamps,
   ]);
-  return sha256OfBytes(new TextEncoder().encode(text));
+  return sha256OfText(text);
 }

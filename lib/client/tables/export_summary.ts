@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { type RecordingState, withExports } from "../study/core/recording_state.ts";
 import { COMBINED_NAME, INDEX_NAME, TABLES_FOLDER } from "../study/core/study_records.ts";
 import { recordedFilesOf } from "../study/core/tracking.ts";
@@ -19,7 +20,7 @@ import { problemLines } from "./problem_text.ts";
 import type { StudyFiles } from "./study_files.ts";
 import type { TableChanges } from "./table_folder.ts";
 import { indexCsv, indexRow } from "./table_index.ts";
-import { digestOf, removeOldWork, workPlaceOf } from "./work_folder.ts";
+import { removeOldWork, workPlaceOf } from "./work_folder.ts";
 
 export type SummaryContext = Required<Omit<ExportContext, "run">>;
 
@@ -114,7 +115,7 @@ async function renewCombined(
     record,
     recordings,
     hasOpenQuestions: hasOpenQuestions(plan),
-    digestOf,
+    digestOf: sha256OfText,
   });
   if (step.type === "write" && !await files.writeCombined(step, record, signal)) return "blocked";
   return step.type;

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { digestFile } from "../../files/transfer/file_digest.ts";
+import { digestFile, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
@@ -17,7 +17,6 @@ import type { StudyState } from "../study/study_state.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { changeUnlessBusy } from "./busy_file.ts";
 import type { CombinedStep } from "./core/combined_plan.ts";
-import { digestOf } from "./work_folder.ts";
 
 /** A file's new digest is recorded before the file is replaced, so a crash leaves one that is known. */
 export class StudyFiles {
@@ -43,7 +42,7 @@ export class StudyFiles {
   /** Returns false if a file that may be the user's has the name. Changes `record`. */
   async saveIndex(text: string, record: TablesRecord): Promise<boolean> {
     const path = join(this.#home, INDEX_NAME);
-    const sha256 = digestOf(text);
+    const sha256 = sha256OfText(text);
     const found = await this.#state.decide((inventory) => inventory.fact("sha256", path));
     if (found.state === "unknown") return false;
     const old = found.state === "present" ? [found.value] : [];

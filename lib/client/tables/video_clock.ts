@@ -10,9 +10,9 @@ import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
+import type { CombinedPart } from "../study/core/combined_parts.ts";
 import { TABLES_WORK, type VideoClock } from "../study/core/study_records.ts";
 import type { FrameTimes } from "./combined_table.ts";
-import type { CombinedPart } from "./core/combined_plan.ts";
 import { newDraftPath } from "./work_folder.ts";
 
 /** Times that differ by less follow from the rate. The combined table has microseconds. */

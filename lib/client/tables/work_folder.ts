@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { join, resolve } from "node:path";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { removeIfEmpty, removeIfPresent } from "../../os/file_removal.ts";
 import { namesInSync, removeTree } from "../../os/folder_content.ts";
 import { exportStems } from "../../planning/result_stems.ts";
@@ -15,13 +15,9 @@ const DRAFT_ENDING = ".draft";
 /** Every release names what it puts there by a digest or a UUID. */
 const OWN_NAME = /^[\da-f-]{16,}(\.draft|\.times)?$/;
 
-export function digestOf(text: string): string {
-  return sha256OfBytes(new TextEncoder().encode(text));
-}
-
 /** Returns the subfolder for one version of a recording. */
 export function workFolderOf({ name, file }: ReadyRecording): string {
-  return digestOf(`${name} ${file.sha256}`).slice(0, 16);
+  return sha256OfText(`${name} ${file.sha256}`).slice(0, 16);
 }
 
 /** Returns the place to which a job downloads a recording's exports. */

@@ -5,7 +5,7 @@ import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
 import { jobFileStamps } from "../../files/job_file_index.ts";
 import { cacheFormat, StampedCache } from "../../files/stamped_cache.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { isSettledJob } from "../../keeper/core/settled_job.ts";
 import { isClosedTask } from "../../keeper/core/task_record.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
@@ -126,5 +126,5 @@ async function flaggedRow(view: JobView, { store }: JobContext): Promise<Entry |
 }
 
 function digest(value: unknown): string {
-  return sha256OfBytes(new TextEncoder().encode(JSON.stringify(value))).slice(0, 16);
+  return sha256OfText(JSON.stringify(value)).slice(0, 16);
 }

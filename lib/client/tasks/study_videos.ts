@@ -8,7 +8,7 @@
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
 import type { JobId } from "../../base/id.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { systemClock } from "../../os/clock.ts";
 import { probeSync } from "../../os/disk/probe.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
@@ -40,7 +40,7 @@ const commandSchema = z.object({
 function commandOf(description: unknown) {
   const { files, output, resume, skip } = commandSchema.parse(description ?? {});
   const paths = [...files, ...output === undefined ? [] : [output]].map((path) => resolve(path));
-  const source = sha256OfBytes(new TextEncoder().encode(JSON.stringify([files.length, paths])));
+  const source = sha256OfText(JSON.stringify([files.length, paths]));
   return { paths, source, resume, isRetry: skip !== undefined };
 }
 

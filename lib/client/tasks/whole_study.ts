@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "csv-parse/sync";
 import { z } from "zod";
 import { isJobId, type JobId } from "../../base/id.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { probe } from "../../os/disk/probe.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { readFolderContents } from "../../planning/folder_contents.ts";
@@ -22,17 +22,13 @@ import {
   isPartialPredictions,
   isPredictionsFile,
   QUALITY_NAME,
+  TABLES_RECORD,
 } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../local/local_store.ts";
+import { combinedFrom } from "../study/core/combined_parts.ts";
 import { inputOf, type StudyJob, taskOf } from "../study/core/job_record.ts";
 import { exportedAround } from "../study/core/study_folders.ts";
-import {
-  COMBINED_NAME,
-  INDEX_NAME,
-  tableName,
-  TABLES_RECORD,
-  type TablesRecord,
-} from "../study/core/study_records.ts";
+import { COMBINED_NAME, INDEX_NAME, type TablesRecord } from "../study/core/study_records.ts";
 import { recordedPath } from "../study/local_paths.ts";
 import { StudyState } from "../study/study_state.ts";
 import { pathNames } from "../view/job_names.ts";
@@ -306,15 +302,11 @@ function withoutFiles(video: string, unmeasured: string): OtherVideo[] {
 /** An export that was interrupted, or has found the file open, leaves an earlier combined table. */
 function isCombinedFrom(
   index: readonly IndexRow[],
-  { combined, recordings, tables }: TablesRecord,
+  record: TablesRecord,
   sha256: string | undefined,
 ): boolean {
-  const parts = index.flatMap(({ csv }) => {
-    const name = csv?.replace(/^tables\/|\.csv$/g, "") ?? "";
-    const { clock, facts } = recordings[name] ?? {};
-    const table = tables[tableName(name, "csv")]?.sha256;
-    return table ? [[name, clock?.times ?? clock?.rate ?? facts?.fps ?? null, table]] : [];
-  });
+  const names = index.flatMap(({ csv }) => csv?.replace(/^tables\/|\.csv$/g, "") ?? []);
+  const { combined } = record;
   return combined !== undefined && combined.sha256.join() === sha256 &&
-    combined.basis === sha256OfBytes(new TextEncoder().encode(JSON.stringify(parts)));
+    combined.basis === combinedFrom(record, names, sha256OfText).basis;
 }

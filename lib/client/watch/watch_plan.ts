@@ -6,7 +6,7 @@ import { Failure, type FailureKind } from "../../base/failure.ts";
 import type { NoteListener } from "../../base/note.ts";
 import { SECOND_MS } from "../../base/time.ts";
 import { UsageError } from "../../base/usage_error.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { digestFile, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { isClosedTask } from "../../keeper/core/task_record.ts";
 import { namesIn } from "../../os/folder_content.ts";
 import { HangGuard } from "../../os/disk/hang_guard.ts";
@@ -214,5 +214,5 @@ async function digestModel({ modelFolders, description }: BatchPlan): Promise<st
     for (const name of names) files.push(name, (await digestFile(join(folder, name))).sha256);
     steps.push(files.join(" "));
   }
-  return sha256OfBytes(new TextEncoder().encode(steps.toSorted().join("\n")));
+  return sha256OfText(steps.toSorted().join("\n"));
 }

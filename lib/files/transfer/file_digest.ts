@@ -47,6 +47,10 @@ export function sha256OfBytes(bytes: Uint8Array): Sha256 {
   return sha256Of(createHash("sha256").update(bytes).digest("hex"));
 }
 
+export function sha256OfText(text: string): Sha256 {
+  return sha256OfBytes(new TextEncoder().encode(text));
+}
+
 /** The CRC-32 of `bytes`, as 8 hexadecimal digits. Costs a fifth of their SHA-256. */
 export function crc32OfBytes(bytes: Uint8Array): string {
   return crc32(bytes).toString(16).padStart(8, "0");

@@ -7,7 +7,7 @@ import { dirname, relative, resolve } from "node:path";
 import type { JobId, PeerId, Sha256 } from "../../base/id.ts";
 import { compactOrigins } from "../../files/core/origin.ts";
 import type { MountTable } from "../../files/mounts/mount_table.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfBytes, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { blankedContent, digestAsSent } from "../../files/transfer/sent_content.ts";
 import type { FileDigest, ThreadedDigest } from "../../files/transfer/threaded_digest.ts";
 import { isWithin, withSlashes } from "../../os/platform/paths.ts";
@@ -204,7 +204,7 @@ export function requestDigest(
   const own = original?.modelJob === undefined
     ? inputs
     : inputs.files.filter(({ path }) => !isModelInput(path, spec));
-  return sha256OfBytes(new TextEncoder().encode(JSON.stringify([spec, own])));
+  return sha256OfText(JSON.stringify([spec, own]));
 }
 
 /** Returns whether an input is a file of a trained model. */

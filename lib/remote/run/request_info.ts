@@ -3,7 +3,7 @@
 import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isJobId } from "../../base/id.ts";
-import { digestFile, sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { digestFile, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { blankedContent } from "../../files/transfer/sent_content.ts";
 import { fileStampSync, STAMP_TICK_MS } from "../../os/disk/file_stamp.ts";
 import type { JobSpec } from "../../protocol/job/job_spec.ts";
@@ -269,5 +269,5 @@ function optionsOf(spec: JobSpec): Record<string, unknown> {
 }
 
 function digestText(text: string): string {
-  return sha256OfBytes(new TextEncoder().encode(text));
+  return sha256OfText(text);
 }

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { CLOSED_TO_JOBS, type MountTable } from "../../files/mounts/mount_table.ts";
 import { stampOf } from "../../os/disk/file_stamp.ts";
-import { sha256OfBytes } from "../../files/transfer/file_digest.ts";
+import { sha256OfText } from "../../files/transfer/file_digest.ts";
 import { mapInGroups } from "../../os/in_groups.ts";
 import type { PathMap } from "../../protocol/job/mount.ts";
 import type { VideoShape, VideoSource } from "../../protocol/job/video_source.ts";
@@ -117,7 +117,7 @@ export class WorkerVideos {
       videos.flatMap(({ match }) => match?.paths ?? []),
       (path) => cached(this.#fingerprints, [path], fingerprintFile),
     );
-    return sha256OfBytes(new TextEncoder().encode(fingerprints.join()));
+    return sha256OfText(fingerprints.join());
   }
 
   /** The refusal that lists the unresolved videos and their candidates, if there are any. */

@@ -171,6 +171,7 @@ for (const [where, correct] of Object.entries(CORRECTIONS)) {
       deepEqual(posesIn(corrected).edits, [7]);
       const report = await run();
       throws(() => requireTables(report));
+      equal(tableIn(study.at("tables/day1/a.csv")).model, 1);
       const offers = report.problems.filter((line) => line.includes("--use")).join("\n");
       for (const path of [corrected, next]) {
         ok(offers.includes(relative(study.at("."), path)), offers);

@@ -1,25 +1,16 @@
 /** Decides what becomes of the combined table, once the single tables are in place. */
 
+import { combinedFrom, type CombinedPart } from "../../study/core/combined_parts.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import {
   COMBINED_NAME,
   type KnownRecording,
-  tableName,
   type TablesRecord,
-  type VideoClock,
 } from "../../study/core/study_records.ts";
 import type { ListedRecording } from "./study_listing.ts";
 
 /** Where `time_s` comes from: the video's timestamps, or the frame number and an even rate. */
 export type TimeSource = "video" | "assumed";
-
-/** The table of one recording, and the source of its times. */
-export interface CombinedPart {
-  readonly name: string;
-  readonly sha256: string;
-  readonly fps: number | null;
-  readonly clock: VideoClock | undefined;
-}
 
 export type CombinedStep =
   | { readonly type: "none" | "current" }
@@ -83,17 +74,7 @@ export function* planCombined(
   if (hasOpenQuestions || recordings.some(({ problem }) => problem !== undefined)) {
     return { type: isOwn ? "leave" : "none" };
   }
-  const parts = recordings.flatMap(({ name }): CombinedPart[] => {
-    const sha256 = record.tables[tableName(name, "csv")]?.sha256;
-    const { facts, clock } = record.recordings[name] ?? {};
-    return sha256 ? [{ name, sha256, fps: facts?.fps ?? null, clock: clock ?? undefined }] : [];
-  });
-  const basis = digestOf(JSON.stringify(parts.map(basisOf)));
+  const { parts, basis } = combinedFrom(record, recordings.map(({ name }) => name), digestOf);
   if (isOwn && known.sha256.length === 1 && known.basis === basis) return { type: "current" };
   return { type: "write", parts, basis, unrecorded: isOwn ? undefined : sha256 };
-}
-
-/** Invariant 4: a part changes with its times. With an even rate, this is what version 0.5.0 has recorded. */
-function basisOf({ name, sha256, fps, clock }: CombinedPart): unknown[] {
-  return [name, clock?.times ?? clock?.rate ?? fps, sha256];
 }
