@@ -44,6 +44,9 @@ const NAMES = [
   "unplugged_source",
   "tracked_beside_merged",
   "tracked_twice",
+  "chosen_merge",
+  "dropped_tracks",
+  "stray_of_replaced_video",
 ];
 
 /** Returns the output of a command, as if it was run in the study's folder. */

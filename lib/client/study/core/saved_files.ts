@@ -66,7 +66,10 @@ function* wasChosen(
   { provenance, copies: [sibling] }: Tracking,
 ): Decision<boolean> {
   const copy = (yield* copiesLyingIn(inventory, inventory.paths.dirname(file))).get(file);
-  return copy !== undefined && copy.record.run === (provenance?.job_id ?? sibling?.record.run);
+  if (copy === undefined) return false;
+  // A file that had no tracking when it was chosen is its own source.
+  return inventory.paths.resolve(copy.folder, copy.record.source) === file ||
+    copy.record.run === (provenance?.job_id ?? sibling?.record.run);
 }
 
 /** Returns the folder of copies around a file, if the user has decided against that folder. */
