@@ -15,6 +15,7 @@ import { doubtText, lostAdvice, lostVersion, unreadableText } from "../study/stu
 import { exportCommand, useFlag } from "../view/export_command.ts";
 import { mayBeDropped } from "./core/dropped_recordings.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
+import type { StrayFile } from "./core/stray_files.ts";
 import type { ListedRecording } from "./core/study_listing.ts";
 import { problemKind, type TableProblem } from "./core/table_problem.ts";
 
@@ -40,7 +41,8 @@ export async function problemLines(
   }
   const lines = [
     ...await recordingLines(plan, state),
-    ...strayLines(plan),
+    ...strayLines(plan.strays.filter(({ isPartial }) => !isPartial), plan.study.home),
+    ...partialLines(plan.strays.filter(({ isPartial }) => isPartial), plan.study.home),
     ...missingLines(plan),
     ...unreadableLines(faults, plan),
   ];
@@ -48,7 +50,7 @@ export async function problemLines(
 }
 
 /** Offers each file, and the widest folders that hold no file of a recording. */
-function strayLines({ strays, study: { home } }: ExportPlan): string[] {
+function strayLines(strays: readonly StrayFile[], home: string): string[] {
   const [first] = strays;
   if (first === undefined) return [];
   const names = someNames(strays.map(({ path }) => shownPath(path)));
@@ -60,6 +62,17 @@ function strayLines({ strays, study: { home } }: ExportPlan): string[] {
     }, or leave ${it} out:`,
     `  ${exportCommand(home)} ${useFlag(first.path)}`,
     `  ${dropCommand(home, [...places])}`,
+  ];
+}
+
+function partialLines(strays: readonly StrayFile[], home: string): string[] {
+  const paths = strays.map(({ path }) => path);
+  if (paths.length === 0) return [];
+  return [
+    `The results of a stopped job get no table, but were edited in ${
+      someNames(paths.map(shownPath))
+    }. Merge the corrections into the complete predictions in SLEAP, if you need them. Then run:`,
+    `  ${dropCommand(home, paths)}`,
   ];
 }
 

@@ -169,6 +169,8 @@ class Owner {
   async #tables(pick: number): Promise<void> {
     const folders = [this.#root, ...this.#files(".slp").map((path) => dirname(path))];
     if (folders.length === 1 && this.#exported.size === 0) return;
+    const earlier = this.#files(".csv")
+      .filter((path) => path.startsWith(join(this.#root, "tables") + sep)).map(tableIn);
     const { folder, problems, recordings } = await this.#laptop.tables(
       folders[pick % folders.length] ?? "",
     );
@@ -187,11 +189,8 @@ class Owner {
       const table = tables.get(join(folder, `${name}.csv`));
       tables.delete(join(folder, `${name}.csv`));
       if (row.problem !== null) {
-        // The table of a lost recording may be all that is left of it.
-        ok(
-          table === undefined || row.problem === "lost",
-          `${name} is ${row.problem} and has a table`,
-        );
+        const last = earlier.find((one) => one.video === video);
+        deepEqual(table, last, `${name} is ${row.problem}, and has not kept its last table`);
         ok(problems.length > 0);
         const isPlain = new Set(open.map(versionKey)).size === 1 && !this.#hasArchived.has(video);
         ok(!isPlain, `${name} has only one version, but is ${row.problem}`);

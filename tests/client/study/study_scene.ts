@@ -60,6 +60,8 @@ export interface Poses {
   readonly input?: string | undefined;
   /** Whether its skeleton has a second body part. */
   readonly hasTail?: boolean | undefined;
+  /** Whether it has only the first half of the video. */
+  readonly isPartial?: boolean | undefined;
 }
 
 export function write(path: string, content: string | Uint8Array): string {
@@ -83,7 +85,8 @@ export function savePoses(path: string, poses: Poses): string {
   const source_file = poses.input ?? filename;
   const parts = [poses.part ?? "nose", ...poses.hasTail ? ["tail"] : []];
   const file = new File(write(path, ""), "w");
-  const table = (name: string, rowOf: (row: number) => Record<string, number>, length = FRAMES) => {
+  const frames = poses.isPartial ? FRAMES / 2 : FRAMES;
+  const table = (name: string, rowOf: (row: number) => Record<string, number>, length = frames) => {
     const group = file.create_group(name);
     const rows = Array.from({ length }, (_, at) => rowOf(at));
     for (const name of Object.keys(rowOf(0))) {
@@ -119,7 +122,7 @@ export function savePoses(path: string, poses: Poses): string {
       visible: 1,
       score: 1,
     }),
-    FRAMES * parts.length,
+    frames * parts.length,
   );
   texts("videos_json", [{ backend: { filename } }]);
   texts("tracks_json", [[0, `${video} female`], [0, `${video} male`]]);
@@ -210,6 +213,7 @@ export interface JobFacts {
   /** The video of the poses that it has read. */
   readonly linkedVideo?: string | undefined;
   readonly taskId?: JobId;
+  readonly outcome?: "stopped_early";
 }
 
 /** One person's computer. */
@@ -232,7 +236,7 @@ export class Laptop {
     results: Readonly<Record<string, string | Uint8Array>>,
     facts: JobFacts = {},
   ): Promise<void> {
-    const { exportRevision = EXPORT_REVISION, model = 0, version = "1" } = facts;
+    const { exportRevision = EXPORT_REVISION, model = 0, version = "1", outcome } = facts;
     const jobId = facts.taskId ?? newJobId();
     const folder = place instanceof ExportPlace
       ? new ExportFolder(place, jobId, { known: this.store.predictions })
@@ -253,7 +257,7 @@ export class Laptop {
       options: { max_tracks: 2, tracking: facts.hasTracks ?? true },
     };
     const saved = { jobId, worker: ADA, exportRevision, ...await folder.complete({ files }) };
-    await saveProvenance(saved, { request_facts }, {
+    await saveProvenance({ ...saved, outcome }, { request_facts }, {
       isShared: true,
       save: folder.saveRecord,
     });
@@ -269,6 +273,7 @@ export class Laptop {
       model: facts.model ?? 0,
       path: facts.videoPath,
       part: facts.part,
+      isPartial: facts.outcome && true,
       origin: facts.hasOrigin === false ? undefined : crypto.randomUUID(),
     };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);

@@ -5,6 +5,7 @@ import { inputOf, type RecordedInput } from "../../study/core/job_record.ts";
 import { isPoseFile } from "../../study/core/pose_files.ts";
 import { ignoringFolder } from "../../study/core/saved_files.ts";
 import { lacksVideo, type SurveyedStudy } from "../../study/core/study_survey.ts";
+import { filesOf } from "../../study/core/tracking.ts";
 import { unlinkedFiles } from "../../study/core/unlinked_files.ts";
 
 /** It stops the export until the user takes it with `--use`, or leaves it out with `--drop`. */
@@ -16,11 +17,14 @@ export interface StrayFile {
   readonly folder: string | undefined;
   /** Whether the user has dropped a folder around it. */
   readonly isIgnored: boolean;
+  /** Whether it has only a part of its video, so that it cannot be taken. */
+  readonly isPartial: boolean;
 }
 
 export function* findStrayFiles(inventory: Inventory, study: SurveyedStudy): Decision<StrayFile[]> {
   const { paths } = inventory;
-  const unlinked = yield* unlinkedFiles(inventory, study);
+  const partial = yield* editedPartials(inventory, study);
+  const unlinked = (yield* unlinkedFiles(inventory, study)).union(partial);
   if (unlinked.size === 0) return [];
   const inputs = replacedInputs(study);
   const used = foldersInUse(inventory, study);
@@ -33,9 +37,22 @@ export function* findStrayFiles(inventory: Inventory, study: SurveyedStudy): Dec
       poses: signature?.digest ?? (yield* inventory.ifPresent("sha256", path)) ?? path,
       folder: paths.ancestorsOf(paths.dirname(path)).findLast((folder) => !used.has(folder)),
       isIgnored: (yield* ignoringFolder(inventory, path)) !== undefined,
+      isPartial: partial.has(path),
     });
   }
   return strays;
+}
+
+/** The results of a stopped job get no table, but somebody may have proofread them. */
+function* editedPartials(inventory: Inventory, study: SurveyedStudy): Decision<Set<string>> {
+  const edited = new Set<string>();
+  for (const { tracking } of study.stopped) {
+    for (const file of filesOf(tracking)) {
+      const sha256 = yield* inventory.ifPresent("sha256", file);
+      if (sha256 && tracking.downloaded && sha256 !== tracking.downloaded) edited.add(file);
+    }
+  }
+  return edited;
 }
 
 /** Returns those of `folders` that have stray or doubtful files, and nothing that a table comes from. */

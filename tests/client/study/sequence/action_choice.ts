@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { posix } from "node:path";
 import { below, pick, type Random } from "../../../../lib/base/random.ts";
 import { posesIn } from "../study_scene.ts";
-import { isSmoothed, type StudyWorld } from "./study_world.ts";
+import { isArena, isSmoothed, type StudyWorld } from "./study_world.ts";
 
 const INSIDE = [
   "Day1",
@@ -65,22 +65,29 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
   );
   const otherVideo = posix.normalize(freeVideo) === video ? undefined : freeVideo;
   const output = below(2, random) ? `${posix.dirname(video ?? ".")}/predictions` : one(places);
+  const poses = file === undefined ? undefined : posesIn(world.at(file));
   // Nobody proofreads a script's output.
-  const editable = file && !isSmoothed(posesIn(world.at(file))) ? file : undefined;
+  const editable = poses && !isSmoothed(poses) ? file : undefined;
+  const exported = below(4, random) && existsSync(world.at("models")) ? "." : folder;
   const [hasDisk, isAway] = ["USB", "AWAY"].map((name) => existsSync(world.at(name)));
   const choices: [weight: number, ...words: (string | number | undefined)[]][] = [
     [2, "record", freeVideo],
     [5, below(3, random) ? "track" : "predict", video, output, below(3, random) && 1],
+    [2, "batch", video && posix.dirname(video), output, below(2, random)],
+    [1, "watch", video, output],
+    [1, "stop", video, output],
+    [1, "track-arena", video, one(places)],
     [3, "track-poses", editable, below(2, random) ? posix.dirname(file ?? ".") : one(places)],
     [2, "review", folder, one(places)],
     [3, "correct", editable],
     [3, "correct", editable, target],
-    [1, "add-tail", editable, target],
+    [1, "add-tail", poses && isArena(poses) ? undefined : editable, target],
     [1, "merge", editable, target],
     [2, "relink", editable, below(2, random) ? target : file],
     [1, "track-locally", editable, below(3, random) ? target : file],
     [1, "smooth", file, below(4, random) ? target : file],
-    [5, "export", below(4, random) && existsSync(world.at("models")) ? "." : folder],
+    [5, "export", exported],
+    [2, "export", exported, "without", file],
     [2, "move", editable, elsewhere],
     [2, "gather", editable, one(places)],
     [1, "copy", editable, elsewhere],
@@ -104,7 +111,10 @@ function drawCommonAction(world: StudyWorld, random: Random): string {
   const videos = world.files(".mp4");
   const files = Map.groupBy(world.files(".slp"), (path) => posesIn(path).video);
   const untracked = videos.find((path) => !files.has(world.videoAt(path) ?? ""));
-  if (untracked !== undefined) return `track ${world.nameOf(untracked)} Day1/predictions`;
+  if (untracked !== undefined) {
+    const video = world.nameOf(untracked);
+    return `${pick([`track ${video}`, `watch ${video}`, "batch Day1"], random)} Day1/predictions`;
+  }
   const own = pick([...files.values()], random) ?? [];
   const edited = own.find((path) => posesIn(path).edits.length > 0);
   const file = world.nameOf(edited ?? pick(own, random) ?? "");

@@ -11,16 +11,18 @@ import { parse } from "csv-parse/sync";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
 import { shownPath } from "../../../../lib/os/shown_path.ts";
 import { type Poses, posesIn, tableIn } from "../study_scene.ts";
-import { isSmoothed, type StudyWorld } from "./study_world.ts";
+import { isArena, isSmoothed, type StudyWorld } from "./study_world.ts";
 
 const MARK = ".sleap-rtc-tables.json";
 const RECORD = ".sleap-rtc-study.json";
 const DISK_MOVES: Record<string, string> = { unplug: "move USB AWAY", plug: "move AWAY USB" };
 
-export function keyOf({ video, model = 0, edits }: Poses): string {
-  return `${video} model ${model} edits [${edits}]`;
+export function keyOf({ video, model = 0, edits, isPartial }: Poses): string {
+  return `${video} model ${model} edits [${edits}]${isPartial ? " in part" : ""}`;
 }
 
+const areRivals = (one: Poses, other: Poses) =>
+  one.video === other.video && isArena(one) === isArena(other);
 const isBelow = (folder: string, path: string) => (path + sep).startsWith(folder + sep);
 const continues = (later: Poses, earlier: Poses) =>
   later.video === earlier.video && (later.model ?? 0) === (earlier.model ?? 0) &&
@@ -60,6 +62,8 @@ export class StudyReferee {
   #reviewFolders: { readonly made: string; readonly now: string }[] = [];
   /** The files that a command has written, and that the owner has not saved over. */
   #asWritten: string[] = [];
+  /** The partial results as jobs have written them. A table has the whole video. */
+  readonly #stopped = new Set<string>();
   #before: OldTable[] = [];
   #retracked = 0;
 
@@ -79,12 +83,16 @@ export class StudyReferee {
     if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
       this.#reviewFolders = [];
     }
-    const isByProgram = ["review", "track", "predict", "track-poses"].includes(verb ?? "");
+    const isByProgram = /^(review|track|predict|batch|watch|stop)/.test(command);
     const before = this.#world.files(".slp");
     await this.#world.run(command);
     this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
     if (isByProgram) {
-      this.#asWritten.push(...this.#world.files(".slp").filter((path) => !before.includes(path)));
+      const written = this.#world.files(".slp").filter((path) => !before.includes(path));
+      this.#asWritten.push(...written);
+      for (const poses of verb === "review" ? [] : written.map(posesIn)) {
+        if (poses.isPartial) this.#stopped.add(keyOf(poses));
+      }
     }
     // A new review in the place of a missing folder starts over.
     if (verb === "review" && existsSync(join(target, RECORD))) {
@@ -151,8 +159,15 @@ export class StudyReferee {
         `the inner study ${folder} is not named`,
       );
     }
-    const files = world.files(".slp", home).filter((path) =>
-      !inner.some((one) => isBelow(one, path))
+    const isInner = (path = "") => inner.some((one) => isBelow(one, path));
+    const all = world.files(".slp", home);
+    // An inner study includes the folders of its reviews.
+    const reviewed = all.filter((path) => isInner(sourceOf(path)));
+    const files = all.filter((path) =>
+      !isInner(path) &&
+      !reviewed.some((copy) =>
+        dirname(copy) === dirname(path) && posesIn(copy).origin === posesIn(path).origin
+      )
     );
     for (const path of [...files, ...this.#copiesOutside(report, files, inner)]) {
       this.#checkFile(path, tables, report);
@@ -165,12 +180,12 @@ export class StudyReferee {
       const source = report.recordings.find(({ tables }) => tables.csv === path)?.file;
       ok(source && keyOf(posesIn(source)) === keyOf(poses), `${path} differs from ${source}`);
       const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
-      const twins = tables.filter((one) => one.poses.video === poses.video);
+      const twins = tables.filter((one) => areRivals(one.poses, poses));
       ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
     }
     for (const { path, poses } of mayHaveDropped || inner.length > 0 ? [] : this.#before) {
       const isKept = !isBelow(report.folder, path) ||
-        tables.some((one) => one.poses.video === poses.video);
+        tables.some((one) => areRivals(one.poses, poses));
       ok(isKept, `${poses.video} has silently left the study`);
     }
   }
@@ -233,11 +248,12 @@ export class StudyReferee {
     }
     const rank = (path: string) => {
       const poses = posesIn(path);
+      if (poses.isPartial) return -2;
       return isSmoothed(poses) ? -1 : Math.max(0, ...poses.edits) + (poses.model ?? 0) / 4;
     };
     // A script's output is the last resort, and only if the owner has made it a version.
     const [best] = versions.filter((path) =>
-      rank(path) >= 0 || this.#scripted.has(posesIn(path).video)
+      rank(path) >= 0 || rank(path) === -1 && this.#scripted.has(posesIn(path).video)
     )
       .sort((one, other) => rank(other) - rank(one));
     for (const path of versions) this.#rejected.add(keyOf(posesIn(path)));
@@ -261,10 +277,11 @@ export class StudyReferee {
     }
     const poses = posesIn(stray);
     const others = world.files(".slp").filter((path) => path !== stray).map(posesIn)
-      .filter(({ video }) => video === poses.video);
+      .filter((one) => areRivals(one, poses));
     const isLatest =
       Math.max(0, ...poses.edits) > Math.max(0, ...others.flatMap((one) => one.edits));
-    const isWanted = isLatest && !isSmoothed(poses) && !this.#offered.has(keyOf(poses));
+    const isWanted = isLatest && !isSmoothed(poses) && !poses.isPartial &&
+      !this.#offered.has(keyOf(poses));
     this.#offered.add(keyOf(poses));
     for (const one of isWanted ? others : [poses]) this.#rejected.add(keyOf(one));
     return [
@@ -305,6 +322,7 @@ export class StudyReferee {
   /** A file's poses and edits must be in a table, unless the owner has decided against them. */
   #checkFile(path: string, tables: readonly OldTable[], report: ExportReport): void {
     const poses = posesIn(path);
+    if (this.#stopped.has(keyOf(poses))) return;
     // A script's version of a table keeps the edits of its input.
     const isShown = tables.some(({ poses: one }) =>
       continues(one, poses) || continues({ ...one, model: Math.floor(one.model ?? 0) }, poses)

@@ -11,7 +11,10 @@ import {
 } from "node:fs";
 import { dirname, join, parse, relative, sep } from "node:path";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
+import { VideoPlace } from "../../../../lib/client/local/video_place.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
+import { newJobId } from "../../../../lib/os/random_ids.ts";
+import { taskIdIn } from "../../../../lib/protocol/job/task.ts";
 import { type JobFacts, Laptop, type Poses, posesIn, savePoses, write } from "../study_scene.ts";
 
 /** A script's copy shifts every pose by this fraction of a model's offset. */
@@ -19,6 +22,13 @@ const SMOOTHING = 0.5;
 
 export function isSmoothed({ model = 0 }: Poses): boolean {
   return !Number.isInteger(model);
+}
+
+/** This model finds the arena, which has no body part in common with the animal. */
+const ARENA = { model: 2, part: "corner" };
+
+export function isArena({ model = 0 }: Poses): boolean {
+  return model >= ARENA.model;
 }
 
 /** A name that begins with this lies on an external disk. While that is unplugged, it is at `AWAY`. */
@@ -38,6 +48,8 @@ export class StudyWorld {
   readonly #typed: (name: string) => string;
   #videos = 0;
   #edits = 0;
+  readonly #watch = newJobId();
+  #watched = 0;
 
   /** @param scratch A folder outside the study. */
   constructor(root: string, scratch: string, typed = (name: string) => name) {
@@ -93,6 +105,18 @@ export class StudyWorld {
     record: (video) => write(this.at(video), `video${++this.#videos}`),
     track: (video, folder, model) => this.#track(video, folder, { model }),
     predict: (video, folder, model) => this.#track(video, folder, { model, hasTracks: false }),
+    "track-arena": (video, folder) => this.#track(video, folder, ARENA),
+    batch: async (videos, folder, model) => {
+      const job = newJobId();
+      for (const [at, video] of this.files(".mp4", this.at(videos)).entries()) {
+        const output = join(folder, relative(this.at(videos), dirname(video)));
+        await this.#track(this.nameOf(video), output, { model, taskId: taskIdIn(job, at + 1) });
+      }
+    },
+    /** One job tracks each video that arrives, however much happens in between. */
+    watch: (video, folder) =>
+      this.#track(video, folder, { taskId: taskIdIn(this.#watch, ++this.#watched) }),
+    stop: (video, folder) => this.#track(video, folder, { outcome: "stopped_early" }),
     "track-poses": (file, folder) => {
       const frame = ++this.#edits;
       return this.laptop.trackPoses(this.at(`${folder}/tracked${frame}`), this.at(file), frame);
@@ -158,8 +182,9 @@ export class StudyWorld {
 
   /** Like `--resume`, it leaves a video alone if the folder has predictions of that name. */
   async #track(video: string, folder: string, facts: JobFacts): Promise<void> {
-    const stem = join(this.at(folder), parse(video).name);
-    if (existsSync(`${stem}.predictions.slp`)) return;
+    const place = new VideoPlace(join(this.at(folder), parse(video).name));
+    const { stem, predictions } = facts.outcome ? place.partial : place;
+    if (existsSync(predictions)) return;
     const all = { ...facts, isBare: true, videoPath: this.at(this.#typed(video)) };
     await this.laptop.track(stem, this.videoAt(this.at(video)) ?? "", all);
   }
@@ -178,9 +203,16 @@ export class StudyWorld {
     cpSync(this.at(from), this.at(to), { recursive: true });
   }
 
-  #export([folder = ".", flag, ...value]: readonly string[]): Promise<ExportReport> {
+  /** `export . without FILE` finds that file cut short, as during a copy. */
+  async #export([folder = ".", flag, ...value]: readonly string[]): Promise<ExportReport> {
     const text = value.join(" ");
-    return this.laptop.tables(this.at(this.#typed(folder)), {
+    using restoration = new DisposableStack();
+    if (flag === "without") {
+      const bytes = readFileSync(this.at(text));
+      write(this.at(text), bytes.subarray(0, bytes.length / 2));
+      restoration.defer(() => void write(this.at(text), bytes));
+    }
+    return await this.laptop.tables(this.at(this.#typed(folder)), {
       use: flag === "--use" ? [this.at(this.#typed(text))] : [],
       drop: flag === "--drop" ? [text] : [],
     });
