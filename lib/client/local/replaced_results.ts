@@ -7,11 +7,15 @@ import { taggedPath } from "../../os/disk/tagged_path.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { readProvenance } from "../../remote/run/provenance.ts";
 import { hasFilesAt, moveIfAbsent } from "../../remote/run/safe_move.ts";
-import { PROVENANCE_NAME, provenancePathOf } from "../../sleap/runner/result_files.ts";
+import {
+  PROVENANCE_NAME,
+  provenancePathOf,
+  REPLACED_FOLDER,
+} from "../../sleap/runner/result_files.ts";
 
 /** Returns the folder that a file is set aside in. */
 export function replacedFolderOf(file: string): string {
-  return join(dirname(file), ".replaced");
+  return join(dirname(file), REPLACED_FOLDER);
 }
 
 /**

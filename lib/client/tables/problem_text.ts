@@ -160,7 +160,9 @@ function problemText(
     case "lost_predictions":
       return `The predictions are no longer in ${
         shownPath(dirname(problem.predictions))
-      }. Put them back, anywhere in the study.`;
+      }. Put them back, anywhere in the study.${
+        problem.left ? ` To use the others, run: ${command} ${useFlag(problem.left)}` : ""
+      }`;
     case "lost_version":
       return `${lostVersion(problem.file)} ${lostAdvice(problem.left)}`;
     case "lost":

@@ -23,6 +23,8 @@ export const MODEL_LOG_NAME = "training_log.csv";
 
 /** The table's name beside a batch's predictions. */
 export const QUALITY_TABLE = "quality.csv";
+/** The hidden folder beside predictions to which `track --replace` moves the earlier ones. */
+export const REPLACED_FOLDER = ".replaced";
 /** The hidden record of a study's tables, which marks its folder. */
 export const TABLES_RECORD = ".sleap-rtc-tables.json";
 

@@ -45,6 +45,7 @@ const NAMES = [
   "tracked_beside_merged",
   "tracked_twice",
   "chosen_merge",
+  "lost_corrections",
   "edited_partial",
   "dropped_tracks",
   "stray_of_replaced_video",

@@ -139,6 +139,8 @@ const knownSchema = z.object({
   predictions: z.string(),
   /** The file that counted, if that is another. */
   source: z.string().optional(),
+  /** Whether that file had corrections. Version 0.7.0 has not recorded it. */
+  corrected: z.boolean().optional(),
   /** The run that this file belongs to by the records, and the origin that it had. */
   run: z.string().optional(),
   origin: z.string().optional(),

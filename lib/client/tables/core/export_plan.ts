@@ -411,6 +411,7 @@ function knownRecordings(
       predictions: paths.recordedPath(home, predictions),
       // During a conflict, the file that has counted last remains one of the versions.
       source: file ? source : old?.source,
+      corrected: file ? file.isCorrected : old?.corrected,
       run: file ? file.tracking.provenance?.job_id : old?.run,
       origin: file ? recording.origin : old?.origin,
       parts,

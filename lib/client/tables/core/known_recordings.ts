@@ -3,7 +3,12 @@
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
-import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
+import type { PoseFile } from "../../study/core/recording_state.ts";
+import {
+  type KnownRecording,
+  tableName,
+  type TablesRecord,
+} from "../../study/core/study_records.ts";
 import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isMadeFrom } from "../../study/core/study_tables.ts";
 
@@ -67,4 +72,22 @@ export function isOtherContent(
   known: Pick<KnownRecording, "fingerprint">,
 ): boolean {
   return !!fingerprint && !!known.fingerprint && fingerprint !== known.fingerprint;
+}
+
+/** Returns the digests of the files, of their poses, and of the poses that they continue. */
+export function digestsIn(files: readonly PoseFile[]): Set<string> {
+  return new Set(files.flatMap(({ path, copy, sha256, poses, ancestors }) =>
+    // A file that only lies beside a copy may not come from it.
+    path === copy?.path ? [sha256, poses, ...ancestors] : [sha256, poses]
+  ));
+}
+
+/** A new download or review may have taken the place of a corrected file that is gone. */
+export function isEditOf(
+  { sha256, copy, tracking, isDoubtful }: PoseFile,
+  known: KnownRecording,
+): boolean {
+  const run = tracking.provenance?.job_id;
+  const isAsWritten = sha256 === tracking.downloaded || sha256 === copy?.record.sha256;
+  return !isDoubtful && !isAsWritten && (known.run ?? run) === run;
 }

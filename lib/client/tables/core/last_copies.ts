@@ -2,15 +2,9 @@
 
 import { EXPORT_FORMATS } from "../../../sleap/runner/prediction_export.ts";
 import type { Decision, Inventory } from "../../study/core/inventory.ts";
-import type { PoseFile } from "../../study/core/recording_state.ts";
-import {
-  type KnownRecording,
-  tableName,
-  type TableRecord,
-  TABLES_FOLDER,
-} from "../../study/core/study_records.ts";
+import { tableName, type TableRecord, TABLES_FOLDER } from "../../study/core/study_records.ts";
 import type { SurveyedStudy } from "../../study/core/study_survey.ts";
-import { isOtherContent } from "./known_recordings.ts";
+import { digestsIn, isEditOf, isOtherContent } from "./known_recordings.ts";
 import type { ListedRecording } from "./study_listing.ts";
 import { occupantOf, type TableContext, type TableSource } from "./table_sources.ts";
 
@@ -30,12 +24,7 @@ export function* lastCopiesAmong(
   const videos = new Map(
     study.recordings.flatMap(({ state, video }) => state.files.map((one) => [one, video])),
   );
-  const kept = new Set(
-    files.values().flatMap(({ path, copy, sha256, poses, ancestors }) =>
-      // A file that only lies beside a copy may not come from it.
-      path === copy?.path ? [sha256, poses, ...ancestors] : [sha256, poses]
-    ),
-  );
+  const kept = digestsIn([...files.values()]);
   const owners = new Map(
     Object.entries(record.recordings)
       .flatMap(([name, known]) => EXPORT_FORMATS.map((format) => [tableName(name, format), known])),
@@ -53,16 +42,6 @@ export function* lastCopiesAmong(
     last.push(table);
   }
   return last;
-}
-
-/** A new download or review may have taken the place of a corrected file that is gone. */
-function isEditOf(
-  { sha256, copy, tracking, isDoubtful }: PoseFile,
-  known: KnownRecording,
-): boolean {
-  const run = tracking.provenance?.job_id;
-  const isAsWritten = sha256 === tracking.downloaded || sha256 === copy?.record.sha256;
-  return !isDoubtful && !isAsWritten && (known.run ?? run) === run;
 }
 
 /** Returns the tables of a lost recording under its new name, unless a file is in the way. */

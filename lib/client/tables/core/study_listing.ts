@@ -12,6 +12,7 @@ import {
   type SurveyedStudy,
 } from "../../study/core/study_survey.ts";
 import { type EarlierRecording, isOtherContent, matchEarlier } from "./known_recordings.ts";
+import { lostSource } from "./lost_source.ts";
 import { labelFor, type NamedVideo, nameRecordings } from "./recording_names.ts";
 import type { TableProblem } from "./table_problem.ts";
 import type { UntrackedVideo } from "./untracked_videos.ts";
@@ -68,7 +69,15 @@ export function* listRecordings(
   const found: UnnamedRecording[] = [];
   for (const recording of study.recordings) {
     const earlier = matched.get(recording);
-    found.push(yield* examine(inventory, study, { recording, earlier, byOrigin, chosen }));
+    found.push(
+      yield* examine(inventory, study, {
+        recording,
+        earlier,
+        byOrigin,
+        chosen,
+        tables: record.tables,
+      }),
+    );
   }
   for (const { video, kind, job } of untracked) {
     const unnamed = { video, earlier: undefined, label: undefined };
@@ -114,11 +123,12 @@ function withFreeNames(gone: ListedRecording[], names: readonly string[]): Liste
 function* examine(
   inventory: Inventory,
   study: SurveyedStudy,
-  { recording: { video, state, sharesVideo }, earlier, byOrigin, chosen }: {
+  { recording: { video, state, sharesVideo }, earlier, byOrigin, chosen, tables }: {
     readonly recording: StudyRecording;
     readonly earlier: EarlierRecording | undefined;
     readonly byOrigin: KnownOrigins;
     readonly chosen: readonly string[];
+    readonly tables: TablesRecord["tables"];
   },
 ): Decision<UnnamedRecording> {
   const { paths } = inventory;
@@ -157,6 +167,11 @@ function* examine(
   if (file === undefined) return { ...listed, accepted, problem: problem ?? whyNoneCounts(state) };
   if (lacksVideo({ video, state }, study)) {
     return { ...listed, accepted, problem: { type: "no_video" } };
+  }
+  if (!problem && earlier && source) {
+    const succession = { earlier, tables, source, files: state.files, next: file.path, chosen };
+    const loss = yield* lostSource(inventory, succession);
+    if (loss) return { ...listed, accepted, problem: loss };
   }
   const origin = (yield* inventory.ifPresent("outline", file.path))?.origin ?? undefined;
   return { ...listed, file, origin, accepted, problem };

@@ -8,7 +8,8 @@ export type TableProblem =
   /** A file may be a correction or not. */
   | { readonly type: "doubt" }
   | { readonly type: "unreadable"; readonly fault: Unreadable }
-  | { readonly type: "lost_predictions"; readonly predictions: string }
+  /** `left` is a folder with other predictions of its video. */
+  | { readonly type: "lost_predictions"; readonly predictions: string; readonly left?: string }
   /** `left` is the version that would count instead. */
   | { readonly type: "lost_version"; readonly file: string; readonly left: string }
   /** It has no predictions. `job` is absent if another computer has submitted it. */

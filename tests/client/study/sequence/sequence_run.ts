@@ -61,7 +61,7 @@ export async function playSequence(
     if (report.problems.length > 0) {
       return command.includes(" without ") ? [] : referee.answer(report);
     }
-    referee.checkSuccess(report, command.includes("--drop"));
+    referee.checkSuccess(report, command);
     return [];
   }
 

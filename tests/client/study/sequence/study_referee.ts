@@ -127,19 +127,15 @@ export class StudyReferee {
       ...this.#world.files(".slp").map(posesIn),
     ];
     for (const { path, poses } of this.#before) {
-      // An owner who saves other poses of the video over a table's file has given the table up.
-      const source = this.#sources.get(keyOf(poses));
-      const isOverwritten = source && existsSync(source) && !this.#asWritten.includes(source) &&
-        posesIn(source).video === poses.video;
       ok(
-        isOverwritten || left.some((one) => continues(one, poses)),
+        this.#isOverwritten(poses) || left.some((one) => continues(one, poses)),
         `${path} is lost: ${keyOf(poses)}`,
       );
     }
   }
 
   /** Checks an export that exits with code 0. */
-  checkSuccess(report: ExportReport, mayHaveDropped: boolean): void {
+  checkSuccess(report: ExportReport, command: string): void {
     const world = this.#world;
     const home = dirname(report.folder);
     ok(isBelow(world.root, home) || isBelow(world.disks, home), `${home} is above the study`);
@@ -183,10 +179,15 @@ export class StudyReferee {
       const twins = tables.filter((one) => areRivals(one.poses, poses));
       ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
     }
-    for (const { path, poses } of mayHaveDropped || inner.length > 0 ? [] : this.#before) {
-      const isKept = !isBelow(report.folder, path) ||
-        tables.some((one) => areRivals(one.poses, poses));
-      ok(isKept, `${poses.video} has silently left the study`);
+    if (command.includes("--drop") || inner.length > 0) return;
+    for (const { poses } of this.#before.filter(({ path }) => isBelow(report.folder, path))) {
+      const successors = tables.filter((one) => areRivals(one.poses, poses));
+      ok(successors.length > 0, `${poses.video} has silently left the study`);
+      if (command.includes("--use") || poses.edits.length === 0) continue;
+      ok(
+        this.#isOverwritten(poses) || successors.some((one) => continues(one.poses, poses)),
+        `the edits of ${keyOf(poses)} have silently left their table`,
+      );
     }
   }
 
@@ -333,6 +334,13 @@ export class StudyReferee {
       isShown || this.#rejected.has(keyOf(poses)),
       `${path} (${keyOf(poses)}) was passed over as ${reason}`,
     );
+  }
+
+  /** An owner who saves other poses of the video over a table's file has given the table up. */
+  #isOverwritten(table: Poses): boolean {
+    const source = this.#sources.get(keyOf(table));
+    return source !== undefined && existsSync(source) && !this.#asWritten.includes(source) &&
+      posesIn(source).video === table.video;
   }
 
   #hasLinks(folder: string): boolean {
