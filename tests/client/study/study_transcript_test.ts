@@ -45,6 +45,8 @@ const NAMES = [
   "tracked_beside_merged",
   "tracked_twice",
   "chosen_merge",
+  "chosen_without_video",
+  "chosen_after_tracker",
   "lost_corrections",
   "edited_partial",
   "dropped_tracks",

@@ -1,5 +1,6 @@
 /** Lists a whole study: its folders, its recordings, and what cannot be read in it. */
 
+import { nameOf } from "../../../sleap/runner/foreign_path.ts";
 import { TABLES_RECORD } from "../../../sleap/runner/result_files.ts";
 import { ownedFilesIn } from "./file_owners.ts";
 import type { Decision, Inventory, Unreadable } from "./inventory.ts";
@@ -118,13 +119,19 @@ export function* surveyStudy(
   };
 }
 
-/** Whether its poses were tracked without their video. A study of nothing but poses has no video to confuse. */
+/**
+ * Whether its poses were tracked or chosen without their video. A study of nothing but poses has no video
+ * to confuse.
+ */
 export function lacksVideo(
   { video, state: { files, file } }: Pick<StudyRecording, "video" | "state">,
   { recordings }: SurveyedStudy,
 ): boolean {
-  const { tracking } = files.find(({ path }) => path === file) ?? {};
-  return video.isUnverified === true && isTrackerOnly(tracking?.provenance) &&
+  const { tracking, copy } = files.find(({ path }) => path === file) ?? {};
+  const isAdopted = copy !== undefined && copy.record.source === nameOf(copy.path);
+  const isUnknown = isTrackerOnly(tracking?.provenance) ||
+    isAdopted && video.fingerprint === undefined;
+  return video.isUnverified === true && isUnknown &&
     recordings.some((one) => one.video.fingerprint !== undefined);
 }
 

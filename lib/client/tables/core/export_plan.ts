@@ -399,7 +399,9 @@ function knownRecordings(
     }
     // A name is recorded for good, so it must not depend on something unknown or doubtful.
     if (state === undefined || state.unreadable.length > 0 || recording.isDisplaced) continue;
-    if (recording.problem?.type === "other_video") continue;
+    if (recording.problem?.type === "other_video" || recording.problem?.type === "no_video") {
+      continue;
+    }
     const [predictions = ""] = recordedFilesOf(file?.tracking ?? state);
     const old = earlier && !isOtherContent(video, earlier.known) ? earlier.known : undefined;
     const source = file && file.path !== predictions

@@ -87,8 +87,8 @@ export function replacedInputs(study: SurveyedStudy): RecordedInput[] {
   return study.recordings.filter((one) => !lacksVideo(one, study)).flatMap(
     ({ state: { files, file } }) => {
       const current = files.find(({ path }) => path === file);
-      return files.filter((one) => !current || one.tracking === current.tracking)
-        .filter((one) => one.path === one.tracking.predictions && !one.isRejected)
+      return files.filter((one) => current ? one.tracking === current.tracking : !one.isRejected)
+        .filter((one) => one.path === one.tracking.predictions)
         .flatMap(({ tracking }) => inputOf(tracking.provenance) ?? [])
         .filter(({ path }) => isPoseFile(path));
     },
