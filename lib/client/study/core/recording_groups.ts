@@ -80,11 +80,20 @@ function separateCopies<One extends Groupable>(trackings: readonly One[]): One[]
     if (best === undefined) recordings.push([one]);
     else best.group.push(one);
   };
+  const unplaced = byPlace.get(undefined) ?? [];
   for (const [place, found] of byPlace) {
+    if (place === undefined) continue;
+    // Of two copies that one job has tracked, one may have gone, so that both lead to the other.
+    const own = found.filter((one) =>
+      !found.some((other) =>
+        !mayBeSame(one, other) && other.video.recorded === place && one.video.recorded !== place
+      )
+    );
     const first = recordings.length;
-    for (const one of place === undefined ? [] : found) join(one, recordings.slice(first));
+    for (const one of own) join(one, recordings.slice(first));
+    unplaced.push(...found.filter((one) => !own.includes(one)));
   }
-  for (const one of byPlace.get(undefined) ?? []) join(one, recordings);
+  for (const one of unplaced) join(one, recordings);
   return recordings;
 }
 

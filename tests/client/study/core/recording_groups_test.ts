@@ -16,6 +16,11 @@ const CASES: [string, Row[], number[][]][] = [
     [["a", "1", "/x/v"], ["a", "1", "/x/w"], ["b", "1", "/y/w"], ["b", "1", "/y/v"]],
     [[0, 3], [1, 2]],
   ],
+  [
+    "one of a job's two copies, renamed and tracked again",
+    [["a", "1", "/v", "/v"], ["a", "1", "/x/v", "/v"], ["b", "1", "/w", "/w"]],
+    [[0], [2, 1]],
+  ],
   ["poses tracked without their video", [["a", "1", "/v"], ["b", undefined, "/v"]], [[0, 1]]],
   ["poses of two videos", [["a", undefined, "/v"], ["b", undefined, "/w"]], [[0], [1]]],
 ];

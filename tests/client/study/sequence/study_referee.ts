@@ -175,9 +175,8 @@ export class StudyReferee {
       ok(!isSmoothed(poses) || this.#scripted.has(poses.video), `${path} shows a script's copy`);
       const source = report.recordings.find(({ tables }) => tables.csv === path)?.file;
       ok(source && keyOf(posesIn(source)) === keyOf(poses), `${path} differs from ${source}`);
-      const copies = world.files(".mp4").filter((file) => world.videoAt(file) === poses.video);
       const twins = tables.filter((one) => areRivals(one.poses, poses));
-      ok(twins.length <= Math.max(1, copies.length), `${poses.video} has ${twins.length} tables`);
+      ok(twins.length <= world.copiesOf(poses.video), `${poses.video} has ${twins.length} tables`);
     }
     if (command.includes("--drop") || inner.length > 0) return;
     for (const { poses } of this.#before.filter(({ path }) => isBelow(report.folder, path))) {

@@ -10,6 +10,7 @@ import {
   statSync,
 } from "node:fs";
 import { dirname, join, parse, relative, sep } from "node:path";
+import type { JobId } from "../../../../lib/base/id.ts";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
 import { VideoPlace } from "../../../../lib/client/local/video_place.ts";
 import type { ExportReport } from "../../../../lib/client/tables/export_contract.ts";
@@ -49,7 +50,8 @@ export class StudyWorld {
   #videos = 0;
   #edits = 0;
   readonly #watch = newJobId();
-  #watched = 0;
+  /** The videos that batches and the watch have tracked. */
+  readonly #tasks: { readonly job: JobId; readonly video: string; readonly path: string }[] = [];
 
   /** @param scratch A folder outside the study. */
   constructor(root: string, scratch: string, typed = (name: string) => name) {
@@ -85,6 +87,13 @@ export class StudyWorld {
     return existsSync(path) ? readFileSync(path, "utf8") : undefined;
   }
 
+  /** Returns how many recordings a video's content is: its copies now, or those that one job has tracked. */
+  copiesOf(video: string): number {
+    const byJob = Map.groupBy(this.#tasks.filter((one) => one.video === video), ({ job }) => job);
+    const present = this.files(".mp4").filter((file) => this.videoAt(file) === video);
+    return Math.max(1, present.length, ...byJob.values().map(({ length }) => length));
+  }
+
   /** Carries out a command such as `move day1/a.mp4 day2/b.mp4`. A refusal is an ordinary outcome. */
   async run(command: string): Promise<ExportReport | UsageError | undefined> {
     const [verb = "", ...words] = command.split(" ");
@@ -108,14 +117,18 @@ export class StudyWorld {
     "track-arena": (video, folder) => this.#track(video, folder, ARENA),
     batch: async (videos, folder, model) => {
       const job = newJobId();
-      for (const [at, video] of this.files(".mp4", this.at(videos)).entries()) {
+      for (const video of this.files(".mp4", this.at(videos))) {
         const output = join(folder, relative(this.at(videos), dirname(video)));
-        await this.#track(this.nameOf(video), output, { model, taskId: taskIdIn(job, at + 1) });
+        await this.#track(this.nameOf(video), output, { model, job });
       }
     },
-    /** One job tracks each video that arrives, however much happens in between. */
-    watch: (video, folder) =>
-      this.#track(video, folder, { taskId: taskIdIn(this.#watch, ++this.#watched) }),
+    /** One job tracks each video that arrives. A copy is a video of its own, but a renamed one is not. */
+    watch: (name, folder) => {
+      const video = this.videoAt(this.at(name));
+      const isNew = this.#tasks.filter((one) => one.job === this.#watch && one.video === video)
+        .every(({ path }) => path !== this.at(name) && this.videoAt(path) === video);
+      return isNew && this.#track(name, folder, { job: this.#watch });
+    },
     stop: (video, folder) => this.#track(video, folder, { outcome: "stopped_early" }),
     "track-poses": (file, folder) => {
       const frame = ++this.#edits;
@@ -181,12 +194,19 @@ export class StudyWorld {
   };
 
   /** Like `--resume`, it leaves a video alone if the folder has predictions of that name. */
-  async #track(video: string, folder: string, facts: JobFacts): Promise<void> {
+  async #track(
+    video: string,
+    folder: string,
+    { job, ...facts }: JobFacts & { readonly job?: JobId },
+  ): Promise<void> {
     const place = new VideoPlace(join(this.at(folder), parse(video).name));
     const { stem, predictions } = facts.outcome ? place.partial : place;
     if (existsSync(predictions)) return;
-    const all = { ...facts, isBare: true, videoPath: this.at(this.#typed(video)) };
-    await this.laptop.track(stem, this.videoAt(this.at(video)) ?? "", all);
+    const content = this.videoAt(this.at(video)) ?? "";
+    const task = job &&
+      { taskId: taskIdIn(job, this.#tasks.push({ job, video: content, path: this.at(video) })) };
+    const all = { ...facts, ...task, isBare: true, videoPath: this.at(this.#typed(video)) };
+    await this.laptop.track(stem, content, all);
   }
 
   readonly #withEdit = (poses: Poses): Poses => ({
