@@ -222,7 +222,7 @@ export class StudyReferee {
     const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
     const said = report.problems.join("\n");
     const lacksVideo = report.problems.some((line) =>
-      line.split(": Its poses were tracked without")[0]?.split(/, | and /).includes(row.name)
+      /^(.*): Its poses were tracked without/.exec(line)?.[1]?.split(/, | and /).includes(row.name)
     );
     if (lacksVideo) {
       for (const path of listed) this.#rejected.add(keyOf(posesIn(path)));
@@ -280,7 +280,10 @@ export class StudyReferee {
       .filter((one) => areRivals(one, poses));
     const isLatest =
       Math.max(0, ...poses.edits) > Math.max(0, ...others.flatMap((one) => one.edits));
-    const isWanted = isLatest && !isSmoothed(poses) && !poses.isPartial &&
+    const mayUse = problems.some((line) =>
+      line.replaceAll("'", "").endsWith(`--use ${shownPath(stray)}`)
+    );
+    const isWanted = mayUse && isLatest && !isSmoothed(poses) && !poses.isPartial &&
       !this.#offered.has(keyOf(poses));
     this.#offered.add(keyOf(poses));
     for (const one of isWanted ? others : [poses]) this.#rejected.add(keyOf(one));
