@@ -4,11 +4,7 @@ import type { Decision, Inventory } from "../../study/core/inventory.ts";
 import { bodyPartsIn } from "../../study/core/pose_files.ts";
 import type { TrackedVideo } from "../../study/core/recording_groups.ts";
 import type { PoseFile } from "../../study/core/recording_state.ts";
-import {
-  type KnownRecording,
-  tableName,
-  type TablesRecord,
-} from "../../study/core/study_records.ts";
+import type { KnownRecording, TablesRecord } from "../../study/core/study_records.ts";
 import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
 import { isMadeFrom } from "../../study/core/study_tables.ts";
 
