@@ -6,6 +6,7 @@ import { badInput, type UsageError } from "../../base/usage_error.ts";
 import { pathExistsSync } from "../../os/disk/existence.ts";
 import { systemClock } from "../../os/clock.ts";
 import type { PhaseCount } from "../../protocol/job/progress.ts";
+import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
@@ -193,7 +194,7 @@ export class ExportPasses implements AsyncDisposable {
   }
 }
 
-/** Returns the corrected files whose last table came from another file, or from the predictions. */
+/** Returns the corrected files that had no table, or one from another file or from the predictions. */
 function newCorrections(
   { recordings, study: { home } }: ExportPlan,
   saved: TablesRecord | undefined,
@@ -202,9 +203,11 @@ function newCorrections(
     if (!file?.isCorrected || tables === undefined) return [];
     if (earlier === undefined) return file.path;
     const { name, known: { source, predictions } } = earlier;
-    const inputs = saved?.formats.map((format) => saved.tables[tableName(name, format)]?.input);
-    const isOther = resolve(home, source ?? predictions) !== file.path;
-    return isOther || inputs?.includes(file.tracking.downloaded ?? "") ? file.path : [];
+    const inputs = EXPORT_FORMATS.flatMap((one) =>
+      saved?.tables[tableName(name, one)]?.input ?? []
+    );
+    const isOther = inputs.length === 0 || resolve(home, source ?? predictions) !== file.path;
+    return isOther || inputs.includes(file.tracking.downloaded ?? "") ? file.path : [];
   });
 }
 

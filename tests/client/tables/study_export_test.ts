@@ -542,7 +542,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     deepEqual([found?.match, found?.unconfirmed.map(({ paths }) => paths)], [undefined, [[moved]]]);
   },
   async "an export names a file once, when it starts to count as a correction"(
-    { laptop, at, run },
+    { laptop, at, run, track },
   ) {
     const named = async () => {
       laptop.notes.length = 0;
@@ -556,6 +556,9 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     equal(await named(), "");
     edit(at("day1/predictions/cage2.predictions.slp"), [1], at("day1/predictions/final.slp"));
     equal(await named(), "final.slp");
+    await track("day2/cage1");
+    edit(at("day2/predictions/cage1.predictions.slp"), [1], at("day2/predictions/first.slp"));
+    equal(await named(), "first.slp");
   },
   async "a stray version holds the combined table back"({ at, run, track }) {
     await run({ combined: true });
