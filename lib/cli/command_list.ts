@@ -135,7 +135,7 @@ const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
     ),
     entry(
       "why",
-      "Show why a job is queued or has failed, or how a table was made",
+      "Show why a job is queued or has failed, or what made a table",
       async () => (await import("./why.ts")).whyCommand,
     ),
     entry(

@@ -22,7 +22,7 @@ import {
   tailRoutes,
   type VideoRoute,
 } from "./resolver.ts";
-import { studyVideos } from "./study_videos.ts";
+import { tabledVideos } from "./tabled_videos.ts";
 
 /** The formats that SLEAP reads. Labels from someone else could otherwise get any file uploaded. */
 const IS_VIDEO = videoPattern("movie", "image", "tiff", "hdf5", "labels");
@@ -63,7 +63,7 @@ export async function findLocalVideos<Video extends LocalReference>(
     formerPaths.set(labels, path);
     return path;
   };
-  const studyOf = memoized(studyVideos);
+  const studyOf = memoized(tabledVideos);
   // A map cannot name a temporary folder, so an unpacked file is known as `project.zip/videos/a.mp4`.
   const { archive = "", folder = "" } = search.archive ?? {};
   return await resolveVideos(videos, {
@@ -88,7 +88,7 @@ async function* localRoutes(
   { moved = [], maps = [], archive }: LocalSearch,
   { formerPathOf, studyOf }: {
     formerPathOf(labels: string): Promise<string | undefined>;
-    readonly studyOf: typeof studyVideos;
+    readonly studyOf: typeof tabledVideos;
   },
 ): AsyncGenerator<VideoRoute[]> {
   const [replaced] = mapRoutes(video, moved, "own");

@@ -15,7 +15,7 @@ const recordSchema = z.object({
  * Maps the paths at which videos were tracked to those that their tables are named after. These are only
  * candidates, because another video may have had such a path before.
  */
-export async function studyVideos(folder: string): Promise<Map<string, string[]>> {
+export async function tabledVideos(folder: string): Promise<Map<string, string[]>> {
   const places = new Map<string, string[]>();
   for (const home of ancestorsOf(folder)) {
     const path = join(home, TABLES_RECORD);
