@@ -16,7 +16,7 @@ import type { LocalModels } from "./models/local_models.ts";
 import type { Review, ReviewOptions } from "./review/review_types.ts";
 import type { StudyOfFolder } from "./study/jobs_in_study.ts";
 import type { ResultState } from "./study/single_result.ts";
-import { isWorkPlace } from "./study/core/study_records.ts";
+import { isWorkPlace } from "./study/core/file_names.ts";
 import type { TableOrigin } from "./tables/table_origin.ts";
 import { findJob, localJobs, matchJobs, type NamedJob, namedJob } from "./tasks/job_lookup.ts";
 import type { JobView } from "./view/task_view.ts";

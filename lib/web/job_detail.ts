@@ -2,7 +2,7 @@
 
 import { dirname, relative } from "node:path";
 import { z } from "zod";
-import { isPoseFile } from "../client/study/core/pose_files.ts";
+import { isPoseFile } from "../client/study/core/file_names.ts";
 import { missingText } from "../client/view/job_models.ts";
 import { isActive, type JobView, type TaskView } from "../client/view/task_view.ts";
 import { isJobId, type JobId } from "../base/id.ts";

@@ -6,7 +6,7 @@ import { shownPath } from "../../os/shown_path.ts";
 import { exportPathsIn, ExportPlace } from "../local/export_place.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import { downloadedDigest } from "../study/core/job_record.ts";
-import { isWorkPlace } from "../study/core/study_records.ts";
+import { isWorkPlace } from "../study/core/file_names.ts";
 import { proofreadingOf } from "../study/core/recording_state.ts";
 import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
@@ -37,7 +37,7 @@ export async function reportBatch(
   await using study = new StudyState(options.known, { exportPlaces });
   const finished = all.filter(({ results }) => results !== undefined);
   for (const { place, results } of finished) {
-    if (results?.record) study.addProvenance(place.record, results.record);
+    if (results?.record) study.disk.addProvenance(place.record, results.record);
   }
   const reported = new Map<string, ReportedVideo>();
   for (const { place: { stem, predictions: file }, results } of finished) {
@@ -46,14 +46,16 @@ export async function reportBatch(
   const rows = all.map((one) => withState(one, reported.get(one.place.stem)));
   const quality = await saveBatchQuality(id, rows, { ...options, state: study });
   const list = [...reported.values()];
-  const changed = list.map(({ video }) => video).filter(({ state, files, copies }) =>
+  const changed = list.map(({ video }) => video).filter(({ state, files, run: { copies } }) =>
     exportPlaces.length > 0 || state !== "untouched" || files.length + copies.length > 1
   );
   const models = list.map(({ file, video: { provenance } }) => ({
     name: shownPath(file),
     model: provenance?.request.models.files ?? [],
   }));
-  for (const warning of [...await updateRecords(study, changed), mixedModelWarning(models)]) {
+  for (
+    const warning of [...await updateRecords(options.known, changed), mixedModelWarning(models)]
+  ) {
     if (warning !== undefined) options.log.write("warning", warning);
   }
   return {

@@ -5,9 +5,12 @@ import type { JobId } from "../../base/id.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { jobIdSchema } from "../../protocol/name/name.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
-import type { RecordingVersions } from "../study/core/recording_state.ts";
-import { maySearch } from "../study/core/study_folders.ts";
-import { surveyStudy } from "../study/core/study_survey.ts";
+import { predictionsOf } from "../study/core/runs.ts";
+import type { Recording } from "../study/core/study.ts";
+import { StudyDisk } from "../study/study_disk.ts";
+import { markedHome, maySearch, wholeTree } from "../study/study_folders.ts";
+import { guessHome } from "../study/study_home.ts";
+import { readStudy } from "../study/study_scan.ts";
 import { StudyState } from "../study/study_state.ts";
 
 /** The predictions that one run has made of a video. */
@@ -34,17 +37,21 @@ export async function findEarlierTrackings(
   known: KnownPredictions,
   signal: AbortSignal,
 ): Promise<Map<string, EarlierTracking[]>> {
-  await using study = new StudyState(known, { signal, isThorough: true });
+  await using disk = new StudyDisk(known, { signal });
   const homes = new Set<string>();
   const videos = new Map<string, string>();
   const trackings: EarlierTracking[] = [];
   for (const { folder, parent } of destinations) {
     if (homes.values().some((home) => isWithin(home, folder))) continue;
-    const start = parent !== undefined && await study.decide(maySearch, parent) ? parent : folder;
-    const { home, recordings } = await study.decide(surveyStudy, resolve(start));
+    const start = resolve(parent !== undefined && await maySearch(disk, parent) ? parent : folder);
+    const home = await markedHome(disk, start) ?? await guessHome(disk, start) ?? start;
+    const tree = await wholeTree(disk, home);
     homes.add(home);
-    for (const { video, state } of recordings) {
-      for (const tracking of trackingsOf(state)) {
+    for (
+      const recording of (await readStudy(disk, { home, tree }, { isThorough: true })).recordings
+    ) {
+      const { video } = recording;
+      for (const tracking of trackingsOf(recording)) {
         if (video.place === undefined || videos.has(tracking.predictions)) continue;
         videos.set(tracking.predictions, video.place);
         trackings.push(tracking);
@@ -61,22 +68,18 @@ export async function isUntouched(predictions: string, known: KnownPredictions):
     .some((one) => one.predictions === predictions && one.type === "untouched");
 }
 
-function trackingsOf(
-  { trackings, files, superseded, unreadable }: RecordingVersions,
-): EarlierTracking[] {
-  return trackings.flatMap((tracking): EarlierTracking[] => {
-    const { predictions, provenance, downloaded } = tracking;
+function trackingsOf({ runs, files, verdict }: Recording): EarlierTracking[] {
+  const isInDoubt = verdict.type === "unreadable" || verdict.type === "lost" && verdict.isCorrected;
+  return runs.flatMap((own): EarlierTracking[] => {
+    const predictions = predictionsOf(own);
     if (predictions === undefined) return [];
-    const run = jobIdSchema.safeParse(provenance?.job_id).data;
-    // A study gives the copies of replaced predictions to the tracking that has taken their place.
-    const own = files.filter((file) => file.tracking === tracking)
-      .filter(({ path, copy }) => path !== copy?.path || (copy.record.run ?? run) === run);
-    const isAsDownloaded = own.every(({ path, sha256 }) =>
-      path !== predictions || sha256 === downloaded
+    const run = jobIdSchema.safeParse(own.job?.job_id).data;
+    const isEdited = files.some(({ path, sha256, isCorrected, run: { key, results } }) =>
+      path === predictions
+        ? !results.some((one) => one.sha256 === sha256)
+        : isCorrected && key === own.key
     );
-    const hasCorrections = own.some(({ isCorrected }) => isCorrected) ||
-      superseded.includes(predictions);
-    return run !== undefined && isAsDownloaded && !hasCorrections && unreadable.length === 0
+    return run !== undefined && !isEdited && !isInDoubt
       ? [{ type: "untouched", predictions, run }]
       : [{ type: "kept", predictions, run }];
   });

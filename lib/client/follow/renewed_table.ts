@@ -19,6 +19,7 @@ import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
 import { QUALITY_TABLE } from "../../sleap/runner/result_files.ts";
 import type { QualityFlagKind } from "../../sleap/quality/video_quality.ts";
+import { counts } from "../study/core/recording_state.ts";
 import { readTable, studyCsv, withoutStudyColumns } from "../study/study_columns.ts";
 import type { StudyState } from "../study/study_state.ts";
 
@@ -113,9 +114,10 @@ async function oneForEachRecording(
   const kept = new Map<string, { row: QualitySource; rank: number }>();
   for (const row of rows) {
     const key = await state.recordingKey(row.predictions);
-    const { file, files } = await state.video(row.predictions);
-    const counts = files.some(({ path, counts }) => counts && path === row.predictions);
-    const rank = Number(counts) + Number(file === row.predictions);
+    const video = await state.video(row.predictions);
+    const own = video.files.find(({ path }) => path === row.predictions);
+    const isCurrent = own !== undefined && counts(video, own.sha256);
+    const rank = Number(isCurrent) + Number(video.file === row.predictions);
     if (rank > (kept.get(key)?.rank ?? -1)) kept.set(key, { row, rank });
   }
   return [...kept.values()].map(({ row }) => row);

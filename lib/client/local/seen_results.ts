@@ -58,14 +58,6 @@ export class SeenResults {
     }
   }
 
-  /** Forgets the corrections of a task, which the user has abandoned. */
-  async forget(task: JobId): Promise<void> {
-    await inTurn(async () => {
-      const { [task]: forgotten, ...others } = this.read(parentJobId(task));
-      if (forgotten !== undefined) await this.#write(parentJobId(task), JSON.stringify(others));
-    });
-  }
-
   async #write(job: JobId, text: string): Promise<void> {
     await Deno.mkdir(dirname(this.#pathOf(job)), { recursive: true, mode: 0o700 });
     await writeWhole(this.#pathOf(job), text);

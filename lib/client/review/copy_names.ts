@@ -7,13 +7,15 @@
  */
 
 import { basename, dirname, join, relative } from "node:path";
-import { UsageError } from "../../base/usage_error.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { commonFolder, isWithin } from "../../os/platform/paths.ts";
+import { sharePoses } from "../../sleap/labels/core/pose_signature.ts";
+import { spellingKey } from "../study/core/file_names.ts";
+import type { Unreadable } from "../study/core/scan.ts";
+import { copiesListedIn } from "../study/folder_records.ts";
+import { faultOf } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
-import { copiesListedIn } from "../study/core/copy_links.ts";
-import { copiesOf } from "../study/core/tracking_lookup.ts";
-import { areRelated } from "../study/core/pose_files.ts";
-import { requireReadable } from "../study/study_upkeep.ts";
+import { unreadableText } from "../study/study_warnings.ts";
 
 /**
  * Returns the path of each predictions file's copy.
@@ -25,8 +27,12 @@ export async function assignCopies(
   folder: string,
   study: StudyState,
 ): Promise<Map<string, string>> {
-  const { byPath: listed } = await study.decide(copiesListedIn, folder);
-  await requireReadable(study, folder);
+  const listing = await study.disk.listing(folder);
+  const faults: Unreadable[] = listing.state === "unknown" ? [faultOf(folder, listing)] : [];
+  const listed = new Set(
+    (await copiesListedIn(study.disk, folder, faults)).map(({ path }) => path),
+  );
+  if (faults[0] !== undefined) throw badInput(unreadableText(faults[0]));
   // A copy stands for its video if the predictions are archived.
   const inside = files.find((file) => isWithin(folder, file) && !listed.has(file));
   if (inside !== undefined) {
@@ -34,14 +40,13 @@ export async function assignCopies(
       `${folder} contains the predictions themselves, such as ${inside}. Choose another --output.`,
     );
   }
-  const taken = new Set(listed.keys().map(keyOf));
+  const taken = new Set(listed.values().map(spellingKey));
   const root = commonFolder([...new Set(files.filter((file) => !listed.has(file)).map(homeOf))]);
   const freePath = async (file: string) => {
     let path = join(folder, nameBelow(root, file));
-    // A copy is also recognized if its record was lost.
     for (
       let number = 1;
-      taken.has(keyOf(path)) || await study.decide(areRelated, path, file) === false;
+      taken.has(spellingKey(path)) || await isOtherFile(path, file, study);
       number++
     ) {
       path = join(
@@ -50,16 +55,25 @@ export async function assignCopies(
         basename(file),
       );
     }
-    taken.add(keyOf(path));
+    taken.add(spellingKey(path));
     return path;
   };
   const copies = new Map<string, string>();
   for (const file of files) {
-    const own = listed.get(file) ??
-      (await study.decide(copiesOf, file)).find(({ path }) => listed.has(path));
-    copies.set(file, own?.path ?? await freePath(file));
+    const { run, runs } = await study.recording(file);
+    const known = [run, ...runs].flatMap((one) => one.copies).map(({ path }) => path);
+    copies.set(file, [file, ...known].find((path) => listed.has(path)) ?? await freePath(file));
   }
   return copies;
+}
+
+/** A copy is also recognized if its record was lost. Any other file keeps its name. */
+async function isOtherFile(path: string, predictions: string, study: StudyState): Promise<boolean> {
+  if ((await study.disk.file(path)).state !== "present") return false;
+  const { run } = await study.recording(predictions);
+  const file = run.files.find((one) => one.path === path);
+  return file === undefined || run.results.some((one) => one.path === path) ||
+    file.poses !== file.sha256 && run.sample.length > 0 && !sharePoses(file.sample, run.sample);
 }
 
 /** The folder `predictions` beside each video says nothing about that video. */
@@ -72,9 +86,4 @@ function homeOf(file: string): string {
 function nameBelow(root: string | undefined, file: string): string {
   const folder = root === undefined ? homeOf(file).replace(":", "") : relative(root, homeOf(file));
   return join(".", folder, basename(file));
-}
-
-/** macOS and Windows treat `Trial1` and `trial1` as the same name. */
-function keyOf(name: string): string {
-  return name.normalize().toLowerCase();
 }

@@ -1,6 +1,7 @@
 /** Writes the proofreading copies of one folder, and records what each was made from. */
 
 import { dirname } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { moveIfAbsent } from "../../remote/run/safe_move.ts";
 import { withStagingFile } from "../../remote/run/staging_file.ts";
 import { digestFile } from "../../files/transfer/file_digest.ts";
@@ -8,16 +9,16 @@ import { readParts, writeFully } from "../../os/file_bytes.ts";
 import { randomName } from "../../os/random_ids.ts";
 import { borrowResultReader } from "../../sleap/labels/result_reader.ts";
 import type { SuggestedSwap } from "../../sleap/quality/suggested_swaps.ts";
-import { recordedPath } from "../study/local_paths.ts";
+import { counts, currentOf, type RecordingView } from "../study/core/recording_state.ts";
 import type { CopyRecord } from "../study/core/study_records.ts";
-import type { PoseFile } from "../study/core/recording_state.ts";
+import type { Version } from "../study/core/verdict.ts";
+import { recordedPath } from "../study/local_paths.ts";
+import { faultOf, ifPresent } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { changeFolderRecord } from "../study/study_upkeep.ts";
 import { unreadableText, versionProblem } from "../study/study_warnings.ts";
 import { findMovedVideos } from "./moved_videos.ts";
 import { requestOf } from "./prediction_origin.ts";
-import { copiesListedIn } from "../study/core/copy_links.ts";
-import { describeCopy } from "../study/core/record_upkeep.ts";
 
 const ID_LENGTH = 12;
 
@@ -33,7 +34,7 @@ interface WantedCopy {
 /** What became of one video. */
 export type CopyOutcome =
   /** `videos` has the first file of each of the copy's videos. */
-  | { readonly type: "written"; readonly base: PoseFile; readonly videos: readonly string[] }
+  | { readonly type: "written"; readonly base: Version; readonly videos: readonly string[] }
   | { readonly type: "kept"; readonly file: string }
   | { readonly type: "left_out"; readonly reason: string };
 
@@ -43,8 +44,13 @@ export class CopyWriter implements AsyncDisposable {
   readonly #study: StudyState;
   readonly #reader = borrowResultReader();
   readonly #records = new Map<string, CopyRecord>();
+  /** The folders of the predictions that have a copy here. */
+  readonly #sources = new Set<string>();
+  readonly #warn: (warning: string) => void;
 
-  constructor(folder: string, study: StudyState) {
+  /** @param warn Is told if the predictions' folder is read-only. */
+  constructor(folder: string, study: StudyState, warn: (warning: string) => void) {
+    this.#warn = warn;
     this.#folder = folder;
     this.#study = study;
   }
@@ -58,55 +64,88 @@ export class CopyWriter implements AsyncDisposable {
     { predictions, reviewed, file, isNew }: WantedCopy,
     frames: readonly SuggestedSwap[],
   ): Promise<CopyOutcome> {
-    const folder = this.#folder;
-    const study = this.#study;
-    const video = { ...await study.video(predictions), predictions };
-    const isListed = !isNew && (await study.decide(copiesListedIn, folder)).byPath.has(file);
-    const fault = video.unreadable[0] ??
-      await study.decide((inventory) => inventory.ifUnknown("file", file));
-    const isThere = await study.ifPresent("file", file) !== undefined;
+    const { disk } = this.#study;
+    const video = await this.#study.video(predictions);
+    const record = await ifPresent(disk.folderRecord(this.#folder));
+    const isListed = !isNew && (record?.copies[recordedPath(this.#folder, file)] !== undefined ||
+      video.runs.some(({ copies }) => copies.some(({ path }) => path === file)));
+    const found = await disk.file(file);
+    const own = found.state === "unknown" ? faultOf(file, found) : undefined;
+    const fault = video.verdict.type === "unreadable" ? video.verdict.fault : own;
+    const isThere = found.state === "present";
     if (fault && !(isListed && isThere)) return { type: "left_out", reason: unreadableText(fault) };
-    if (isThere) {
-      const base = video.files.find(({ path, isCorrected }) =>
-        path === predictions && !isCorrected
-      );
-      if (!isListed) {
-        this.#records.set(file, await study.decide(describeCopy, video, { folder, base }));
-      }
-      return { type: "kept", file };
-    }
     const renamed = isListed && video.files.find(({ path }) => dirname(path) === dirname(file));
-    if (renamed) return { type: "kept", file: renamed.path };
+    const kept = isThere ? file : renamed && renamed.path;
+    if (kept) {
+      const base = video.files.find((one) => one.path === predictions && !one.isCorrected);
+      if (!isListed) this.#records.set(file, await this.#describe(video, predictions, base));
+      this.#addSource(video, predictions);
+      return { type: "kept", file: kept };
+    }
     const named = video.files.find(({ path }) => path === reviewed);
     // If no version counts, a new folder starts from the one that the user has named. A folder from
     // which the video's copy was archived gets no twin of it.
-    const base = named?.counts || video.file === null && !isListed
-      ? named
-      : video.files.find(({ path }) => path === video.file);
+    const takesNamed = video.file === null ? !isListed : named && counts(video, named.sha256);
+    const base = takesNamed ? named : currentOf(video);
     if (base === undefined) {
       return { type: "left_out", reason: versionProblem(video) ?? "It cannot be read." };
     }
     const written = await this.#write({ source: base.path, predictions, file }, frames);
     if (written === undefined) return { type: "kept", file };
-    this.#records.set(file, {
-      ...await study.decide(describeCopy, video, { folder, base }),
-      sha256: written.sha256,
-      ...video.superseded.length > 0 && { lacks_corrections: true },
-    });
-    return { type: "written", base, videos: written.videos };
+    const { sha256, videos } = written;
+    this.#records.set(file, { ...await this.#describe(video, predictions, base), sha256 });
+    this.#addSource(video, predictions);
+    return { type: "written", base, videos };
   }
 
+  /** The predictions' own folder names this one too, so that a study finds its copies anywhere. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#reader[Symbol.asyncDispose]();
-    if (this.#records.size === 0) return;
+    if (this.#records.size + this.#sources.size === 0) return;
     const folder = this.#folder;
-    await changeFolderRecord(this.#study, {
-      folder,
-      apply: (own) => {
-        own.id ??= randomName(ID_LENGTH);
-        for (const [file, record] of this.#records) own.copies[recordedPath(folder, file)] = record;
-      },
+    const { known } = this.#study.disk;
+    let id = randomName(ID_LENGTH);
+    await changeFolderRecord(known, folder, (own) => {
+      id = own.id ??= id;
+      for (const [file, record] of this.#records) own.copies[recordedPath(folder, file)] = record;
     });
+    for (const source of this.#sources) {
+      const link = recordedPath(source, folder);
+      await changeFolderRecord(known, source, (own) => {
+        own.copy_folders = [...new Set([...own.copy_folders, link])];
+        own.copy_folder_ids = { ...own.copy_folder_ids, [link]: id };
+      }).catch((error: unknown) => {
+        const cause = `Cannot record where the copies are: ${errorMessage(error)}`;
+        this.#warn(`${cause}. Export them from their own folder.`);
+      });
+    }
+  }
+
+  #addSource(video: RecordingView, predictions: string): void {
+    if (video.predictions !== undefined) this.#sources.add(dirname(predictions));
+  }
+
+  /** @param base The file that the copy was made from, if that is known. */
+  async #describe(
+    video: RecordingView,
+    predictions: string,
+    base: Version | undefined,
+  ): Promise<CopyRecord> {
+    const { jobId, video: tracked, scope, results } = base?.run ?? video.run;
+    const signature = base && await ifPresent(this.#study.disk.signature(base.path));
+    return {
+      source: recordedPath(this.#folder, predictions),
+      run: jobId,
+      video: scope === "video" ? tracked?.fingerprint : undefined,
+      origin_sha256: results[0]?.sha256,
+      base: base && {
+        file: recordedPath(this.#folder, base.path),
+        sha256: base.sha256,
+        poses: signature?.digest ?? base.sha256,
+        sample: signature?.sample ?? [],
+        is_corrected: base.isCorrected,
+      },
+    };
   }
 
   /** Returns `undefined` if the copy has appeared meanwhile. */

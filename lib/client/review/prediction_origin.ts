@@ -7,8 +7,8 @@ import { readProvenance, type RequestInfo, trackingRecord } from "../../remote/r
 import { namesIn } from "../../os/folder_content.ts";
 import { kindTraits } from "../../protocol/job/job_kind.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { StudyState } from "../study/study_state.ts";
-import { locate } from "../study/core/video_search.ts";
+import { StudyDisk } from "../study/study_disk.ts";
+import { locate } from "../study/video_search.ts";
 import { probeSync } from "../../os/disk/probe.ts";
 
 /** The frames that sleap-nn and SLEAP 1.4 have trained and validated a model on, saved next to it. */
@@ -58,7 +58,7 @@ export async function trainingLabels(
   history: SubmittedJobs,
   near: string,
 ): Promise<TrainingLabels> {
-  await using study = new StudyState(history.predictions);
+  await using disk = new StudyDisk(history.predictions);
   const unreadable = new Map<string, string>();
   const visit = (path: string): boolean => {
     const found = probeSync(path);
@@ -66,8 +66,8 @@ export async function trainingLabels(
     return found.state === "present";
   };
   const find = async (file: { readonly path: string }): Promise<string | undefined> => {
-    const { place, unreadAt } = await study.decide(locate, file, near);
-    if (unreadAt !== undefined) visit(unreadAt);
+    const place = await locate(disk, file, near);
+    if (place === undefined) visit(file.path);
     return place;
   };
   const folders: string[] = [];

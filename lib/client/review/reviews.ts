@@ -68,7 +68,7 @@ export async function studyOfExport(
   await using study = new StudyState(store.predictions);
   const makers = new Map<string, string>();
   for (const file of files) {
-    const { predictions, provenance, copies } = await study.video(file);
+    const { predictions, provenance, run: { copies } } = await study.video(file);
     if (predictions && provenance) makers.set(predictions, provenance.job_id);
     else if (copies.length === 0) return rows;
   }

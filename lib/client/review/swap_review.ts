@@ -13,7 +13,9 @@ import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import type { Review, ReviewCopy, ReviewOptions } from "./review_types.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import type { PoseFile, RecordingState } from "../study/core/recording_state.ts";
+import { counts, currentOf, type RecordingState } from "../study/core/recording_state.ts";
+import { predictionsOf } from "../study/core/runs.ts";
+import type { Version } from "../study/core/verdict.ts";
 import { StudyState } from "../study/study_state.ts";
 import { updateRecords } from "../study/study_upkeep.ts";
 import { versionProblem } from "../study/study_warnings.ts";
@@ -30,7 +32,7 @@ import { isVisibleSync, pathExistsSync } from "../../os/disk/existence.ts";
 
 /** A new copy, and the first file of each of its videos. */
 interface WrittenCopy {
-  readonly base: PoseFile;
+  readonly base: Version;
   readonly rows: readonly VideoQuality[];
   readonly places: readonly SuggestedSwap[];
   readonly videos: readonly string[];
@@ -70,7 +72,7 @@ export async function reviewSwaps(
   const copies: ReviewCopy[] = [];
   const written: WrittenCopy[] = [];
   try {
-    await using writer = new CopyWriter(folder, study);
+    await using writer = new CopyWriter(folder, study, (warning) => warnings.push(warning));
     for (const [predictions, file] of targets) {
       signal?.throwIfAborted();
       const rows = byFile.get(predictions) ?? [];
@@ -83,8 +85,8 @@ export async function reviewSwaps(
       }
       const kept = outcome.type === "kept";
       if (!kept) written.push({ ...outcome, rows, places });
-      const counts = { suggested: kept ? 0 : places.length, places: placeCount(rows) };
-      copies.push({ file: kept ? outcome.file : file, predictions, kept, ...counts });
+      const figures = { suggested: kept ? 0 : places.length, places: placeCount(rows) };
+      copies.push({ file: kept ? outcome.file : file, predictions, kept, ...figures });
     }
   } catch (error) {
     signal?.throwIfAborted();
@@ -128,26 +130,25 @@ async function rowsByPredictions(
   for (const named of recordings.values()) {
     const states = await Promise.all(named.map(([file]) => study.recording(file)));
     // The places of one tracking say nothing about another.
-    const counting = states.findIndex(({ files, predictions }) =>
-      files.some(({ counts, tracking }) => counts && tracking.predictions === predictions)
+    const counting = states.findIndex((state) =>
+      currentOf(state)?.run.results.length === 0 ||
+      state.run.files.some(({ sha256 }) => counts(state, sha256))
     );
     const [file = "", rows = []] = named[counting] ?? named[0] ?? [];
     const video = states[counting] ?? states[0];
-    const copied = video?.trackings.find(({ copies }) =>
-      copies.some((one) => one.folder === folder)
-    );
+    const copied = video && [video.run, ...video.runs]
+      .find(({ copies }) => copies.some((one) => one.folder === folder));
     const own = copied?.copies.find((copy) => copy.folder === folder);
-    const isUndecided = counting < 0 && (video?.file !== null ||
-      new Set(states.map(({ predictions }) => predictions)).size > 1);
+    const isUndecided = counting < 0 &&
+      (video?.file !== null || new Set(states.map(({ run }) => run.key)).size > 1);
     if (own === undefined && isUndecided) {
       unsettled.push(file);
       continue;
     }
-    const source = copied?.predictions ?? video?.predictions ?? own?.path ??
-      file;
-    const other = own &&
-      video?.trackings.slice(1).some(({ predictions }) => predictions === source);
-    if (other && video?.file === null && video.files.every(({ isCorrected }) => !isCorrected)) {
+    const isOfOtherRun = copied !== undefined && copied !== video?.run;
+    const source = (isOfOtherRun ? predictionsOf(copied) : undefined) ?? video?.predictions ??
+      own?.path ?? file;
+    if (isOfOtherRun && video?.file === null && video.files.every((one) => !one.isCorrected)) {
       unsettled.push(file);
     }
     if (!byFile.has(source)) byFile.set(source, rows);
@@ -242,7 +243,7 @@ async function stateWarnings(copies: readonly ReviewCopy[], study: StudyState): 
     videos.push(video);
     // If another file counts, this one has no corrections of its own: they would be a conflict.
     const isBehind = video.files.some(({ path }) => path === file) &&
-      !video.files.some(({ path, counts }) => counts && dirname(path) === dirname(file));
+      !video.files.some((one) => dirname(one.path) === dirname(file) && counts(video, one.sha256));
     if (isBehind && video.file !== null) behind.push({ file, current: video.file });
   }
   const problems = videos.flatMap((video) => versionProblem(video) ?? []);
@@ -260,6 +261,6 @@ async function stateWarnings(copies: readonly ReviewCopy[], study: StudyState): 
       } away and repeat this command.` +
       (behind.length > 1 ? ` The same applies to ${count(behind.length - 1, "more file")}.` : "")
     ),
-    ...await updateRecords(study, videos),
+    ...await updateRecords(study.disk.known, videos),
   ];
 }

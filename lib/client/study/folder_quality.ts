@@ -10,8 +10,9 @@ import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { isPredictionsFile, QUALITY_NAME } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
 import { recordedPath } from "./local_paths.ts";
+import type { StudyJob } from "./core/job_record.ts";
+import { ifPresent, type StudyDisk } from "./study_disk.ts";
 import type { StudyState } from "./study_state.ts";
-import { provenanceAt, provenanceOf } from "./core/record_lookup.ts";
 
 /**
  * Returns a row for each video that has results in or below `folders`. A proofreading copy stands for
@@ -28,9 +29,12 @@ export async function folderQuality(
     for (const found of await slpFilesBelow(folder)) {
       const video = await study.video(found);
       // A review names the file that it cannot read.
-      const predictions = video.files[0]?.path ?? video.predictions;
+      const own = video.files.filter(({ run }) => run === video.run).map(({ path }) => path);
+      const predictions = own.find((path) => path === video.predictions) ?? own[0] ??
+        video.predictions;
       if (predictions === undefined || inputs.has(predictions)) continue;
-      const paths = await resultNames(predictions, study);
+      const tracked = predictions === video.predictions ? video.provenance : undefined;
+      const paths = await resultNames(predictions, tracked, study.disk);
       if (paths.length === 0) continue;
       const record = await readQualityRecord({
         folder: dirname(predictions),
@@ -60,9 +64,12 @@ async function slpFilesBelow(folder: string): Promise<string[]> {
 }
 
 /** Returns the files that jobs have saved with predictions, those of their own job first. */
-async function resultNames(predictions: string, study: StudyState): Promise<string[]> {
-  const tracked = await study.decide(provenanceOf, predictions);
-  const exported = await study.decide(provenanceAt, new ExportPlace(predictions).record);
+async function resultNames(
+  predictions: string,
+  tracked: StudyJob | undefined,
+  disk: StudyDisk,
+): Promise<string[]> {
+  const exported = await ifPresent(disk.provenance(new ExportPlace(predictions).record));
   const folder = dirname(predictions);
   const name = recordedPath(folder, predictions);
   // Only the computer that submitted a job writes a provenance record.
@@ -73,6 +80,6 @@ async function resultNames(predictions: string, study: StudyState): Promise<stri
     !kindTraits(record?.request.options["kind"]).trains
   )
     .flatMap((record) => record?.results.map(({ path }) => path) ?? []);
-  const listing = await study.ifPresent("listing", folder);
-  return [...listed, ...unrecorded].filter((path) => listing?.files.has(path));
+  const { files } = await disk.names(folder);
+  return [...listed, ...unrecorded].filter((path) => files.has(path));
 }

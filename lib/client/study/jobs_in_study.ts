@@ -1,14 +1,12 @@
 /** Tells which of this computer's jobs belong to the study that a command runs in. */
 
-import { isJobId, type JobId } from "../../base/id.ts";
+import type { JobId } from "../../base/id.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
-import { jobOfRunId } from "../../protocol/job/run.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { resultsIn } from "./core/result_search.ts";
-import { exportedAround, mayBeStudy } from "./core/study_folders.ts";
-import { treeAround } from "./core/study_reach.ts";
-import { provenanceOf } from "./core/record_lookup.ts";
+import { taskOf } from "./core/job_record.ts";
+import { isInside } from "./core/scan.ts";
+import { markedHome, mayBeStudy } from "./study_folders.ts";
 import { StudyState } from "./study_state.ts";
 
 /** A folder with results, and the newest job that belongs to it. */
@@ -29,23 +27,16 @@ export async function lastJobOfStudy(
   store: LocalStore,
 ): Promise<StudyOfFolder | undefined> {
   await using study = new StudyState(store.predictions);
-  const [marked] = await study.decide(exportedAround, folder);
-  if (marked === undefined && !await study.decide(mayBeStudy, folder)) return undefined;
+  const marked = await markedHome(study.disk, folder);
+  if (marked === undefined && !await mayBeStudy(study.disk, folder)) return undefined;
   const job = await firstWithin(marked ?? folder, jobs, store);
   if (job !== undefined) return { home: marked ?? folder, job };
   // The study may have been moved or copied, or this may be one of its subfolders.
-  const { top: home, folders } = await study.decide(treeAround, folder);
-  const makers = new Set<JobId>();
-  let hasResults = false;
-  for (const inner of folders) {
-    for (const file of await study.decide(resultsIn, inner)) {
-      hasResults = true;
-      const id = (await study.decide(provenanceOf, file))?.job_id ?? "";
-      if (isJobId(id)) makers.add(parentJobId(jobOfRunId(id)));
-    }
-  }
-  if (marked === undefined && !hasResults) return undefined;
-  return { home: marked ?? home, job: jobs.find((id) => makers.has(parentJobId(id))) };
+  const { scan } = await study.around(folder);
+  const results = scan.results.filter(({ path }) => isInside(scan, path));
+  if (marked === undefined && results.length === 0) return undefined;
+  const makers = new Set(results.flatMap(({ job }) => taskOf(job) ?? []).map(parentJobId));
+  return { home: scan.home, job: jobs.find((id) => makers.has(parentJobId(id))) };
 }
 
 async function firstWithin(

@@ -1,27 +1,18 @@
 /** Gives the decisions about a study this computer's rules for paths. */
 
-import { homedir } from "node:os";
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
-import { memoized } from "../../base/memoized.ts";
-import { ancestorsOf, commonFolder, isWithin, withSlashes } from "../../os/platform/paths.ts";
-import { ExportPlace } from "../local/export_place.ts";
-import type { PathRules } from "./core/path_rules.ts";
+import { isWithin, withSlashes } from "../../os/platform/paths.ts";
+import type { PathRules } from "./core/scan.ts";
 
-export function localPaths(): PathRules {
-  return {
-    userHome: homedir(),
-    basename: (path) => basename(path),
-    dirname,
-    join,
-    resolve,
-    isAbsolute,
-    isWithin: (folder, path) => isPlainlyBelow(folder, path) || isWithin(folder, path),
-    ancestorsOf: memoized(ancestorsOf),
-    commonFolder,
-    recordedPath,
-    exportPlace: (file, stem) => new ExportPlace(file, stem),
-  };
-}
+export const LOCAL_PATHS: PathRules = {
+  basename: (path) => basename(path),
+  dirname,
+  join,
+  resolve,
+  isAbsolute,
+  isWithin: (folder, path) => isPlainlyBelow(folder, path) || isWithin(folder, path),
+  recordedPath,
+};
 
 /** Returns `path` as a record in `folder` stores it. */
 export function recordedPath(folder: string, path: string): string {

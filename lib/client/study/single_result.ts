@@ -28,6 +28,6 @@ export async function resultState(
   const warning = studyWarning({ video, file, record: video.provenance });
   return {
     proofreading: proofreadingOf(video),
-    warnings: [...warning ? [warning] : [], ...await updateRecords(study, [video])],
+    warnings: [...warning ? [warning] : [], ...await updateRecords(known, [video])],
   };
 }

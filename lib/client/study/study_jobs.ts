@@ -3,8 +3,8 @@
 import { dirname } from "node:path";
 import type { JobId } from "../../base/id.ts";
 import type { LocalStore } from "../local/local_store.ts";
-import { StudyState } from "./study_state.ts";
-import { firstSourceIn } from "./core/tracking_lookup.ts";
+import { firstCopyIn } from "./folder_records.ts";
+import { StudyDisk } from "./study_disk.ts";
 
 /** The part that a batch plays in its study. */
 export interface StudyStep {
@@ -15,7 +15,7 @@ export interface StudyStep {
 
 /** Returns the step of each batch. `jobs` reports the submissions that cannot be read. */
 export async function studySteps(store: LocalStore): Promise<Map<JobId, StudyStep>> {
-  await using study = new StudyState(store.predictions);
+  await using disk = new StudyDisk(store.predictions);
   const batches = [...await store.summaries(() => {})].filter(([, { folders }]) =>
     folders.length > 0
   )
@@ -23,7 +23,7 @@ export async function studySteps(store: LocalStore): Promise<Map<JobId, StudySte
   const steps = new Map<JobId, StudyStep>();
   const firstIn = new Map<string, JobId>();
   for (const [id, { folders, isResumed, exportedFolder }] of batches) {
-    const source = exportedFolder && await study.decide(firstSourceIn, exportedFolder);
+    const source = exportedFolder && (await firstCopyIn(disk, exportedFolder))?.record.source;
     const homes = exportedFolder === null ? folders : [source ? dirname(source) : exportedFolder];
     const [first = id] = isResumed ? homes.flatMap((folder) => firstIn.get(folder) ?? []) : [];
     for (const folder of homes) firstIn.set(folder, first);

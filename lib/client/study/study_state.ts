@@ -1,86 +1,80 @@
-/** Runs the decisions about a study, and answers their questions from the disk. */
+/** Gives the commands that concern a few files the same decision that `export` makes for a whole study. */
 
-import { resolve } from "node:path";
-import { setImmediate } from "node:timers/promises";
-import { present } from "../../base/read_result.ts";
-import { badInput, type UsageError } from "../../base/usage_error.ts";
-import { shownPath } from "../../os/shown_path.ts";
+import { dirname, resolve } from "node:path";
+import { memoized } from "../../base/memoized.ts";
 import type { VideoQuality } from "../../sleap/quality/video_quality.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
 import {
-  type Decision,
-  type FactKind,
-  Inventory,
-  type PathFacts,
-  type StudyHints,
-} from "./core/inventory.ts";
-import type { StudyJob } from "./core/job_record.ts";
-import {
+  type ExportNames,
   jobResultOf,
   proofreadingOf,
-  recordingOf,
+  recordingFinder,
   type RecordingState,
+  type RecordingView,
+  viewOf,
 } from "./core/recording_state.ts";
-import { recordedFilesOf } from "./core/tracking.ts";
-import { trackingsOf } from "./core/tracking_lookup.ts";
-import { localPaths } from "./local_paths.ts";
-import { StudyObserver } from "./study_observer.ts";
+import { newRun, recordedPaths } from "./core/runs.ts";
+import type { Study } from "./core/study.ts";
+import { unreadFile } from "./pose_reading.ts";
+import { judgeExports, judgeTables } from "./saved_exports.ts";
+import { ifPresent, StudyDisk } from "./study_disk.ts";
+import { markedHome, mayBeStudy, maySearch, walkFolders } from "./study_folders.ts";
+import { reachOf } from "./study_home.ts";
+import { readStudy } from "./study_scan.ts";
 
-/** Answers in one turn of the event loop. Higher: a slow disk delays other work for longer. */
-const ANSWERS_PER_TURN = 64;
+/** The folders that any command but `export` searches. Higher: every job ends later. */
+const NEARBY_FOLDERS_MAX = 2_000;
 
-/** A snapshot, which observes each fact at most once. Take a new one after the files have changed. */
+/** What a command knows beyond the folders' records. */
+interface StudyHints {
+  /** Folders of copies that the user has named, and that may lie anywhere. */
+  readonly copyFolders?: readonly string[];
+  readonly exportPlaces?: readonly ExportNames[];
+}
+
+interface NearbyStudy {
+  readonly study: Study;
+  readonly find: ReturnType<typeof recordingFinder>;
+  /** The files that were taken to be unchanged, without a read. */
+  readonly assumed: ReadonlySet<string>;
+}
+
+/** A snapshot, which scans each study once. Take a new one after the files have changed. */
 export class StudyState implements AsyncDisposable {
-  readonly inventory: Inventory;
-  readonly observer: StudyObserver;
-  readonly known: KnownPredictions;
-  readonly #signal: AbortSignal | undefined;
-  #answers = 0;
+  readonly disk: StudyDisk;
+  readonly #copyFolders: StudyHints["copyFolders"];
+  /** By the file that is exported. */
+  readonly #exportPlaces: ReadonlyMap<string, readonly ExportNames[]>;
+  /** By the top of the folders that were searched. */
+  readonly #studies = new Map<string, Promise<NearbyStudy>>();
+  readonly #verified = new Map<string, Promise<NearbyStudy>>();
 
-  constructor(
-    known: KnownPredictions,
-    options: StudyHints & { readonly signal?: AbortSignal } = {},
-  ) {
-    this.inventory = new Inventory(localPaths(), options);
-    this.observer = new StudyObserver(known);
-    this.known = known;
-    this.#signal = options.signal;
+  constructor(known: KnownPredictions, { copyFolders, exportPlaces = [] }: StudyHints = {}) {
+    this.disk = new StudyDisk(known);
+    this.#copyFolders = copyFolders;
+    this.#exportPlaces = Map.groupBy(exportPlaces, ({ predictions }) => predictions);
   }
 
-  /** Runs one of the decisions in `core` to its end. All paths in `args` must be absolute. */
-  async decide<Args extends unknown[], Result>(
-    decision: (inventory: Inventory, ...args: Args) => Decision<Result>,
-    ...args: Args
-  ): Promise<Result> {
-    const running = decision(this.inventory, ...args);
-    for (;;) {
-      const step = running.next();
-      if (step.done) return step.value;
-      this.inventory.add(step.value, await this.observer.observe(step.value));
-      if (++this.#answers % ANSWERS_PER_TURN === 0) await setImmediate();
-      this.#signal?.throwIfAborted();
-    }
+  /** Returns the study around a folder. Files that have their recorded size count as unchanged. */
+  async around(folder: string): Promise<Study> {
+    return (await this.#scan(folder, true)).study;
   }
 
-  /** Returns one fact, if it is present. */
-  ifPresent<Kind extends FactKind>(kind: Kind, path: string): Promise<PathFacts[Kind] | undefined> {
-    return this.decide((inventory) => inventory.ifPresent(kind, path));
-  }
-
-  /** Returns the state of the recording that a file belongs to. */
-  recording(file: string): Promise<RecordingState> {
-    return this.decide(recordingOf, resolve(file));
+  /** Returns the state of the recording that a file belongs to, whichever of its versions that is. */
+  async recording(file: string): Promise<RecordingState> {
+    const { view, study } = await this.#find(resolve(file));
+    return await this.#withExports(view, study, view.last?.name);
   }
 
   /** Returns the state of a video as the job that made or exported `file` reports it. */
   video(file: string): Promise<RecordingState> {
-    return this.decide(jobResultOf, resolve(file));
+    return this.#video(resolve(file));
   }
 
   /** Returns the same text for all files of one recording. */
   async recordingKey(file: string): Promise<string> {
-    const trackings = await this.decide(trackingsOf, resolve(file));
-    return trackings.map((tracking) => recordedFilesOf(tracking)[0]).sort().join();
+    const { runs, files } = (await this.#find(resolve(file))).view;
+    return [...runs.flatMap(recordedPaths), ...files.map(({ path }) => path)].sort()[0] ?? file;
   }
 
   /** Adds the state of each video whose predictions are on this computer. */
@@ -93,28 +87,92 @@ export class StudyState implements AsyncDisposable {
     return all;
   }
 
-  /** Saves a second read of a record that the caller has. */
-  addProvenance(path: string, record: StudyJob): void {
-    this.inventory.add({ kind: "provenance", subject: path }, present(record));
-  }
-
-  /** @throws {UsageError} If a file has other content than in this snapshot. A user may save at any time. */
-  async requireUnchanged(paths: readonly string[]): Promise<void> {
-    await using now = new StudyObserver(this.known);
-    for (const path of paths) {
-      const found = await now.observe({ kind: "sha256", subject: path });
-      if (found.state === "absent") continue;
-      if (found.state === "unknown" || found.value !== await this.ifPresent("sha256", path)) {
-        throw changedMeanwhile(path);
-      }
-    }
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.observer[Symbol.asyncDispose]();
+    await this.disk[Symbol.asyncDispose]();
   }
-}
 
-export function changedMeanwhile(path: string): UsageError {
-  return badInput(`${shownPath(path)} has changed while this command was running. Repeat it.`);
+  readonly #video = memoized(async (file: string): Promise<RecordingState> => {
+    const { view, study } = await this.#find(file);
+    // Two results that one command exports would otherwise both look current.
+    const areBothExported = view.files.some(({ run, path }) =>
+      run !== view.run && this.#exportPlaces.has(path)
+    );
+    const own = areBothExported ? view : jobResultOf(view, study);
+    return await this.#withExports(own, study, view.last?.name);
+  });
+
+  async #withExports(
+    view: RecordingView,
+    study: Study,
+    name: string | undefined,
+  ): Promise<RecordingState> {
+    const places = view.files.flatMap(({ path }) => this.#exportPlaces.get(path) ?? []);
+    return {
+      ...view,
+      exports: await judgeExports(this.disk, view, places),
+      tables: await judgeTables(this.disk, view, study, name),
+    };
+  }
+
+  /** Reads the files of the recording itself. If one has changed, the study is scanned without assumptions. */
+  async #find(file: string, assumes = true): Promise<{ view: RecordingView; study: Study }> {
+    const { study, find, assumed } = await this.#scan(dirname(file), assumes);
+    const view = find(file) ?? find(await this.disk.spelled(study.scan.home, file));
+    if (view === undefined) return { view: await this.#loneFile(file), study };
+    for (const { path, sha256 } of view.files.filter(({ path }) => assumed.has(path))) {
+      if (await ifPresent(this.disk.sha256(path)) !== sha256) return await this.#find(file, false);
+    }
+    return { view, study };
+  }
+
+  /** A labels project can be exported too, although it belongs to no recording. */
+  async #loneFile(path: string): Promise<RecordingView> {
+    const sha256 = await ifPresent(this.disk.sha256(path));
+    const run = newRun(path);
+    const traits = { run, isCorrected: false, isExpected: true, isAside: false };
+    const file = sha256 === undefined ? undefined : { ...unreadFile(path, sha256), ...traits };
+    const loss = { type: "lost", path, sha256, isCorrected: false, left: undefined } as const;
+    return viewOf({
+      video: { path: "", place: undefined },
+      runs: [run],
+      sharesVideo: false,
+      last: undefined,
+      files: file ? [file] : [],
+      verdict: file ? { type: "counts", file } : loss,
+    }, run);
+  }
+
+  async #scan(folder: string, assumes: boolean): Promise<NearbyStudy> {
+    const place = await this.#placeOf(folder);
+    const verified = this.#verified.get(place.key);
+    return await (verified ?? (assumes ? this.#studies : this.#verified).getOrInsertComputed(
+      place.key,
+      async () => {
+        const assumed = new Set<string>();
+        const study = await readStudy(this.disk, place, {
+          isThorough: false,
+          copyFolders: this.#copyFolders,
+          assumed: assumes ? assumed : undefined,
+        });
+        return { study, find: recordingFinder(study), assumed };
+      },
+    ));
+  }
+
+  readonly #placeOf = memoized(async (folder: string) => {
+    const disk = this.disk;
+    const marked = await markedHome(disk, folder);
+    const home = marked ?? await reachOf(disk, folder);
+    const tree = await (marked ? mayBeStudy : maySearch)(disk, home)
+      ? await this.#nearbyTree(home)
+      : undefined;
+    if (tree?.folders.includes(await disk.spelled(home, folder))) return { home, tree, key: home };
+    const alone = await walkFolders(disk, folder, { max: 1, followsLinks: false });
+    return { home, tree: alone, key: `only ${folder}` };
+  });
+
+  /** Links are left out, because they may lead to a share that has nothing to do with these results. */
+  readonly #nearbyTree = memoized((home: string) =>
+    walkFolders(this.disk, home, { max: NEARBY_FOLDERS_MAX, followsLinks: false })
+  );
 }

@@ -1,71 +1,85 @@
-/** Writes the records that tie a study's files together. */
+/** Writes the records that follow from what a command has seen of a study. */
 
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
+import type { JobId } from "../../base/id.ts";
 import { badInput } from "../../base/usage_error.ts";
-import { removeIfPresent } from "../../os/file_removal.ts";
 import { replaceText } from "../../remote/run/staging_file.ts";
-import { emptyFolderRecord, folderFault } from "./core/record_lookup.ts";
-import { planUpkeep, type RecordChange, sightingsOf, type Upkeep } from "./core/record_upkeep.ts";
+import type { KnownPredictions } from "../local/known_predictions.ts";
+import type { Sighting } from "../local/seen_results.ts";
+import { FOLDER_RECORD, isWorkPlace } from "./core/file_names.ts";
+import { taskOf } from "./core/job_record.ts";
 import type { RecordingState } from "./core/recording_state.ts";
-import { CORRECTION_ENDING, FOLDER_RECORD } from "./core/study_records.ts";
+import { predictionsOf } from "./core/runs.ts";
+import type { Recording } from "./core/study.ts";
+import { emptyFolderRecord, type FolderRecord } from "./core/study_records.ts";
+import { recordedPath } from "./local_paths.ts";
 import { renewStudyColumns } from "./study_columns.ts";
-import { StudyState } from "./study_state.ts";
+import { faultOf, StudyDisk } from "./study_disk.ts";
 import { unreadableText } from "./study_warnings.ts";
 
 /** Updates the recordings' records and quality tables. Returns a warning, because a study may be read-only. */
 export async function updateRecords(
-  study: StudyState,
+  known: KnownPredictions,
   recordings: readonly RecordingState[],
 ): Promise<string[]> {
   const failures: unknown[] = [];
   const failed = (error: unknown) => void failures.push(error);
-  await applyUpkeep(study, await study.decide(planUpkeep, recordings), failed);
+  const places = recordings.filter(({ provenance, run }) => provenance || run.copies.length > 0)
+    .flatMap(({ exports, files }) =>
+      exports.map(({ place }) => place).filter(({ isBesideSource, stem, predictions }) =>
+        !isBesideSource && !isWorkPlace(stem) && files.some(({ path }) => path === predictions)
+      )
+    );
+  for (const [folder, own] of Map.groupBy(places, ({ predictions }) => dirname(predictions))) {
+    await changeFolderRecord(known, folder, ({ exports }) => {
+      for (const { predictions, stem } of own) {
+        const name = basename(predictions);
+        exports[name] = [...new Set([...exports[name] ?? [], recordedPath(folder, stem)])];
+      }
+    }).catch(failed);
+  }
   await renewStudyColumns(recordings).catch(failed);
-  await study.known.seen.add(sightingsOf(recordings)).catch(failed);
+  await known.seen.add(sightingsOf(recordings)).catch(failed);
   return failures.slice(0, 1)
     .map((error) => `Cannot record what has been proofread: ${errorMessage(error)}`);
 }
 
-/** @param onFailure Gets each error, and lets the other records be written. Without it, they are thrown. */
-export async function applyUpkeep(
-  study: StudyState,
-  { changes, marks }: Upkeep,
-  onFailure?: (error: unknown) => void,
-): Promise<void> {
-  for (const [folder, own] of Map.groupBy(changes, ({ folder }) => folder)) {
-    const apply: RecordChange["apply"] = (record) => own.forEach((change) => change.apply(record));
-    await changeFolderRecord(study, { folder, apply }).catch(onFailure);
+/** Returns what lets this computer's jobs find their results after a move, and know of corrections. */
+export function sightingsOf(recordings: readonly Recording[]): Map<JobId, Sighting> {
+  const sightings = new Map<JobId, Sighting>();
+  for (const { runs, verdict } of recordings) {
+    if (verdict.type === "lost" || verdict.type === "unreadable") continue;
+    const contenders = verdict.type === "counts" ? [verdict.file] : verdict.versions;
+    const edited = contenders.find(({ isCorrected, isExpected }) => isCorrected && isExpected);
+    const corrected = edited &&
+      { file: edited.path, ...verdict.type === "counts" && { sha256: edited.sha256 } };
+    for (const run of runs) {
+      const task = taskOf(run.job);
+      const predictions = predictionsOf(run);
+      if (task && predictions) sightings.set(task, { predictions, ...corrected && { corrected } });
+    }
   }
-  for (const [file, mark] of marks) {
-    const path = file + CORRECTION_ENDING;
-    if (mark === undefined) await removeIfPresent(path).catch(onFailure);
-    else await replaceText(path, `${JSON.stringify(mark, null, 2)}\n`).catch(onFailure);
-  }
+  return sightings;
 }
 
 /**
- * Changes the record of a folder as it is on the disk now. The snapshot keeps the old one.
+ * Changes the record of a folder as it is on the disk now, because another command may have changed it.
  *
  * @throws {UsageError} If it cannot be read.
  */
 export async function changeFolderRecord(
-  { known }: StudyState,
-  { folder, apply }: RecordChange,
+  known: KnownPredictions,
+  folder: string,
+  change: (record: FolderRecord) => void,
 ): Promise<void> {
   const path = join(folder, FOLDER_RECORD);
-  await using now = new StudyState(known);
-  const fault = await now.decide((inventory) => inventory.ifUnknown("folderRecord", path));
-  if (fault !== undefined) throw badInput(unreadableText(fault));
-  const record = await now.ifPresent("folderRecord", path) ?? emptyFolderRecord();
+  await using now = new StudyDisk(known);
+  const found = await now.folderRecord(folder);
+  if (found.state === "unknown") throw badInput(unreadableText(faultOf(path, found)));
+  const record = found.state === "present" ? found.value : emptyFolderRecord();
   const before = JSON.stringify(record);
-  apply(record);
+  change(record);
   const text = JSON.stringify(record);
   if (text !== before) await replaceText(path, text);
-}
-
-/** @throws {UsageError} If the folder or one of its records cannot be read. */
-export async function requireReadable(study: StudyState, folder: string): Promise<void> {
-  const fault = await study.decide(folderFault, folder);
-  if (fault !== undefined) throw badInput(unreadableText(fault));
 }

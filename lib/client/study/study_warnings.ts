@@ -6,12 +6,13 @@ import { shownPath } from "../../os/shown_path.ts";
 import { cleanText } from "../../text/terminal_text.ts";
 import type { VideoExport } from "../../sleap/quality/core/proofreading.ts";
 import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
+import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { exportCommand, useFlag } from "../view/export_command.ts";
-import type { RecordingState } from "./core/recording_state.ts";
-import type { PlacedExport } from "./core/video_exports.ts";
+import { CORRECTION_ENDING, OLD_COPY_RECORD } from "./compat/old_records.ts";
+import { FOLDER_RECORD, isPoseFile } from "./core/file_names.ts";
 import type { RecordedModelFile, StudyJob } from "./core/job_record.ts";
-import type { FactKind, Unreadable } from "./core/inventory.ts";
-import { isPoseFile } from "./core/pose_files.ts";
+import type { PlacedExport, RecordingState, RecordingView } from "./core/recording_state.ts";
+import type { Unreadable } from "./core/scan.ts";
 
 /** A video, as one job's results show it. */
 export interface ReportedVideo {
@@ -61,9 +62,8 @@ export function studyWarning(reported: ReportedVideo): string | undefined {
 }
 
 /** Explains why none of a recording's files counts, if that is so. */
-export function versionProblem(recording: RecordingState): string | undefined {
-  const { state, versions, superseded: [left], unreadable: [fault] } = recording;
-  if (fault !== undefined) return unreadableText(fault);
+export function versionProblem({ state, versions, verdict }: RecordingView): string | undefined {
+  if (verdict.type === "unreadable") return unreadableText(verdict.fault);
   const [first] = versions;
   if (first === undefined) return undefined;
   if (state === "conflict") {
@@ -73,26 +73,31 @@ export function versionProblem(recording: RecordingState): string | undefined {
     return `${names} are different versions of the same video, so none counts. ` +
       `Choose one with --use, as in: ${choice}`;
   }
-  return left === undefined ? undefined : `${lostVersion(first)} ${lostAdvice(left)}`;
+  const left = verdict.type === "lost" ? verdict.left?.path : undefined;
+  return left && lossText(first, `${exportCommand(dirname(left))} ${useFlag(left)}`);
 }
 
 const REVIEW_AGAIN = "Delete it, and repeat `sleap-rtc review --swaps`, which keeps all copies.";
-const REPAIRS: Partial<Record<FactKind, string>> = {
-  tablesRecord: "Delete it, and repeat `sleap-rtc export` with your formats.",
-  folderRecord: REVIEW_AGAIN,
-  oldCopies: REVIEW_AGAIN,
-  correction: REVIEW_AGAIN,
-};
+/** By the ending of a damaged record's name. */
+const REPAIRS = [
+  [TABLES_RECORD, "Delete it, and repeat `sleap-rtc export` with your formats."],
+  [FOLDER_RECORD, REVIEW_AGAIN],
+  [OLD_COPY_RECORD, REVIEW_AGAIN],
+  [CORRECTION_ENDING, "Delete it."],
+] as const;
 
 /** Names a file or folder that cannot be read, with the reason and the next step. */
-export function unreadableText({ path, kind, reason, isDamaged, isBusy }: Unreadable): string {
+export function unreadableText({ path, reason, cause }: Unreadable): string {
   const name = shownPath(path);
-  if (isBusy) return `${name} is open in another program. Close it, and export again.`;
-  if (!isDamaged) return `Cannot read ${name}: ${reason}. Check its disk and its permissions.`;
+  if (cause === "busy") return `${name} is open in another program. Close it, and export again.`;
+  if (cause === "other") {
+    return `Cannot read ${name}: ${reason}. Check its disk and its permissions.`;
+  }
   const damage = isPoseFile(path)
     ? "damaged, or is still being saved"
     : "damaged or from a later release";
-  return `${name} is ${damage}. ${REPAIRS[kind] ?? "Restore it, or move it away."}`;
+  const repair = REPAIRS.find(([ending]) => path.endsWith(ending))?.[1];
+  return `${name} is ${damage}. ${repair ?? "Restore it, or move it away."}`;
 }
 
 /** Says that a recording's only file needs a choice. */
@@ -100,16 +105,16 @@ export function doubtText(file: string): string {
   return `Only ${shownPath(file)} is left, and no record shows that it is a correction.`;
 }
 
-/** Says that the file that counts has left the study. */
-export function lostVersion(file: string): string {
+/**
+ * Says that the file that counts has left the study.
+ *
+ * @param choice The command that lets another version count.
+ */
+export function lossText(file: string, choice: string): string {
   return `The corrected or chosen version, ${
     shownPath(file)
-  }, is no longer with these predictions.`;
-}
-
-/** @param left The version that would count instead. */
-export function lostAdvice(left: string): string {
-  return `Put it back, or give it up with: ${exportCommand(dirname(left))} ${useFlag(left)}`;
+  }, is no longer with these predictions. ` +
+    `Put it back, or give it up with: ${choice}`;
 }
 
 /** Warns if the videos were predicted with different weights. */

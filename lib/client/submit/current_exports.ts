@@ -12,10 +12,11 @@ import { exportFormatOf } from "../../sleap/runner/prediction_export.ts";
 import { isQualityFile } from "../../sleap/runner/result_files.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { exportedInput, exportPathsIn, type ExportPlace } from "../local/export_place.ts";
+import { counts } from "../study/core/recording_state.ts";
+import { copiesListedIn } from "../study/folder_records.ts";
+import { ifPresent } from "../study/study_disk.ts";
 import type { StudyState } from "../study/study_state.ts";
 import { exportCommand } from "../view/export_command.ts";
-import { copiesListedIn } from "../study/core/copy_links.ts";
-import { surveyStudy } from "../study/core/study_survey.ts";
 
 /**
  * Returns whether the last export has read this version of the file, and has all that is asked for.
@@ -32,8 +33,8 @@ export async function hasCurrentExports(
   const { folder, files, record } = results;
   const input = exportedInput(results.record);
   if (record === undefined || input === undefined) return false;
-  study.addProvenance(place.record, record);
-  if (input.sha256 !== await study.ifPresent("sha256", place.predictions)) {
+  study.disk.addProvenance(place.record, record);
+  if (input.sha256 !== await ifPresent(study.disk.sha256(place.predictions))) {
     if (place.isBesideSource || !await isOtherFile(input.path, place.predictions, study)) {
       return false;
     }
@@ -66,9 +67,10 @@ export async function supersededFiles(
   const given = new Set(named.map((path) => resolve(path)));
   const superseded = new Map<string, string>();
   for (const path of paths.difference(given)) {
-    const { file, files: versions } = await study.video(path);
+    const video = await study.video(path);
+    const { file } = video;
     const isLeft = file !== null && dirname(file) === dirname(path) && paths.has(file) &&
-      versions.some((one) => one.path === path && !one.counts);
+      video.files.some((one) => one.path === path && !counts(video, one.sha256));
     if (isLeft && given.values().some((folder) => isWithin(folder, path))) {
       superseded.set(path, file);
     }
@@ -84,9 +86,9 @@ export async function partialStudyWarnings(
   const warnings: string[] = [];
   const paths = named.map((path) => resolve(path));
   for (const folder of paths) {
-    if ((await study.decide(copiesListedIn, folder)).byPath.size === 0) continue;
-    const { recordings } = await study.decide(surveyStudy, folder);
-    const absent = recordings.flatMap(({ state: { files } }) =>
+    if ((await copiesListedIn(study.disk, folder)).length === 0) continue;
+    const { recordings } = await study.around(folder);
+    const absent = recordings.flatMap(({ files }) =>
       files.some((one) => paths.some((path) => isWithin(path, one.path))) ? [] : files.slice(0, 1)
     );
     if (absent[0] === undefined) continue;
@@ -110,5 +112,5 @@ async function isOtherFile(recorded: string, file: string, study: StudyState): P
   const isSameVideo = now.provenance !== undefined &&
     now.provenance.job_id === then.provenance?.job_id;
   return !(isSameVideo && basename(recorded) === basename(file) &&
-    now.files.some((one) => one.path === file && one.counts));
+    now.files.some((one) => one.path === file && counts(now, one.sha256)));
 }

@@ -1,54 +1,39 @@
-/** Does all of an export that needs no worker: it observes the study, plans, and carries the plan out. */
+/** Does all of an export that needs no worker: it scans the study, decides, and carries the plan out. */
 
 import { join, resolve } from "node:path";
-import { SECOND_MS } from "../../base/time.ts";
-import { badInput, type UsageError } from "../../base/usage_error.ts";
-import { pathExistsSync } from "../../os/disk/existence.ts";
-import { systemClock } from "../../os/clock.ts";
-import type { PhaseCount } from "../../protocol/job/progress.ts";
-import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
-import { ProgressMeter } from "../../sleap/runner/progress_meter.ts";
+import { badInput, UsageError } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
+import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
+import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
-import { BUSY } from "../study/core/inventory.ts";
-import { sightingsOf } from "../study/core/record_upkeep.ts";
-import { tableName, type TablesRecord } from "../study/core/study_records.ts";
-import { otherStudiesIn, type SurveyedStudy, surveyStudy } from "../study/core/study_survey.ts";
-import { StudyState } from "../study/study_state.ts";
+import { COMBINED_NAME } from "../study/core/file_names.ts";
+import { otherStudiesIn } from "../study/core/scan.ts";
+import type { Study } from "../study/core/study.ts";
+import { faultOf, StudyDisk } from "../study/study_disk.ts";
+import { wholeTree } from "../study/study_folders.ts";
+import { readStudy } from "../study/study_scan.ts";
+import { sightingsOf } from "../study/study_upkeep.ts";
 import { unreadableText } from "../study/study_warnings.ts";
-import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { FileBusy } from "./busy_file.ts";
+import { ledgerWithRuns, withChoices, withDrops } from "./core/answers.ts";
+import { withCombinedWish } from "./core/combined_plan.ts";
 import { type ExportPlan, planExport } from "./core/export_plan.ts";
-import type { ReadyRecording } from "./core/study_listing.ts";
-import { type Draft, draftKey } from "./core/table_sources.ts";
-import {
-  type AppliedPlan,
-  type ExportSummary,
-  summarize,
-  type SummaryContext,
-} from "./export_summary.ts";
+import { isReady, listRows } from "./core/table_rows.ts";
+import { findUntrackedVideos, type UntrackedVideo } from "./core/untracked_videos.ts";
+import { type ExportSummary, summarize, type SummaryContext } from "./export_summary.ts";
 import type { ExportOptions } from "./export_types.ts";
+import { refusedChoiceText } from "./problem_text.ts";
 import { StudyFiles } from "./study_files.ts";
 import { readSubmittedVideos } from "./submitted_videos.ts";
-import { writeDraft } from "./table_drafts.ts";
+import { TableDrafts } from "./table_drafts.ts";
 import { applyPlan, type TableChanges } from "./table_folder.ts";
-import { workPlaceOf } from "./work_folder.ts";
+import { readStock } from "./table_stock.ts";
 
 /** Names the progress while a study's files are read. */
 export const STUDY_ROW = "study";
-/** Names the progress through all recordings. */
-const ALL_TABLES = "tables";
-/** How long drafts are written before they are put in place. Higher: an interruption loses more work. */
-const WRITING_MS = 15 * SECOND_MS;
 /** Higher: an export keeps up for longer with a proofreader who saves, or with a busy watch. */
 const ROUNDS_MAX = 3;
-
-/** A study, and the snapshot in which it was listed. */
-export interface ObservedStudy {
-  readonly study: SurveyedStudy;
-  readonly state: StudyState;
-}
 
 /** The passes of one export. */
 export class ExportPasses implements AsyncDisposable {
@@ -58,163 +43,144 @@ export class ExportPasses implements AsyncDisposable {
   readonly warnings = new Set<string>();
   /** The files that have started to count as corrections. */
   readonly corrections = new Set<string>();
-  /** The absolute paths whose videos the user has accepted with `--use`. */
-  chosen: readonly string[] = [];
+  readonly #home: string;
   #options: ExportOptions;
   readonly #context: SummaryContext;
-  readonly #meter = new ProgressMeter();
-  #recordingsWritten = 0;
-  readonly #drafts = new Map<string, Draft>();
+  readonly #drafts: TableDrafts;
   readonly #changes: TableChanges = { written: new Set(), removed: new Set(), retired: new Set() };
   /** The files that could not be replaced or removed. They count as unknown from then on. */
   readonly #busy = new Set<string>();
-  readonly #observers = new AsyncDisposableStack();
-  #observed: ObservedStudy;
+  /** They stay open, so that all passes share one reader. */
+  readonly #disks = new AsyncDisposableStack();
+  #rounds = 0;
 
-  constructor(observed: ObservedStudy, options: ExportOptions, context: SummaryContext) {
-    this.#observed = observed;
+  constructor(home: string, options: ExportOptions, context: SummaryContext) {
+    this.#home = home;
     this.#options = options;
     this.#context = context;
+    this.#drafts = new TableDrafts(context);
   }
 
-  get observed(): ObservedStudy {
-    return this.#observed;
-  }
-
-  /** Lists the study anew, after its files may have changed. */
-  async observe(): Promise<void> {
-    const { study: { home }, state: old } = this.#observed;
-    const state = new StudyState(old.known, { signal: this.#context.signal, isThorough: true });
-    for (const subject of this.#busy) state.inventory.add({ kind: "sha256", subject }, BUSY);
-    this.#observers.use(state.observer);
-    this.#observed = { state, study: await state.decide(surveyStudy, home, true) };
-  }
-
-  /** @throws {UsageError} If the study has no recording, its record is unknown, or `drop` names nothing. */
+  /** @throws {UsageError} If the study has no recording, its ledger is unknown, or an answer is invalid. */
   async run(): Promise<ExportSummary> {
     const { show } = this.#context;
-    using row = new DisposableStack();
-    row.defer(() => show(STUDY_ROW, undefined));
-    show(STUDY_ROW, { phase: "loading" });
-    for (let rounds = 0;;) {
-      let plan: ExportPlan;
-      try {
-        const applied = await this.#planAndApply();
-        plan = applied.plan;
-        if (plan.toWrite.size === 0 || rounds === ROUNDS_MAX) {
-          return await summarize(applied, this.#changes, this.#context);
-        }
-      } catch (error) {
+    using progress = new DisposableStack();
+    progress.defer(() => show(STUDY_ROW, undefined));
+    for (this.#rounds = 0;;) {
+      show(STUDY_ROW, { phase: "loading" });
+      const summary = await this.#pass().catch((error: unknown) => {
         if (!(error instanceof FileBusy) || this.#busy.has(error.path)) throw error;
         this.#busy.add(error.path);
-        await this.observe();
-        continue;
-      } finally {
-        this.#forgetUsedDrafts();
-      }
-      show(STUDY_ROW, undefined);
-      const left = await this.#writeDrafts(plan);
-      show(STUDY_ROW, { phase: "loading" });
-      if (left === 0) rounds++;
-      else this.#context.tell(`Writing tables: ${count(left, "recording")} to go`);
-      // A draft counts only if its file is still the same afterwards.
-      await this.observe();
+      });
+      if (summary !== undefined) return summary;
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#observers.disposeAsync();
+    await this.#disks.disposeAsync();
   }
 
-  async #planAndApply(): Promise<AppliedPlan> {
-    const { study, state } = this.#observed;
-    const { home } = study;
-    const path = join(home, TABLES_RECORD);
-    const fault = await state.decide((inventory) => inventory.ifUnknown("tablesRecord", path));
-    if (fault !== undefined) throw badInput(unreadableText(fault));
-    const saved = await state.ifPresent("tablesRecord", path);
+  /** Returns `undefined` if tables are left for another pass. */
+  async #pass(): Promise<ExportSummary | undefined> {
+    const home = this.#home;
+    const { store, signal, show, tell } = this.#context;
+    const disk = this.#disks.use(new StudyDisk(store.predictions, { signal, busy: this.#busy }));
+    const tree = await wholeTree(disk, home);
+    const { saved, ...found } = await readStudy(disk, { home, tree }, { isThorough: true });
+    if (saved.state === "unknown") {
+      throw badInput(unreadableText(faultOf(join(home, TABLES_RECORD), saved)));
+    }
     // This lets the jobs follow a study that has moved, before they are read.
-    await state.known.seen.add(sightingsOf(study.recordings.map((one) => one.state)));
+    await store.predictions.seen.add(sightingsOf(found.recordings));
     const warn = (warning: string) => void this.warnings.add(warning);
-    const plan = await state.decide(planExport, study, {
-      ...this.#options,
-      use: this.chosen,
-      saved,
-      submitted: await readSubmittedVideos(study, this.#context.store, warn),
-      drafts: this.#drafts,
-      sent: this.sent,
-      workPlaceOf: (recording: ReadyRecording) => workPlaceOf(recording, home),
-    });
-    if (plan.recordings.length === 0 && saved === undefined) throw noRecordings(plan);
-    const files = new StudyFiles(home, saved, state);
-    await applyPlan(plan, { files, state }, this.#changes);
-    for (const file of newCorrections(plan, saved)) this.corrections.add(file);
-    // The record has these now, and their names may pass to other recordings.
-    this.#options = { ...this.#options, drop: [] };
-    return { plan, files, state };
+    const untracked = findUntrackedVideos(
+      found,
+      await readSubmittedVideos(found, { store, disk, warn }),
+    );
+    if (saved.state === "absent" && !hasResults(found, untracked)) throw noRecordings(found);
+    const study = await this.#withOptions(found, untracked, disk);
+    const files = new StudyFiles(home, saved.state === "present" ? saved.value : undefined, disk);
+    if (this.#options.use?.length || this.#options.drop?.length) await files.save(study.ledger);
+    // The ledger has the answers now, and their names may pass to other recordings.
+    this.#options = { ...this.#options, use: [], drop: [] };
+
+    const { rows, dropped } = listRows(study, untracked);
+    const stock = await readStock(rows, { disk, study, sent: this.sent });
+    const planWithDrafts = () => {
+      this.#drafts.addTo(stock, study);
+      return planExport(study, rows, stock);
+    };
+    let plan = planWithDrafts();
+    let left = 0;
+    if (unwritten(plan).length > 0) {
+      show(STUDY_ROW, undefined);
+      left = await this.#drafts.write(unwritten(plan), disk, home);
+      show(STUDY_ROW, { phase: "loading" });
+      plan = planWithDrafts();
+    }
+    await applyPlan(plan, { home, files, disk }, this.#changes);
+    for (const file of newCorrections(plan, home)) this.corrections.add(file);
+    if (left > 0) tell(`Writing tables: ${count(left, "recording")} to go`);
+    if (left > 0 || unwritten(plan).length > 0 && ++this.#rounds < ROUNDS_MAX) return undefined;
+    return await summarize({ study, plan, dropped, files, disk }, this.#changes, this.#context);
   }
 
-  /** A draft is gone once it has become a table, or once a pass has ended. */
-  #forgetUsedDrafts(): void {
-    for (const [key, draft] of this.#drafts) {
-      if (draft.type === "written" && !pathExistsSync(draft.path)) this.#drafts.delete(key);
+  /** @throws {UsageError} If an answer names nothing that it can settle. */
+  async #withOptions(
+    found: Study,
+    untracked: readonly UntrackedVideo[],
+    disk: StudyDisk,
+  ): Promise<Study> {
+    const home = this.#home;
+    const { use = [], drop = [], formats, maxTracks, combined: isAsked = false } = this.#options;
+    let study = drop.length > 0 ? withDrops(found, untracked, drop) : found;
+    if (use.length > 0) {
+      const paths = await Promise.all(use.map((path) => disk.spelled(home, resolve(path))));
+      const choices = withChoices(study, paths);
+      if (choices.type === "unreadable") throw badInput(unreadableText(choices.fault));
+      if (choices.type !== "chosen") throw new UsageError(refusedChoiceText(choices));
+      if (choices.overruled.length > 0) this.warnings.add(overruledText(choices.overruled));
+      study = choices.study;
     }
+    const combined = await disk.sha256(join(home, COMBINED_NAME));
+    const ledger = withCombinedWish(ledgerWithRuns(study), combined, isAsked);
+    const wanted = new Set(formats?.length ? formats : ledger.formats);
+    if (ledger.combined) wanted.add("csv");
+    ledger.formats = EXPORT_FORMATS.filter((format) => wanted.has(format));
+    ledger.animals = maxTracks ?? ledger.animals;
+    return { ...study, ledger };
   }
+}
 
-  /** Returns the number of recordings that it has had no time for. */
-  async #writeDrafts({ toWrite, study: { home } }: ExportPlan): Promise<number> {
-    const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
-    const first = await this.#observed.state.observer.labels();
-    // Its thread starts only if a recording needs both formats.
-    await using second = borrowResultReader("second format");
-    const { signal, show } = this.#context;
-    const endMs = performance.now() + WRITING_MS;
-    let left = toWrite.size;
-    using rows = new DisposableStack();
-    rows.defer(() => show(ALL_TABLES, undefined));
-    for (const [recording, formats] of toWrite) {
-      const done = this.#recordingsWritten++;
-      const all = { phase: "exporting", done, total: done + left, unit: "videos" } as const;
-      if (all.total > 1) show(ALL_TABLES, this.#meter.take(all, systemClock.now()));
-      const outcomes = await Promise.allSettled(formats.map(async (format, at) => {
-        const labels = at === 0 ? first : second.labels;
-        const row = `${recording.name}.${format}`;
-        const meter = new ProgressMeter();
-        const onProgress = (count: PhaseCount) => show(row, meter.take(count, systemClock.now()));
-        const draft = await writeDraft(recording, format, { home, labels, signal, onProgress })
-          .finally(() => show(row, undefined));
-        this.#drafts.set(draftKey(recording, format), draft);
-      }));
-      const failure = outcomes.find((outcome) => outcome.status === "rejected");
-      if (failure !== undefined) throw failure.reason;
-      left--;
-      if (performance.now() > endMs) break;
-    }
-    return left;
-  }
+function unwritten({ rows }: ExportPlan) {
+  return rows.filter(isReady).filter(({ toWrite }) => toWrite.length > 0);
 }
 
 /** Returns the corrected files that had no table, or one from another file or from the predictions. */
-function newCorrections(
-  { recordings, study: { home } }: ExportPlan,
-  saved: TablesRecord | undefined,
-): string[] {
-  return recordings.flatMap(({ file, earlier, tables }) => {
-    if (!file?.isCorrected || tables === undefined) return [];
-    if (earlier === undefined) return file.path;
-    const { name, known: { source, predictions } } = earlier;
-    const inputs = EXPORT_FORMATS.flatMap((one) =>
-      saved?.tables[tableName(name, one)]?.input ?? []
-    );
-    const isOther = inputs.length === 0 || resolve(home, source ?? predictions) !== file.path;
-    return isOther || inputs.includes(file.tracking.downloaded ?? "") ? file.path : [];
+function newCorrections({ rows }: ExportPlan, home: string): string[] {
+  return rows.flatMap(({ file, last, isHeld }) => {
+    const hasCounted = last?.entry.corrected && resolve(home, last.entry.source) === file?.path;
+    return file?.isCorrected && !isHeld && !hasCounted ? file.path : [];
   });
 }
 
-function noRecordings({ study, unreadable: [fault] }: ExportPlan): UsageError {
+function overruledText([first = "", ...others]: readonly string[]): string {
+  const more = others.length > 0 ? ` and ${count(others.length, "more file")}` : "";
+  return `The corrections in ${shownPath(first)}${more} no longer count.`;
+}
+
+function hasResults(
+  { recordings, outliers }: Study,
+  untracked: readonly UntrackedVideo[],
+): boolean {
+  return recordings.length + untracked.length > 0 ||
+    outliers.some(({ reason, run }) => reason === "unlinked" && run.results.length > 0);
+}
+
+function noRecordings({ scan, faults: [fault] }: Study): UsageError {
   if (fault !== undefined) return badInput(unreadableText(fault));
-  const folder = shownPath(study.home) === "." ? "This folder" : shownPath(study.home);
-  const others = otherStudiesIn(study).map(shownPath);
+  const folder = shownPath(scan.home) === "." ? "This folder" : shownPath(scan.home);
+  const others = otherStudiesIn(scan).map(shownPath);
   if (others.length > 0) {
     return badInput(
       `${folder} holds only separate studies. Name one of them: ${someNames(others)}.`,

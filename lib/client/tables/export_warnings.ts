@@ -4,15 +4,16 @@ import { shownPath } from "../../os/shown_path.ts";
 import { count } from "../../text/amount.ts";
 import { isFormula } from "../../text/csv.ts";
 import { someNames } from "../../text/name_list.ts";
-import { TABLES_FOLDER } from "../study/core/study_records.ts";
-import { otherStudiesIn } from "../study/core/study_survey.ts";
+import { TABLES_FOLDER } from "../study/core/file_names.ts";
+import { otherStudiesIn } from "../study/core/scan.ts";
+import type { Study } from "../study/core/study.ts";
 import { mixedModelWarning } from "../study/study_warnings.ts";
-import { asksForPart } from "./core/fact_plan.ts";
 import type { ExportPlan } from "./core/export_plan.ts";
 import type { StudyFile } from "./core/file_accounts.ts";
-import { predictionOf, type RecordingModel } from "./core/recording_model.ts";
-import type { ListedRecording } from "./core/study_listing.ts";
+import { asksForPart } from "./core/frame_coverage.ts";
+import type { Row } from "./core/table_rows.ts";
 import { recordingNames } from "./problem_text.ts";
+import { predictionOf, type RecordingModel } from "./recording_model.ts";
 import type { IndexRow } from "./table_index.ts";
 
 const EXPORT_SINGLY = "Export those with `sleap-rtc track FILES --export csv`.";
@@ -31,23 +32,20 @@ function pathsWith(files: readonly StudyFile[], wanted: StudyFile["reason"]): st
 
 /** Returns what the tables do not cover. Every export repeats these lines. */
 export function coverageWarnings(
-  { recordings, record, study }: ExportPlan,
+  { rows: recordings, ledger }: ExportPlan,
   rows: readonly IndexRow[],
-  files: readonly StudyFile[],
+  { study, files }: { readonly study: Study; readonly files: readonly StudyFile[] },
 ): string[] {
   const partial = recordings.flatMap((recording) => {
     const { name, problem } = recording;
-    const { tracked = null, total = null } = record.recordings[name]?.facts?.frames ?? {};
+    const { tracked = null, total = null } = ledger.recordings[name]?.facts?.frames ?? {};
     if (problem !== undefined) return [];
     if (tracked === null || total === null) {
-      return asksForPart(predictionOf(recording)?.provenance) ? name : [];
+      return asksForPart(predictionOf(recording)?.job) ? name : [];
     }
     return tracked < total ? `${name} (${tracked} of ${total})` : [];
   });
-  const replaced = recordings.filter(({ video, namesake, problem }) =>
-    video.isReplaced && !video.place && !namesake && !problem && !study.videos.has(video.recorded)
-  );
-  const timed = record.combined ? rows.filter(({ tables }) => tables.csv) : [];
+  const timed = ledger.combined ? rows.filter(({ tables }) => tables.csv) : [];
   return [
     ...lineAbout(
       pathsWith(files, "untracked"),
@@ -63,7 +61,7 @@ export function coverageWarnings(
         }. ${EXPORT_SINGLY}`,
     ),
     ...lineAbout(
-      otherStudiesIn(study).map(shownPath),
+      otherStudiesIn(study.scan).map(shownPath),
       (paths) =>
         `Left out ${
           someNames(paths)
@@ -76,13 +74,6 @@ export function coverageWarnings(
     ...lineAbout(
       partial,
       (names) => `Only a part of the frames was tracked in ${someNames(names)}.`,
-    ),
-    ...lineAbout(
-      replaced,
-      (some) =>
-        `Another video now has the path of ${
-          recordingNames(some)
-        }. The tables show the one that was tracked.`,
     ),
     ...lineAbout(
       rows.filter(({ name }) => isFormula(name)),
@@ -112,7 +103,7 @@ export function coverageWarnings(
  * @param retired The new paths of the tables that were retired.
  */
 export function changeWarnings(
-  models: ReadonlyMap<ListedRecording, RecordingModel>,
+  models: ReadonlyMap<Row, RecordingModel>,
   renewed: readonly IndexRow[],
   retired: readonly string[],
 ): string[] {
@@ -123,7 +114,7 @@ export function changeWarnings(
     if (mixed !== undefined) warnings.push(mixed);
     const byPath = Map.groupBy(
       alike.map(([recording]) => recording),
-      ({ video }) => video.recorded,
+      ({ video }) => video.path,
     );
     const namesakes = byPath.values().find((some) =>
       new Set(some.map(({ video }) => video.fingerprint)).size > 1

@@ -6,26 +6,25 @@
  * from there. An interrupted export therefore only has to be repeated.
  */
 
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { Failure } from "../../base/failure.ts";
 import { badInput, UsageError } from "../../base/usage_error.ts";
+import { isWithin } from "../../os/platform/paths.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { EXPORT_FORMATS, type ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import { failedExports } from "../../sleap/runner/warning_outcome.ts";
 import { count } from "../../text/amount.ts";
 import { someNames } from "../../text/name_list.ts";
 import { LocalStore } from "../local/local_store.ts";
-import { asListed } from "../study/core/path_spelling.ts";
-import { TABLES_WORK } from "../study/core/study_records.ts";
-import { findStudy } from "../study/core/study_survey.ts";
-import { StudyState } from "../study/study_state.ts";
-import { changeFolderRecord } from "../study/study_upkeep.ts";
+import { TABLES_FOLDER, TABLES_WORK } from "../study/core/file_names.ts";
+import { faultOf, StudyDisk } from "../study/study_disk.ts";
+import { markedHome, maySearch, wholeTree } from "../study/study_folders.ts";
+import { guessHome } from "../study/study_home.ts";
+import { readStudy } from "../study/study_scan.ts";
 import { unreadableText } from "../study/study_warnings.ts";
-import { acceptUnlinked, selectVersions } from "../study/version_selection.ts";
 import { waitForLock } from "../submit/batch_lock.ts";
-import { droppableFolders } from "./core/stray_files.ts";
-import type { ReadyRecording } from "./core/study_listing.ts";
+import { isReady, type ReadyRow } from "./core/table_rows.ts";
 import type { ExportContext, ExportReport, TableOutcome } from "./export_contract.ts";
 import { ExportPasses, STUDY_ROW } from "./export_pass.ts";
 import type { ExportSummary } from "./export_summary.ts";
@@ -38,7 +37,7 @@ const JOBS_MAX = 3;
 
 /** What one job does. */
 interface WorkerOrder {
-  readonly recordings: readonly ReadyRecording[];
+  readonly recordings: readonly ReadyRow[];
   readonly formats: readonly ExportFormat[];
   /** Whether no table depends on it. */
   readonly onlyMeasures: boolean;
@@ -51,60 +50,52 @@ export async function exportStudy(
 ): Promise<ExportReport> {
   requireValid(options);
   const { store = new LocalStore(context.jobsFolder), signal } = context;
+  await using disk = new StudyDisk(store.predictions, { signal });
   const folder = resolve(options.study ?? ".");
-  await using state = new StudyState(store.predictions, { signal, isThorough: true });
-  const fault = await state.decide((inventory) => inventory.ifUnknown("listing", folder));
-  if (fault !== undefined) throw badInput(unreadableText(fault));
-  if (!await state.ifPresent("listing", folder)) {
+  const listing = await disk.listing(folder);
+  if (listing.state === "unknown") throw badInput(unreadableText(faultOf(folder, listing)));
+  if (listing.state === "absent") {
     throw badInput(`${options.study} is not a folder. Name a folder of the study.`);
   }
   context.show(STUDY_ROW, { phase: "loading" });
-  const study = await state.decide(findStudy, folder)
-    .finally(() => context.show(STUDY_ROW, undefined));
-  const use: string[] = [];
-  for (const path of options.use ?? []) {
-    use.push(await state.decide(asListed, study.home, resolve(path)));
-  }
-  await using passes = new ExportPasses({ study, state }, options, {
-    ...context,
-    store,
-  });
-  let hasWaited = false;
-  using _lock = await waitForLock(["export", study.home], context, () => {
-    hasWaited = true;
-    context.tell("Waiting until another command has exported this study");
-  });
-  if (hasWaited) await passes.observe();
-  if (use.length > 0) {
-    const accepted = await acceptUnlinked(use, passes.observed.study, passes.observed.state);
-    if (accepted.size > 0) await passes.observe();
-    const recordings = passes.observed.study.recordings.map((one) => one.state);
-    const setAside = await selectVersions(use, recordings, passes.observed.state);
-    // Nobody has been told yet if such a file has the poses of another video, so the choice cannot accept that.
-    passes.chosen = use.filter((path) => !accepted.has(path));
-    for (const warning of setAsideWarnings(setAside)) passes.warnings.add(warning);
-    await passes.observe();
-  }
-  await dropFolders(passes, options.drop ?? []);
-  const report = await runWithWorkers(passes, context);
+  const home = await findHome(disk, folder).finally(() => context.show(STUDY_ROW, undefined));
+  using _lock = await waitForLock(
+    ["export", home],
+    context,
+    () => context.tell("Waiting until another command has exported this study"),
+  );
+  await using passes = new ExportPasses(home, options, { ...context, store });
+  const report = await runWithWorkers(passes, home, context);
   if (passes.corrections.size > 0) {
     context.tell(`Using the corrections in ${someNames([...passes.corrections].map(shownPath))}`);
   }
   return { ...report, warnings: [...new Set([...passes.warnings, ...report.warnings])] };
 }
 
-/** The folder keeps the choice, which therefore covers its later files and follows it if it moves. */
-async function dropFolders(passes: ExportPasses, typed: readonly string[]): Promise<void> {
-  if (typed.length === 0) return;
-  const { study, state } = passes.observed;
-  const named = typed.map((text) => resolve(study.home, text));
-  for (const folder of await state.decide(droppableFolders, study, named)) {
-    await changeFolderRecord(state, { folder, apply: (record) => void (record.is_ignored = true) });
-  }
-  await passes.observe();
+/**
+ * Returns the folder of the study that `folder` belongs to.
+ *
+ *     mice/videos/a.mp4   <- from here too, the answer is mice
+ *     mice/results/
+ */
+async function findHome(disk: StudyDisk, folder: string): Promise<string> {
+  if ((await disk.names(folder)).folders.has(TABLES_FOLDER)) return folder;
+  const own = await markedHome(disk, folder) ?? await guessHome(disk, folder);
+  if (own !== undefined || !await maySearch(disk, dirname(folder))) return own ?? folder;
+  const home = await guessHome(disk, dirname(folder));
+  if (home === undefined) return folder;
+  const tree = await wholeTree(disk, home);
+  const { recordings } = await readStudy(disk, { home, tree }, { isThorough: true });
+  return recordings.some(({ video }) => video.place && isWithin(folder, video.place))
+    ? home
+    : folder;
 }
 
-async function runWithWorkers(passes: ExportPasses, context: ExportContext): Promise<ExportReport> {
+async function runWithWorkers(
+  passes: ExportPasses,
+  home: string,
+  context: ExportContext,
+): Promise<ExportReport> {
   const tried = new Set<string>();
   let summary = await passes.run();
   let { hasCombined } = summary.report;
@@ -117,8 +108,8 @@ async function runWithWorkers(passes: ExportPasses, context: ExportContext): Pro
     const subfolders = order.recordings.map(workFolderOf);
     for (const subfolder of subfolders) tried.add(subfolder);
     const { formats, onlyMeasures } = order;
-    const { study, record: { animals } } = summary.plan;
-    const output = join(study.home, TABLES_WORK);
+    const { animals } = summary.plan.ledger;
+    const output = join(home, TABLES_WORK);
     try {
       const outcomes = await context.run({
         files,
@@ -135,7 +126,6 @@ async function runWithWorkers(passes: ExportPasses, context: ExportContext): Pro
     }
     context.signal.throwIfAborted();
     // What has arrived is used even if the job has failed.
-    await passes.observe();
     summary = await passes.run();
     hasCombined ||= summary.report.hasCombined;
   }
@@ -151,9 +141,11 @@ async function runWithWorkers(passes: ExportPasses, context: ExportContext): Pro
 
 /** Tables come before measurements. No version of a file is sent twice. */
 function nextOrder({ plan, toMeasure }: ExportSummary, tried: ReadonlySet<string>): WorkerOrder {
-  const isNew = (recording: ReadyRecording) => !tried.has(workFolderOf(recording));
-  const recordings = [...plan.forWorker.keys()].filter(isNew);
-  const formats = [...new Set(recordings.flatMap((one) => plan.forWorker.get(one) ?? []))];
+  const isNew = (recording: ReadyRow) => !tried.has(workFolderOf(recording));
+  const recordings = plan.rows.filter(isReady).filter((row) =>
+    row.forWorker.length > 0 && isNew(row)
+  );
+  const formats = [...new Set(recordings.flatMap(({ forWorker }) => forWorker))];
   if (recordings.length > 0) return { recordings, formats, onlyMeasures: false };
   // Workers measure a file only along with an export, and CSV is the quickest.
   return { recordings: toMeasure.filter(isNew), formats: ["csv"], onlyMeasures: true };
@@ -200,12 +192,4 @@ function requireValid({ formats = [], maxTracks = 1 }: ExportOptions): void {
   if (!Number.isInteger(maxTracks) || maxTracks < 1) {
     throw new UsageError("maxTracks must be a whole number of 1 or more.");
   }
-}
-
-function setAsideWarnings(files: readonly string[]): string[] {
-  return files.slice(0, 1).map((first) =>
-    `The corrections in ${shownPath(first)}${
-      files.length > 1 ? ` and ${count(files.length - 1, "more file")}` : ""
-    } no longer count.`
-  );
 }

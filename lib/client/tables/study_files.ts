@@ -1,19 +1,18 @@
-/** Writes the files beside a study's tables: their record, their index and the combined table. */
+/** Writes the files beside a study's tables: their ledger, their index and the combined table. */
 
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { badInput, type UsageError } from "../../base/usage_error.ts";
 import { digestFile, sha256OfText } from "../../files/transfer/file_digest.ts";
 import { flushTree } from "../../os/platform/flushing.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
+import { shownPath } from "../../os/shown_path.ts";
 import { replaceText, withStagingFile } from "../../remote/run/staging_file.ts";
-import {
-  COMBINED_NAME,
-  INDEX_NAME,
-  tableName,
-  TABLES_FOLDER,
-  type TablesRecord,
-} from "../study/core/study_records.ts";
-import type { StudyState } from "../study/study_state.ts";
+import { OLD_TABLES_RECORD } from "../study/compat/old_records.ts";
+import { COMBINED_NAME, INDEX_NAME, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
+import type { Ledger } from "../study/core/ledger.ts";
+import type { StudyDisk } from "../study/study_disk.ts";
+import type { SavedLedger } from "../study/study_scan.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import { changeUnlessBusy } from "./busy_file.ts";
 import type { CombinedStep } from "./core/combined_plan.ts";
@@ -21,44 +20,56 @@ import type { CombinedStep } from "./core/combined_plan.ts";
 /** A file's new digest is recorded before the file is replaced, so a crash leaves one that is known. */
 export class StudyFiles {
   readonly #home: string;
-  readonly #state: StudyState;
+  readonly #disk: StudyDisk;
   #savedText: string;
+  #isOld: boolean;
 
-  constructor(home: string, saved: TablesRecord | undefined, state: StudyState) {
+  constructor(home: string, saved: SavedLedger | undefined, disk: StudyDisk) {
     this.#home = home;
-    this.#state = state;
-    this.#savedText = JSON.stringify(saved ?? null);
+    this.#disk = disk;
+    this.#isOld = saved?.isConverted ?? false;
+    this.#savedText = JSON.stringify(saved?.isConverted === false ? saved.ledger : null);
   }
 
-  /** Writes the record, unless only the order of its keys has changed. A study may be read-only. */
-  async save(record: TablesRecord): Promise<void> {
-    const text = JSON.stringify(record);
+  /** Writes the ledger, unless only the order of its keys has changed. A study may be read-only. */
+  async save(ledger: Ledger): Promise<void> {
+    const path = join(this.#home, TABLES_RECORD);
+    const text = JSON.stringify(ledger);
     const isSame = text === this.#savedText ||
       isDeepStrictEqual(JSON.parse(text), JSON.parse(this.#savedText));
-    if (!isSame) await replaceText(join(this.#home, TABLES_RECORD), text);
+    if (this.#isOld) {
+      await replaceText(join(this.#home, OLD_TABLES_RECORD), await Deno.readTextFile(path));
+    }
+    if (!isSame) await replaceText(path, text);
+    this.#isOld = false;
     this.#savedText = text;
   }
 
-  /** Returns false if a file that may be the user's has the name. Changes `record`. */
-  async saveIndex(text: string, record: TablesRecord): Promise<boolean> {
+  /** @throws {UsageError} If a file has other content than when the export began. */
+  async requireUnchanged(path: string): Promise<void> {
+    if (!await this.#disk.isUnchanged(path)) throw changedMeanwhile(path);
+  }
+
+  /** Returns false if a file that may be the user's has the name. Changes `ledger`. */
+  async saveIndex(text: string, ledger: Ledger): Promise<boolean> {
     const path = join(this.#home, INDEX_NAME);
     const sha256 = sha256OfText(text);
-    const found = await this.#state.decide((inventory) => inventory.fact("sha256", path));
+    const found = await this.#disk.sha256(path);
     if (found.state === "unknown") return false;
     const old = found.state === "present" ? [found.value] : [];
     if (!old.includes(sha256)) {
-      if (!old.every((one) => record.index.includes(one))) return false;
-      await this.save({ ...record, index: [sha256, ...old] });
+      if (!old.every((one) => ledger.index.includes(one))) return false;
+      await this.save({ ...ledger, index: [sha256, ...old] });
       await changeUnlessBusy(path, () => replaceText(path, text));
     }
-    record.index = [sha256];
+    ledger.index = [sha256];
     return true;
   }
 
-  /** Returns false if a file of the user's has the name. Changes `record`. */
+  /** Returns false if a file of the user's has the name. Changes `ledger`. */
   async writeCombined(
     { parts, basis, unrecorded }: Extract<CombinedStep, { type: "write" }>,
-    record: TablesRecord,
+    ledger: Ledger,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { writeCombinedTable } = await import("./combined_table.ts");
@@ -74,15 +85,19 @@ export class StudyFiles {
       const { sha256, bytes } = await digestFile(staged);
       if (unrecorded !== undefined && unrecorded !== sha256) return false;
       await flushTree(staged);
-      await this.#state.requireUnchanged([path]);
-      const old = record.combined?.sha256 ?? [];
+      await this.requireUnchanged(path);
+      const old = ledger.combined?.sha256 ?? [];
       if (old.length > 0) {
-        await this.save({ ...record, combined: { sha256: [sha256, ...old], basis } });
+        await this.save({ ...ledger, combined: { sha256: [sha256, ...old], basis } });
       }
       await changeUnlessBusy(path, () => renamePath(staged, path));
-      await this.#state.known.addMoved(path, { bytes, sha256 });
-      record.combined = { sha256: [sha256], basis };
+      await this.#disk.known.addMoved(path, { bytes, sha256 });
+      ledger.combined = { sha256: [sha256], basis };
       return true;
     });
   }
+}
+
+export function changedMeanwhile(path: string): UsageError {
+  return badInput(`${shownPath(path)} has changed while this command was running. Repeat it.`);
 }

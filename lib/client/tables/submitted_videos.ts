@@ -7,19 +7,30 @@ import { isWithin } from "../../os/platform/paths.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import type { LocalStore, SubmissionSummary } from "../local/local_store.ts";
 import { taskOf } from "../study/core/job_record.ts";
-import { otherStudiesIn, type SurveyedStudy } from "../study/core/study_survey.ts";
+import { otherStudiesIn } from "../study/core/scan.ts";
+import type { Study } from "../study/core/study.ts";
+import type { StudyDisk } from "../study/study_disk.ts";
 import type { Submission, SubmittedTask } from "../view/submission_record.ts";
 import type { SubmittedVideo } from "./core/untracked_videos.ts";
 
 /** Returns the videos of the latest job first. */
 export async function readSubmittedVideos(
-  { home, recordings, leftOut, unreadable }: SurveyedStudy,
-  store: LocalStore,
-  warn: (warning: string) => void,
+  { scan, recordings, outliers, faults }: Study,
+  { store, disk, warn }: {
+    readonly store: LocalStore;
+    readonly disk: StudyDisk;
+    readonly warn: (warning: string) => void;
+  },
 ): Promise<SubmittedVideo[]> {
-  const trackings = recordings.flatMap(({ state }) => state.trackings);
-  const done = new Set(trackings.flatMap(({ provenance }) => taskOf(provenance) ?? []));
-  const otherStudies = otherStudiesIn({ leftOut });
+  const { home } = scan;
+  const runs = [...recordings, ...outliers.filter(({ reason }) => reason === "unlinked")]
+    .flatMap(({ runs }) => runs);
+  const done = new Set(runs.flatMap(({ job }) => taskOf(job) ?? []));
+  const otherStudies = otherStudiesIn(scan);
+  const stateOf = async (path: string) => {
+    const file = await disk.file(path);
+    return (file.state === "absent" ? await disk.folder(path) : file).state;
+  };
   const jobs = await incompleteJobs(home, done, store, warn);
   const videos: SubmittedVideo[] = [];
   for (const job of jobs.sort((one, other) => other.submitted_at_ms - one.submitted_at_ms)) {
@@ -27,14 +38,15 @@ export async function readSubmittedVideos(
       if (done.has(task.id) || !isOfWholeVideo(job, task, home)) continue;
       const outputFolder = outputFolderOf(task);
       if (otherStudies.some((folder) => isWithin(folder, outputFolder))) continue;
-      const isHidden = unreadable.some(({ path }) => isWithin(path, outputFolder));
+      const isHidden = faults.some(({ path }) => isWithin(path, outputFolder));
       videos.push({
         path: resolve(task.package),
         fingerprint: task.request_facts?.inputs.files[0]?.fingerprint,
         job: job.job_id,
         isBatch: job.is_batch,
         submittedAt: new Date(job.submitted_at_ms).toISOString(),
-        outputFolder,
+        videoState: await stateOf(resolve(task.package)),
+        isFolderGone: await stateOf(outputFolder) === "absent",
         progress: isHidden ? undefined : await progressOf(task, store),
       });
     }

@@ -12,12 +12,16 @@ import { infoIfPresent } from "../../os/folder_content.ts";
 import { flushNames, flushTree } from "../../os/platform/flushing.ts";
 import { ancestorsOf } from "../../os/platform/paths.ts";
 import { renamePath } from "../../os/platform/renaming.ts";
-import { spellingKey } from "../study/core/path_spelling.ts";
-import { isWorkPlace, RETIRED_FOLDER, TABLES_FOLDER } from "../study/core/study_records.ts";
-import { changedMeanwhile, type StudyState } from "../study/study_state.ts";
+import {
+  isWorkPlace,
+  RETIRED_FOLDER,
+  spellingKey,
+  TABLES_FOLDER,
+} from "../study/core/file_names.ts";
+import type { StudyDisk } from "../study/study_disk.ts";
 import { changeUnlessBusy } from "./busy_file.ts";
 import type { ExportPlan, TablePlacement } from "./core/export_plan.ts";
-import type { StudyFiles } from "./study_files.ts";
+import { changedMeanwhile, type StudyFiles } from "./study_files.ts";
 import { newDraftPath } from "./work_folder.ts";
 
 const TABLE_ENDING = /(\.analysis|\.predictions\.rendered)?\.\w+$/;
@@ -31,22 +35,26 @@ export interface TableChanges {
 }
 
 /**
- * @param state The snapshot that the plan was made from.
+ * @param disk The snapshot that the plan was made from.
  * @throws {UsageError} If a table or its source has changed since then.
  * @throws {FileBusy} If a table is open in another program. The plan then ends as if interrupted.
  */
 export async function applyPlan(
   plan: ExportPlan,
-  { files, state }: { readonly files: StudyFiles; readonly state: StudyState },
+  { home, files, disk }: {
+    readonly home: string;
+    readonly files: StudyFiles;
+    readonly disk: StudyDisk;
+  },
   changes: TableChanges,
 ): Promise<void> {
-  const { placements, retirements, removals, study: { home } } = plan;
+  const { placements, retirements, removals } = plan;
   const folder = join(home, TABLES_FOLDER);
   const drafts = new Map<TablePlacement, string>();
   for (const placement of placements) drafts.set(placement, await draftFor(placement, home));
   const changing = [...placements.map(({ table }) => table), ...retirements, ...removals];
-  await state.requireUnchanged(changing.map((table) => join(folder, table)));
-  if (placements.length > 0) await files.save(plan.interimRecord);
+  for (const table of changing) await files.requireUnchanged(join(folder, table));
+  if (placements.length > 0) await files.save(plan.interim);
   for (const table of retirements) {
     changes.retired.add(await retireTable(home, table));
     await removeTable(folder, table, changes);
@@ -62,13 +70,13 @@ export async function applyPlan(
     const { size: bytes } = await Deno.stat(draft);
     await changeUnlessBusy(path, () => renamePath(draft, path));
     changes.written.add(path);
-    if (sha256) await state.known.addMoved(path, { bytes, sha256 });
+    if (sha256) await disk.known.addMoved(path, { bytes, sha256 });
   }
   for (const one of folders) await flushNames(one);
   for (const table of removals.filter((one) => !isRespelt(one))) {
     await removeTable(folder, table, changes);
   }
-  await files.save(plan.record);
+  await files.save(plan.ledger);
 }
 
 /** Moves a table to a free name among the retired ones, and returns its new path. */

@@ -5,10 +5,11 @@ import { csvCell, withoutFormula } from "../../text/csv.ts";
 import { QUALITY_FLAG_KINDS } from "../../sleap/quality/video_quality.ts";
 import type { ExportFormat } from "../../sleap/runner/prediction_export.ts";
 import type { ExportedRecording } from "./export_types.ts";
-import { localPaths } from "../study/local_paths.ts";
-import { tableName, TABLES_FOLDER, type TablesRecord } from "../study/core/study_records.ts";
+import { tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
+import type { Ledger } from "../study/core/ledger.ts";
+import { LOCAL_PATHS as paths } from "../study/local_paths.ts";
 import { timeSourceOf } from "./core/combined_plan.ts";
-import type { ListedRecording } from "./core/study_listing.ts";
+import type { Row } from "./core/table_rows.ts";
 import { type ProblemKind, problemKind } from "./core/table_problem.ts";
 
 /** A recording, and why it has no current table. */
@@ -18,29 +19,29 @@ export interface IndexRow extends Omit<ExportedRecording, "file"> {
 }
 
 export function indexRow(
-  recording: ListedRecording,
-  { home, record, model }: {
+  row: Row,
+  { home, ledger, model }: {
     readonly home: string;
-    readonly record: TablesRecord;
+    readonly ledger: Ledger;
     readonly model: string | null;
   },
 ): IndexRow {
-  const { name, video, file, problem } = recording;
-  const known = problem ? undefined : record.recordings[name];
+  const { name, video, file, problem } = row;
+  const known = problem ? undefined : ledger.recordings[name];
   const { flags, fps = null, warnings = [], frames } = known?.facts ?? {};
-  const tableIn = (format: ExportFormat) => known && record.tables[tableName(name, format)];
-  const tableWarnings = record.formats.flatMap((format) => tableIn(format)?.warnings ?? []);
-  const formats = record.formats.filter((format) => tableIn(format)?.sha256);
+  const tableIn = (format: ExportFormat) => known && ledger.tables[tableName(name, format)];
+  const tableWarnings = ledger.formats.flatMap((format) => tableIn(format)?.warnings ?? []);
+  const formats = ledger.formats.filter((format) => tableIn(format)?.sha256);
   return {
     name,
-    video: video.place ?? video.unreadAt ?? video.recorded,
+    video: video.place ?? video.path,
     tables: Object.fromEntries(
       formats.map((format) => [format, join(home, TABLES_FOLDER, tableName(name, format))]),
     ),
     file: file?.path ?? null,
     corrected: file?.isCorrected ?? false,
     model,
-    job: file?.tracking.provenance?.job_id ?? null,
+    job: file?.run.jobId ?? null,
     fps,
     flags: flags ? QUALITY_FLAG_KINDS.filter((kind) => flags.includes(kind)) : null,
     warnings: [...new Set([...warnings, ...tableWarnings])],
@@ -56,7 +57,6 @@ export function indexCsv(
   formats: readonly ExportFormat[],
   home: string,
 ): string {
-  const paths = localPaths();
   const pathOf = (path: string | null | undefined) =>
     path && paths.isWithin(home, path)
       ? withoutFormula(paths.recordedPath(home, path))

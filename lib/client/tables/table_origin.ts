@@ -1,21 +1,24 @@
 /** Finds out from a study's own files how one of its tables was made. */
 
-import { dirname, extname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { badInput } from "../../base/usage_error.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { EXPORT_FORMATS } from "../../sleap/runner/prediction_export.ts";
 import { TABLES_RECORD } from "../../sleap/runner/result_files.ts";
 import type { KnownPredictions } from "../local/known_predictions.ts";
+import { isPoseFile, tableName, TABLES_FOLDER } from "../study/core/file_names.ts";
 import type { RecordedInput, StudyJob } from "../study/core/job_record.ts";
-import { isPoseFile } from "../study/core/pose_files.ts";
-import { exportedAround } from "../study/core/study_folders.ts";
-import { type KnownRecording, tableName, TABLES_FOLDER } from "../study/core/study_records.ts";
-import { locate } from "../study/core/video_search.ts";
-import { StudyState } from "../study/study_state.ts";
+import { currentOf, viewOf } from "../study/core/recording_state.ts";
+import { predictionsOf } from "../study/core/runs.ts";
+import { judgeTables } from "../study/saved_exports.ts";
+import { faultOf, StudyDisk } from "../study/study_disk.ts";
+import { markedHome, wholeTree } from "../study/study_folders.ts";
+import { readStudy } from "../study/study_scan.ts";
 import { unreadableText } from "../study/study_warnings.ts";
+import { locate } from "../study/video_search.ts";
 import { exportCommand } from "../view/export_command.ts";
-import { findRecordingModels, predictionOf } from "./core/recording_model.ts";
 import { optionWords } from "./core/track_words.ts";
+import { findRecordingModels, predictionOf } from "./recording_model.ts";
 
 /** How a table was made. All paths are absolute. */
 export interface TableOrigin {
@@ -45,77 +48,59 @@ export interface OriginStep {
 /** @throws {UsageError} If the file is not a current table of a study. */
 export async function tableOrigin(path: string, known: KnownPredictions): Promise<TableOrigin> {
   const table = resolve(path);
-  await using study = new StudyState(known);
-  const { home, name, entry } = await entryOf(table, study);
-  const state = await study.recording(resolve(home, entry.source ?? entry.predictions));
-  const file = state.files.find((one) => one.path === state.file);
-  if (!file || state.tables.find((one) => one.file === table)?.state !== "current") {
+  await using disk = new StudyDisk(known);
+  const home = await markedHome(disk, dirname(table));
+  const tree = home && await wholeTree(disk, home);
+  const study = home && tree && await readStudy(disk, { home, tree }, { isThorough: true });
+  if (study && study.saved.state === "unknown") {
+    throw badInput(unreadableText(faultOf(join(home, TABLES_RECORD), study.saved)));
+  }
+  const name = study &&
+    Object.keys(study.ledger.recordings).find((one) =>
+      EXPORT_FORMATS.some((format) => join(home, TABLES_FOLDER, tableName(one, format)) === table)
+    );
+  if (!name) {
+    throw badInput(
+      `${shownPath(table)} is not the table of a recording. ` +
+        `Name a file in a study's folder ${TABLES_FOLDER}.`,
+    );
+  }
+  const recording = study.recordings.find(({ last }) => last?.name === name);
+  const view = recording?.runs[0] && viewOf(recording, recording.runs[0]);
+  const file = view && currentOf(view);
+  const tables = view ? await judgeTables(disk, view, study, name) : [];
+  if (!file || tables.find((one) => one.file === table)?.state !== "current") {
     throw badInput(
       `${shownPath(table)} was edited, or its poses have changed or gone. Run: ${
         exportCommand(home)
       }`,
     );
   }
-  const place = await placeOf(join(home, name + extname(entry.video)), entry, study) ??
-    await placeOf(entry.video, entry, study, dirname(file.path));
-  const video = { recorded: entry.video, place, fingerprint: entry.fingerprint };
-  const recording = { name, video, state, file };
-  const models = await study.decide(findRecordingModels, [recording], home);
+  const row = { recording, file };
+  const models = await findRecordingModels(disk, [row], home);
+  const { place, path: tracked } = view.video;
   const steps: OriginStep[] = [];
-  for (const tracking of new Set([predictionOf(recording), file.tracking])) {
-    const { provenance, predictions = file.path } = tracking ?? {};
-    if (provenance) {
-      steps.push(await stepOf(provenance, { folder: dirname(predictions), video: place }, study));
-    }
+  for (const run of new Set([predictionOf(row) ?? file.run, file.run])) {
+    const folder = dirname(predictionsOf(run) ?? file.path);
+    if (run.job) steps.push(await stepOf(run.job, { folder, video: place }, disk));
   }
   return {
     table,
-    video: place ?? entry.video,
+    video: place ?? tracked,
     file: file.path,
     corrected: file.isCorrected,
-    model: models.get(recording)?.name ?? null,
+    model: models.get(row)?.name ?? null,
     steps,
   };
-}
-
-async function entryOf(
-  table: string,
-  study: StudyState,
-): Promise<{ home: string; name: string; entry: KnownRecording }> {
-  for (const home of await study.decide(exportedAround, dirname(table))) {
-    const path = join(home, TABLES_RECORD);
-    const fault = await study.decide((inventory) => inventory.ifUnknown("tablesRecord", path));
-    if (fault !== undefined) throw badInput(unreadableText(fault));
-    const { recordings = {} } = await study.ifPresent("tablesRecord", path) ?? {};
-    for (const [name, entry] of Object.entries(recordings)) {
-      const tables = EXPORT_FORMATS.map((one) => join(home, TABLES_FOLDER, tableName(name, one)));
-      if (tables.includes(table)) return { home, name, entry };
-    }
-  }
-  throw badInput(
-    `${
-      shownPath(table)
-    } is not the table of a recording. Name a file in a study's folder ${TABLES_FOLDER}.`,
-  );
-}
-
-/** Returns where the file with that content is now, near `folder`. */
-async function placeOf(
-  path: string,
-  { fingerprint }: { readonly fingerprint?: string | undefined },
-  study: StudyState,
-  folder = dirname(path),
-): Promise<string | undefined> {
-  return (await study.decide(locate, { path, ...fingerprint && { fingerprint } }, folder)).place;
 }
 
 async function stepOf(
   { job_id, request, worker }: StudyJob,
   { folder, video }: { readonly folder: string; readonly video: string | undefined },
-  study: StudyState,
+  disk: StudyDisk,
 ): Promise<OriginStep> {
   const version = worker?.["sleap_nn_version"];
-  const find = (file: RecordedInput) => placeOf(file.path, file, study, folder);
+  const find = (file: RecordedInput) => locate(disk, file, folder);
   const [given] = request.inputs.files;
   const input = given && (isPoseFile(given.path) ? await find(given) : video);
   const models = await modelsOf(request, find);

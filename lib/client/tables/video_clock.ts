@@ -11,7 +11,8 @@ import { renamePath } from "../../os/platform/renaming.ts";
 import { shownPath } from "../../os/shown_path.ts";
 import { readTimeline } from "../../sleap/labels/videos/frame_timeline.ts";
 import type { CombinedPart } from "../study/core/combined_parts.ts";
-import { TABLES_WORK, type VideoClock } from "../study/core/study_records.ts";
+import { TABLES_WORK } from "../study/core/file_names.ts";
+import type { VideoClock } from "../study/core/ledger.ts";
 import type { FrameTimes } from "./combined_table.ts";
 import { newDraftPath } from "./work_folder.ts";
 

@@ -8,20 +8,21 @@ import { namesInSync, removeTree } from "../../os/folder_content.ts";
 import { exportStems } from "../../planning/result_stems.ts";
 import { isExportedFile } from "../../sleap/runner/result_files.ts";
 import { ExportPlace } from "../local/export_place.ts";
-import { TABLES_WORK, type TablesRecord } from "../study/core/study_records.ts";
-import { isReady, type ListedRecording, type ReadyRecording } from "./core/study_listing.ts";
+import { TABLES_WORK } from "../study/core/file_names.ts";
+import type { ExportPlan } from "./core/export_plan.ts";
+import { isReady, type ReadyRow } from "./core/table_rows.ts";
 
 const DRAFT_ENDING = ".draft";
 /** Every release names what it puts there by a digest or a UUID. */
 const OWN_NAME = /^[\da-f-]{16,}(\.draft|\.times)?$/;
 
 /** Returns the subfolder for one version of a recording. */
-export function workFolderOf({ name, file }: ReadyRecording): string {
+export function workFolderOf({ name, file }: ReadyRow): string {
   return sha256OfText(`${name} ${file.sha256}`).slice(0, 16);
 }
 
 /** Returns the place to which a job downloads a recording's exports. */
-export function workPlaceOf(recording: ReadyRecording, home: string): ExportPlace {
+export function workPlaceOf(recording: ReadyRow, home: string): ExportPlace {
   const { path } = recording.file;
   const [stem] = exportStems([path], join(home, TABLES_WORK), [workFolderOf(recording)]);
   return new ExportPlace(path, stem);
@@ -37,17 +38,13 @@ export async function newDraftPath(home: string): Promise<string> {
  * Removes what the study no longer needs. While a recording has a problem, any download may still
  * become its table, so only drafts are removed.
  */
-export async function removeOldWork(
-  home: string,
-  recordings: readonly ListedRecording[],
-  record: TablesRecord,
-): Promise<void> {
+export async function removeOldWork(home: string, { rows, ledger }: ExportPlan): Promise<void> {
   const work = join(home, TABLES_WORK);
   const names = namesInSync(work).filter((name) => OWN_NAME.test(name));
-  const isComplete = recordings.every(({ problem }) => problem === undefined);
-  const downloads = new Set(names.length > 0 ? recordings.filter(isReady).map(workFolderOf) : []);
+  const isComplete = rows.every(({ problem }) => problem === undefined);
+  const downloads = new Set(names.length > 0 ? rows.filter(isReady).map(workFolderOf) : []);
   const recorded = new Set(
-    Object.values(record.recordings).flatMap(({ facts, clock }) => [
+    Object.values(ledger.recordings).flatMap(({ facts, clock }) => [
       facts?.measured && resolve(home, facts.measured, ".."),
       clock?.times && join(work, clock.times),
     ]),

@@ -83,7 +83,7 @@ export class JobQuality {
   async rows(options: QualityOptions): Promise<VideoQuality[]> {
     const { rows, exportPlaces } = await this.#assess(options, "study");
     await using study = new StudyState(this.#store.predictions, { exportPlaces });
-    const seenIn = memoized((job: JobId) => study.known.seen.read(job));
+    const seenIn = memoized((job: JobId) => this.#store.predictions.seen.read(job));
     // The folder of a corrected video may have been moved to an unknown place.
     return (await study.addTo(rows)).map((row) => {
       const task = row.predictions === undefined

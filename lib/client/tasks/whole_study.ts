@@ -12,7 +12,6 @@ import { probe } from "../../os/disk/probe.ts";
 import { isWithin } from "../../os/platform/paths.ts";
 import { readFolderContents } from "../../planning/folder_contents.ts";
 import { studyOf } from "../../planning/study.ts";
-import { kindTraits } from "../../protocol/job/job_kind.ts";
 import { parentJobId } from "../../protocol/job/task.ts";
 import { readQualityRecord } from "../../sleap/quality/quality_record.ts";
 import { assessQuality, type QualityInput } from "../../sleap/quality/quality_rules.ts";
@@ -22,14 +21,16 @@ import {
   isPartialPredictions,
   isPredictionsFile,
   QUALITY_NAME,
-  TABLES_RECORD,
 } from "../../sleap/runner/result_files.ts";
 import type { LocalStore } from "../local/local_store.ts";
 import { combinedFrom } from "../study/core/combined_parts.ts";
-import { inputOf, type StudyJob, taskOf } from "../study/core/job_record.ts";
-import { exportedAround } from "../study/core/study_folders.ts";
-import { COMBINED_NAME, INDEX_NAME, type TablesRecord } from "../study/core/study_records.ts";
+import { inputOf, scopeOf, type StudyJob, taskOf } from "../study/core/job_record.ts";
+import { COMBINED_NAME, INDEX_NAME } from "../study/core/file_names.ts";
+import type { Ledger } from "../study/core/ledger.ts";
 import { recordedPath } from "../study/local_paths.ts";
+import { ifPresent } from "../study/study_disk.ts";
+import { markedHome } from "../study/study_folders.ts";
+import { readLedger } from "../study/study_scan.ts";
 import { StudyState } from "../study/study_state.ts";
 import { pathNames } from "../view/job_names.ts";
 
@@ -91,13 +92,13 @@ export async function readWholeStudy(
   const places = [...tasks.map(({ stem }) => stem), ...own.map((row) => row.predictions)];
   const homes = new Set<string>();
   for (const place of places) {
-    const home = place && await homeOf(place, study);
+    const home = place && await markedHome(study.disk, dirname(place));
     if (home) homes.add(home);
   }
   const [home] = homes;
   if (home === undefined || homes.size > 1) return undefined;
 
-  const record = await study.ifPresent("tablesRecord", join(home, TABLES_RECORD));
+  const record = (await ifPresent(readLedger(study.disk, home)))?.ledger;
   const index = await readIndex(home, record, study);
   const { recordings, unsearched } = await findRecordings(home, index ?? [], study);
   const paths = await submittedPaths(own, store);
@@ -134,7 +135,7 @@ export async function readWholeStudy(
   const isComplete = untabled.size === 0 && index?.every(({ problem }) => problem === "") === true;
   const summaries = [{ name: INDEX_NAME, isCurrent: isComplete }];
   if ((await probe(join(home, COMBINED_NAME))).state !== "absent") {
-    const sha256 = await study.ifPresent("sha256", join(home, COMBINED_NAME));
+    const sha256 = await ifPresent(study.disk.sha256(join(home, COMBINED_NAME)));
     const isCurrent = isComplete && record !== undefined && isCombinedFrom(index, record, sha256);
     summaries.push({ name: COMBINED_NAME, isCurrent });
   }
@@ -182,18 +183,14 @@ function nameInStudy(home: string, path: string): string {
   return isWithin(home, path) ? recordedPath(home, path) : pathNames(path).slice(-2).join("/");
 }
 
-async function homeOf(file: string, study: StudyState): Promise<string | undefined> {
-  return (await study.decide(exportedAround, dirname(file)))[0];
-}
-
 /** Returns `undefined` unless the file has the bytes that an export has written. */
 async function readIndex(
   home: string,
-  record: TablesRecord | undefined,
+  record: Ledger | undefined,
   study: StudyState,
 ): Promise<IndexRow[] | undefined> {
   const path = join(home, INDEX_NAME);
-  const sha256 = await study.ifPresent("sha256", path);
+  const sha256 = await ifPresent(study.disk.sha256(path));
   // The record has two digests while the index awaits its replacement.
   if (sha256 === undefined || record?.index.join() !== sha256) return undefined;
   return z.array(indexRowSchema).parse(parse(await Deno.readTextFile(path), { columns: true }));
@@ -210,15 +207,15 @@ async function findRecordings(
   for (const row of index) if (row.source_file) files.set(resolve(home, row.source_file), row);
   for (const file of [top, ...below].flatMap(({ slpFiles }) => slpFiles)) {
     if (files.has(file) || !isPredictionsFile(basename(file))) continue;
-    if (await homeOf(file, study) === home) files.set(file, undefined);
+    if (await markedHome(study.disk, dirname(file)) === home) files.set(file, undefined);
   }
   const recordings = new Map<string, Recording>();
   for (const [file, listed] of files) {
-    if (!await study.ifPresent("file", file)) continue;
+    if (!await ifPresent(study.disk.file(file))) continue;
     const key = await study.recordingKey(file);
     if (recordings.has(key)) continue;
-    const { predictions: tracked, provenance, trackings } = await study.video(file);
-    const predictions = tracked && await study.ifPresent("file", tracked) ? tracked : file;
+    const { predictions: tracked, provenance, runs } = await study.video(file);
+    const predictions = tracked && await ifPresent(study.disk.file(tracked)) ? tracked : file;
     const record = await readMeasurements(predictions, provenance, study);
     const isResult = provenance !== undefined || "videos" in record;
     const hasOneVideo = !("videos" in record) || record.videos.length === 1;
@@ -231,7 +228,7 @@ async function findRecordings(
       listed,
       video,
       input: { video: nameInStudy(home, video), taskId: taskOf(provenance), predictions, record },
-      makers: trackings.map((tracking) => taskOf(tracking.provenance)),
+      makers: runs.filter(({ results }) => results.length > 0).map(({ job }) => taskOf(job)),
     });
   }
   return {
@@ -242,10 +239,9 @@ async function findRecordings(
 
 /** Results for selected frames, and those of a stopped job, get no table. */
 function coversVideo(predictions: string, provenance: StudyJob | undefined): boolean {
-  const { kind, frame_filter: filter } = provenance?.request.options ?? {};
   const input = inputOf(provenance)?.path ?? predictions;
-  return !kindTraits(kind).trains && filter === undefined && !/\.pkg\.slp$/i.test(input) &&
-    provenance?.outcome !== "stopped_early" && !isPartialPredictions(input);
+  const isWhole = provenance ? scopeOf(provenance) === "video" : !isPartialPredictions(input);
+  return isWhole && !/\.pkg\.slp$/i.test(input);
 }
 
 async function readMeasurements(
@@ -254,11 +250,11 @@ async function readMeasurements(
   study: StudyState,
 ): Promise<QualityInput["record"]> {
   const folder = dirname(predictions);
-  const listing = await study.ifPresent("listing", folder);
+  const listing = await study.disk.names(folder);
   // Only the computer that submitted a job writes a provenance record.
   const names = provenance?.results.map(({ path }) => path) ??
     [basename(predictions).replace(/predictions\.slp$/, QUALITY_NAME)];
-  const files = names.filter((path) => listing?.files.has(path)).map((path) => ({ path }));
+  const files = names.filter((path) => listing.files.has(path)).map((path) => ({ path }));
   return await readQualityRecord({ folder, files });
 }
 
@@ -302,7 +298,7 @@ function withoutFiles(video: string, unmeasured: string): OtherVideo[] {
 /** An export that was interrupted, or has found the file open, leaves an earlier combined table. */
 function isCombinedFrom(
   index: readonly IndexRow[],
-  record: TablesRecord,
+  record: Ledger,
   sha256: string | undefined,
 ): boolean {
   const names = index.flatMap(({ csv }) => csv?.replace(/^tables\/|\.csv$/g, "") ?? []);

@@ -16,6 +16,7 @@ import { overlapSchema } from "../../sleap/labels/core/validation_overlap.ts";
 import { readLastEpoch } from "../../sleap/labels/model_log.ts";
 import type { ResultFiles } from "../../sleap/labels/result_text.ts";
 import { readWarnings } from "../../sleap/labels/result_warnings.ts";
+import { LabelsRefused } from "../../sleap/labels/training_package/refusal.ts";
 import {
   isExportedFile,
   isPartialPredictions,
@@ -131,6 +132,8 @@ const provenanceSchema = z.object({
   export_revision: z.int().exactOptional(),
   /** The codes of the run's warnings. Absent if there are none, and from earlier releases. */
   stage_outcomes: stageOutcomesSchema.optional(),
+  /** Identifies the run in every file that is saved from its predictions. Absent up to version 0.7.0. */
+  origin: z.string().exactOptional(),
   /** Paths are relative to the record. */
   results: z.array(resultSchema),
   /** The files that earlier exports of the same input have left, with its digest at that time. */
@@ -218,6 +221,7 @@ export async function saveProvenance(
         ...info,
         ...(isRecorded && { outcome: ending }),
         ...(reductions.length > 0 && { batch_size_reductions: reductions }),
+        ...!isTraining && await originOf(folder, group),
         results,
       });
     } catch (cause) {
@@ -230,6 +234,21 @@ export async function saveProvenance(
         { cause },
       );
     }
+  }
+}
+
+/** A wrapper script may give any file the name of predictions. */
+async function originOf(folder: string, files: readonly FileEntry[]): Promise<{ origin?: string }> {
+  const predictions = files.find(({ path }) => isPredictionsFile(path));
+  if (predictions === undefined) return {};
+  const { borrowResultReader } = await import("../../sleap/labels/result_reader.ts");
+  await using reader = borrowResultReader();
+  try {
+    const { origin } = await reader.labels.outline(join(folder, predictions.path));
+    return origin === null ? {} : { origin };
+  } catch (error) {
+    if (error instanceof LabelsRefused) return {};
+    throw error;
   }
 }
 

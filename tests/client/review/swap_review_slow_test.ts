@@ -104,7 +104,9 @@ labels.video.filename = labels.video.backend_metadata["filename"] = "día.mp4"
 labels.suggestions = [sio.SuggestionFrame(labels.video, at, {"group": 4}) for at in (9, 2)]
 labels.save("a.slp")
 for name, version in [("b", "earliest"), ("c", "v108"), ("d", "v110")]:
-    with h5py.File("a.slp") as source, h5py.File(name + ".slp", "w", libver=(version, "v110")) as file:
+    labels.provenance["inference_start_timestamp"] = name
+    labels.save("draft.h5", format="slp")
+    with h5py.File("draft.h5") as source, h5py.File(name + ".slp", "w", libver=(version, "v110")) as file:
         for key in set(source) - {"suggestions_json"}:
             source.copy(key, file)
         file["suggestions_json"] = [] if name == "b" else source["suggestions_json"][:].astype("S")

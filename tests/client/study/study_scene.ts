@@ -2,7 +2,8 @@
 
 import { equal } from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { existsSync, renameSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, readFileSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { Dataset, File, ready } from "h5wasm/node";
@@ -56,6 +57,8 @@ export interface Poses {
   readonly path?: string | undefined;
   /** The start of the run that has made it, as sleap-nn records it. */
   readonly origin?: string | undefined;
+  /** Whether that run was merged from shards, whose provenance has no start. */
+  readonly isMerged?: boolean | undefined;
   /** The input of that run, if that was not the video. */
   readonly input?: string | undefined;
   /** Whether its skeleton has a second body part. */
@@ -133,7 +136,10 @@ export function savePoses(path: string, poses: Poses): string {
     nodes: parts.map((_, id) => ({ id })),
     links: [],
   }];
-  const provenance = origin ? { inference_start_timestamp: origin, source_file } : {};
+  const mark = poses.isMerged
+    ? { shards: [{ frames: [0, frames - 1], inference_runtime_seconds: origin }] }
+    : { inference_start_timestamp: origin };
+  const provenance = origin ? { ...mark, source_file } : {};
   const json = JSON.stringify({ nodes: parts.map((name) => ({ name })), skeletons, provenance });
   metadata.create_attribute("json", json, [], `S${Buffer.byteLength(json)}`);
   texts("scene", [poses, crypto.randomUUID()]);
@@ -141,7 +147,16 @@ export function savePoses(path: string, poses: Poses): string {
   return path;
 }
 
+const POSES_BY_DIGEST = new Map<string, Poses>();
+
 export function posesIn(path: string): Poses {
+  return POSES_BY_DIGEST.getOrInsertComputed(
+    hash("sha1", readFileSync(path)),
+    () => readPoses(path),
+  );
+}
+
+function readPoses(path: string): Poses {
   const file = new File(path, "r");
   try {
     const scene = file.get("scene");
@@ -212,6 +227,7 @@ export interface JobFacts {
   readonly hasModel?: boolean;
   /** The video of the poses that it has read. */
   readonly linkedVideo?: string | undefined;
+  readonly isMerged?: boolean;
   readonly taskId?: JobId;
   readonly outcome?: "stopped_early";
 }
@@ -274,6 +290,7 @@ export class Laptop {
       path: facts.videoPath,
       part: facts.part,
       isPartial: facts.outcome && true,
+      isMerged: facts.isMerged,
       origin: facts.hasOrigin === false ? undefined : crypto.randomUUID(),
     };
     const { [`predictions.${facts.ending ?? "csv"}`]: _, ...bare } = exported(poses, facts);

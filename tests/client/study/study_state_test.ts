@@ -5,9 +5,9 @@ import { copyFileSync, cpSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { ExportPlace } from "../../../lib/client/local/export_place.ts";
-import { treeAround } from "../../../lib/client/study/core/study_reach.ts";
+import { OLD_COPY_RECORD } from "../../../lib/client/study/compat/old_records.ts";
+import { FOLDER_RECORD } from "../../../lib/client/study/core/file_names.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
-import { FOLDER_RECORD, OLD_COPY_RECORD } from "../../../lib/client/study/core/study_records.ts";
 import { readPoseSignature } from "../../../lib/sleap/labels/pose_hashing.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { fixture } from "../../fixtures/fixture.ts";
@@ -76,10 +76,11 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     match((await review()).warnings.join(), /move .*proofread.cage1\.predictions\.slp away/);
     rmSync(at(COPY));
     await review();
-    edit(at(COPY), [2]);
+    deepEqual(posesIn(edit(at(COPY), [2])).edits, [1, 2]);
+    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+    await laptop.tables(at("tracked"), { use: [at("proofread")] });
     await laptop.review(at("tracked"), at("second"));
-    deepEqual(posesIn(edit(at("second/cage1.predictions.slp"), [3])).edits, [1, 2, 3]);
-    deepEqual(await summary(), ["corrected", "second/cage1.predictions.slp"]);
+    deepEqual(posesIn(at("second/cage1.predictions.slp")).edits, [1, 2]);
   },
   async "after Save As, only the new file is exported and has a row"(
     { laptop, at, summary, review },
@@ -96,11 +97,12 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
       true,
     ]]);
   },
-  async "other poses under a similar name are no version"({ at, summary }) {
+  async "other poses under a similar name are no version"({ laptop, at, summary }) {
     savePoses(at("tracked/cage1.labels.slp"), { video: "cage1", edits: [], model: 1 });
     deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
     savePoses(at(COPY), { video: "cage2", edits: [1] });
-    deepEqual(await summary(), ["conflict", TRACKED, COPY]);
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
+    match((await laptop.tables(at("tracked"))).problems.join(), /proofread.cage1\S* has gone/);
   },
   async "no file counts beside a version that is damaged"({ laptop, at, summary }) {
     write(at(SAVED_AS), "damaged");
@@ -114,7 +116,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     renameSync(at(TRACKED), at("tracked/cage1.old.slp"));
     rmSync(at(tableOf(TRACKED)));
     await laptop.track(at("tracked/cage1"), "cage1", { model: 1 });
-    deepEqual(await summary(COPY), ["untouched", TRACKED, tableOf(TRACKED)]);
+    deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
     edit(at(COPY), [1]);
     deepEqual(await summary(), ["conflict", TRACKED, COPY]);
   },
@@ -215,11 +217,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     renameSync(at("proofread"), at("checked"));
     deepEqual(await summary(), ["conflict", TRACKED, "checked/cage1.predictions.slp"]);
   },
-  async "a second round counts, although it undoes most of the first"({ laptop, at, summary }) {
+  async "a second round competes with the first, because it may have undone it"(
+    { laptop, at, summary },
+  ) {
     const first = posesIn(edit(at(COPY), [1, 2, 3, 4]));
     await laptop.review(at("tracked"), at("second"));
     savePoses(at("second/final.slp"), { ...first, edits: [1] });
-    deepEqual(await summary(), ["corrected", "second/final.slp"]);
+    deepEqual(await summary(), ["conflict", COPY, "second/final.slp"]);
   },
   async "the files in a worker's folder are no versions"({ at, summary }) {
     write(at("gpu/incarnation"), "1\n");
@@ -227,11 +231,11 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     deepEqual(await summary(), ["untouched", TRACKED, tableOf(TRACKED)]);
   },
   async "a review takes no copy of another day's identical video"({ laptop, at }) {
-    edit(at(COPY), [1]);
-    await laptop.track(at("day2/predictions/cage1"), "cage1", { videoPath: at("day2/cage1.mp4") });
-    const { copies } = await laptop.review(at("day2"), at("proofread"));
-    deepEqual(copies?.map(({ kept }) => kept), [false]);
-    deepEqual(posesIn(at(COPY)).edits, [1]);
+    for (const day of ["day1", "day2"]) {
+      await laptop.track(at(`${day}/predictions/a`), "a", { videoPath: at(`${day}/a.mp4`) });
+      const [{ file = "", kept } = {}] = (await laptop.review(at(day), at("copies"))).copies ?? [];
+      deepEqual([kept, posesIn(edit(file, [1])).edits], [false, [1]]);
+    }
   },
   async "two models in one study are named"({ laptop, at }) {
     const second = await laptop.track(at("tracked/b"), "b", { model: 1 });
@@ -274,7 +278,7 @@ Deno.test("a job's search stays out of links and the rest of the home folder", a
     Deno.mkdirSync(at(name), { recursive: true });
   }
   Deno.symlinkSync(at("Documents"), at("study/videos"), { type: "junction" });
-  const around = async (name: string) => (await study.decide(treeAround, at(name))).folders;
+  const around = async (name: string) => [...(await study.around(at(name))).scan.folders.keys()];
   deepEqual(await around("study/tracked"), ["study", "study/models", "study/tracked"].map(at));
   deepEqual(await around("results"), [at("results")]);
   deepEqual(await around("."), [at(".")]);

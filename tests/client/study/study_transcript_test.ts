@@ -56,12 +56,14 @@ const NAMES = [
 /** Returns the output of a command, as if it was run in the study's folder. */
 async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
   const report = command === "" || command.startsWith("#") ? undefined : await world.run(command);
-  if (report instanceof Error) throw report;
   if (report === undefined) return [];
   const [root, disks] = [world.root, world.disks].map((top) =>
     shownPath(top).replaceAll("\\", "/")
   );
-  const said = [...report.warnings.map((line) => `Warning: ${line}`), ...report.problems]
+  const { warnings, problems } = report instanceof Error
+    ? { warnings: [], problems: [report.message] }
+    : report;
+  const said = [...warnings.map((line) => `Warning: ${line}`), ...problems]
     .map((line) =>
       line.replaceAll("\\", "/").replaceAll(`${root}/`, "").replaceAll(`${disks}/`, "").replace(
         /export \S*study'? /,
@@ -72,7 +74,7 @@ async function outputOf(world: StudyWorld, command: string): Promise<string[]> {
     /(^|\/)tables(-old)?\//.test(world.nameOf(path))
   )
     .map((path) => `${world.nameOf(path)}: ${keyOf(tableIn(path))}`);
-  return [...said, report.problems.length > 0 ? "-> refuses" : "-> succeeds", ...tables];
+  return [...said, problems.length > 0 ? "-> refuses" : "-> succeeds", ...tables];
 }
 
 Deno.test("the transcripts of studies", async (t) => {

@@ -16,7 +16,7 @@ import { parse } from "csv-parse/sync";
 import { Dataset, File } from "h5wasm/node";
 import type { ExportOptions } from "../../../lib/api/contract.ts";
 import { recordedPath } from "../../../lib/client/study/local_paths.ts";
-import { FOLDER_RECORD, tablesRecordSchema } from "../../../lib/client/study/core/study_records.ts";
+import { ledgerSchema } from "../../../lib/client/study/core/ledger.ts";
 import { requireTables } from "../../../lib/client/tables/study_export.ts";
 import { borrowResultReader } from "../../../lib/sleap/labels/result_reader.ts";
 import { LabelTable } from "../../../lib/sleap/labels/training_package/label_table.ts";
@@ -247,6 +247,16 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await track("day1/cage1", { output: "second" });
     deepEqual([(await run()).problems, tables()], [[], { ...PLAIN, "day1/cage1.csv": "0,1" }]);
   },
+  async "one choice settles a second round of proofreading"({ laptop, at, run, tables }) {
+    for (const [edits, round] of ["round1", "round2"].entries()) {
+      await laptop.review(at("day1"), at(round));
+      edit(at(`${round}/cage1.predictions.slp`), [edits]);
+      edit(at(`${round}/cage2.predictions.slp`), [edits], at(`${round}/final.slp`));
+    }
+    match((await run()).problems.join(), /^2 recordings were corrected in .*--use \S*round2$/);
+    requireTables(await run({ use: [at("round2")] }));
+    deepEqual(tables(), { "day1/cage1.csv": "0,0,1", "day1/cage2.csv": "0,0,1" });
+  },
   async "Save As and more edits is settled by one choice"({ at, run, review, tables }) {
     await review();
     const saved = edit(edit(at(COPY), [1]), [7, 8, 20], at("proofread/cage1.predictions copy.slp"));
@@ -369,7 +379,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     rmSync(at("tables-combined.csv"));
     equal((await run()).combined, null);
   },
-  async "a correction that cannot be read keeps its table, its mark and the combined table"(
+  async "a correction that cannot be read keeps its table and the combined table"(
     { laptop, at, run, review, tables },
   ) {
     await review();
@@ -386,9 +396,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     deepEqual((await laptop.state(at(FIRST))).file, null);
     await rejects(run({ use: [at(FIRST)] }), /Cannot read/);
     deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
-    ok(
-      existsSync(at(`${FIRST}.provenance.corrected.json`)) && existsSync(at("tables-combined.csv")),
-    );
+    ok(existsSync(at("tables-combined.csv")));
   },
   async "an unknown folder fails the export until it is dropped"({ at, run, track, tables }) {
     for (const name of ["2026.01.02", "lost+found"]) {
@@ -430,7 +438,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const text = Deno.readTextFileSync(record);
     Deno.writeTextFileSync(record, text.replace(/("revision": ?)\d+/g, "$11"));
     requireTables(await run());
-    const { tables } = tablesRecordSchema.parse(JSON.parse(Deno.readTextFileSync(record)));
+    const { tables } = ledgerSchema.parse(JSON.parse(Deno.readTextFileSync(record)));
     const renewed = Object.keys(tables).filter((name) => tables[name]?.revision !== 1);
     deepEqual(renewed, ["day1/cage1.analysis.h5"]);
   },
@@ -634,7 +642,9 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await track("day1/cage1", { output: "day2/again", model: 1 });
     Deno.mkdirSync(at("day2/tables"));
     equal(requireTables(await run({}, "day2")).recordings.length, 2);
-    match(requireTables(await run()).warnings.join(), /day2, because .* a study of its own/);
+    match((await run()).problems.join(), /day2 has become a study of its own.*--drop day2.cage1/);
+    const { warnings } = requireTables(await run({ drop: ["day2"] }));
+    match(warnings.join(), /day2, because .* a study of its own/);
     deepEqual(tables(), PLAIN);
   },
   async "an inner study is named by every export"({ at, run, track }) {
@@ -700,7 +710,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run();
     const path = at("day1/cage1.mp4");
     savePoses(at(FIRST), { video: "lastweek", edits: [1], path, origin: "last week" });
-    deepEqual([(await run()).recordings[0]?.problem, tables()], ["other_video", PLAIN]);
+    deepEqual([(await run()).recordings[0]?.problem, tables()], ["lost", PLAIN]);
   },
   async "without any provenance, a file belongs to the tracking of its video"(
     { at, run, track, tables },
@@ -718,7 +728,8 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const points = file.get("pred_points/y");
     if (points instanceof Dataset) points.write_slice([[0, 12]], new Float64Array(12).fill(0.5));
     file.close();
-    match((await run()).problems.join(), /filled.a\.slp has poses that are in no table/);
+    match((await run()).problems.join(), /differ in frames 0-11.*--drop filled$/);
+    requireTables(await run({ drop: ["filled"] }));
     deepEqual(tables(), PLAIN);
   },
   async "a conflict stays one until it is settled"({ at, run }) {
@@ -728,19 +739,17 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     savePoses(at(FIRST), { ...posesIn(edit(moved, [1])), model: 0.5 });
     for (let round = 0; round < 2; round++) equal((await run()).recordings[0]?.problem, "conflict");
   },
-  async "a copied day does not miss the corrections of its original"({ at, run, tables }) {
+  async "a backup of a day changes no table"({ at, run, tables }) {
     cpSync(at("day1"), at("backup"), { recursive: true });
     edit(at(FIRST), [1]);
-    for (let round = 0; round < 2; round++) deepEqual(requireTables(await run()).warnings, []);
-    deepEqual([tables()["day1/cage1.csv"], tables()["backup/cage1.csv"]], ["0,1", "0"]);
+    for (let round = 0; round < 2; round++) requireTables(await run());
+    deepEqual(tables(), { ...PLAIN, "day1/cage1.csv": "0,1" });
   },
-  async "a copy continues its base, however the review has spelt that"(
+  async "an unchanged copy gives way to further corrections of its base"(
     { at, run, review, tables },
   ) {
     const saved = edit(at(FIRST), [1], at("day1/predictions/final.slp"));
     await review();
-    const record = at(`proofread/${FOLDER_RECORD}`);
-    write(record, Deno.readTextFileSync(record).replace("predictions/final", "Predictions/final"));
     edit(saved, [2]);
     requireTables(await run());
     equal(tables()["day1/cage1.csv"], "0,1,2");
@@ -769,9 +778,13 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     const second = await track("day1/cage1", { output: "second", model: 1 });
     requireTables(await run({ use: [second] }));
   },
-  async "a correction without an origin may name its video in any way"({ at, run, tables }) {
-    savePoses(at(FIRST), { video: "day1cage1", edits: [1], path: "/worker/input.mp4" });
-    requireTables(await run());
+  async "a file without its origin counts once its video is confirmed"({ at, run, tables }) {
+    const save = (path: string) => savePoses(at(FIRST), { video: "day1cage1", edits: [1], path });
+    save("/worker/input.mp4");
+    await rejects(run({ use: [at(FIRST)] }), /select its video/);
+    save(at("day1/cage1.mp4"));
+    match((await run()).problems.join(), /names the video \S*cage1.mp4, but no record/);
+    requireTables(await run({ use: [at(FIRST)] }));
     equal(tables()["day1/cage1.csv"], "0,1");
   },
   async "a choice is not undone by an older one against a script's copy"({ at, run, tables }) {
@@ -781,10 +794,10 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     requireTables(await run({ use: [edit(at("first/a.slp"), [2], at("second/a.slp"))] }));
     equal(tables()["day1/cage1.csv"], "0,1,2");
   },
-  async "a replaced video is named before a conflict, because --use accepts it"({ at, run }) {
-    edit(at(FIRST), [1], at("corrected/final.slp"));
+  async "the answer to a conflict does not accept a replaced video"({ at, run }) {
+    const use = [edit(at(FIRST), [1], at("corrected/final.slp"))];
     write(at("day1/cage1.mp4"), "next week");
-    match((await run()).problems.join(), /cage1\.mp4 is not the video that was tracked/);
+    match((await run({ use })).problems.join(), /cage1\.mp4 is not the video that was tracked/);
   },
   async "a second download does not make a corrected recording untouched"(
     { laptop, at, run, review },
@@ -794,7 +807,7 @@ const STORIES: Record<string, (scene: Scene) => Promise<void>> = {
     await run();
     cpSync(at("day1/predictions"), at("../far/away/again"), {
       recursive: true,
-      filter: (path) => !/corrected\.json$|study\.json$/.test(path),
+      filter: (path) => !path.endsWith("study.json"),
     });
     const { state, versions } = await laptop.state(at("../far/away/again/cage1.predictions.slp"));
     deepEqual([state, versions], ["corrected", [at(COPY)]]);

@@ -1,6 +1,7 @@
 /** Says what a study's combined table is made from. */
 
-import { tableName, type TablesRecord, type VideoClock } from "./study_records.ts";
+import { tableName } from "./file_names.ts";
+import type { Ledger, VideoClock } from "./ledger.ts";
 
 /** The table of one recording, and the source of its times. */
 export interface CombinedPart {
@@ -12,7 +13,7 @@ export interface CombinedPart {
 
 /** Returns the parts of a combined table of these recordings, and the digest that records them. */
 export function combinedFrom(
-  record: TablesRecord,
+  record: Ledger,
   names: readonly string[],
   digestOf: (text: string) => string,
 ): { parts: CombinedPart[]; basis: string } {
@@ -24,7 +25,7 @@ export function combinedFrom(
   return { parts, basis: digestOf(JSON.stringify(parts.map(basisOf))) };
 }
 
-/** Invariant 4: a part changes with its times. With an even rate, this is what version 0.5.0 has recorded. */
+/** A part changes with its times. With an even rate, this is what version 0.5.0 has recorded. */
 function basisOf({ name, sha256, fps, clock }: CombinedPart): unknown[] {
   return [name, clock?.times ?? clock?.rate ?? fps, sha256];
 }

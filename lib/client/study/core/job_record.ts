@@ -1,7 +1,11 @@
 /** Defines the part of a provenance record that decisions about a study use. */
 
 import { isJobId, type JobId } from "../../../base/id.ts";
+import { kindTraits } from "../../../protocol/job/job_kind.ts";
 import { jobOfRunId } from "../../../protocol/job/run.ts";
+import { isPartialPredictions } from "../../../sleap/runner/result_files.ts";
+import { isPoseFile } from "./file_names.ts";
+import type { RunScope } from "./ledger.ts";
 
 /** A file that a job has read. */
 export interface RecordedInput {
@@ -21,14 +25,14 @@ export interface RecordedModelFile {
 }
 
 /** A file that a job has saved. Its path is relative to the record. */
-export interface RecordedResult {
+export interface SavedFile {
   readonly path: string;
   readonly bytes: number;
   readonly sha256: string;
 }
 
 /** An export as a job has saved it, with the digest of the file that it shows. */
-export interface SavedExport extends RecordedResult {
+export interface SavedExport extends SavedFile {
   readonly input_sha256: string;
   readonly export_revision?: number;
 }
@@ -47,7 +51,9 @@ export interface StudyJob {
     readonly options: Readonly<Record<string, unknown>>;
   };
   readonly worker?: Readonly<Record<string, unknown>>;
-  readonly results: readonly RecordedResult[];
+  readonly results: readonly SavedFile[];
+  /** That of its predictions. Releases up to 0.7.0 have not recorded it. */
+  readonly origin?: string;
   readonly export_revision?: number;
   readonly earlier_exports?: readonly SavedExport[];
   readonly stage_outcomes?: readonly { readonly code: string }[] | undefined;
@@ -72,13 +78,22 @@ export function inputOf(record: StudyJob | undefined): RecordedInput | undefined
   return record?.request.inputs.files[0];
 }
 
+/** Returns the video of a job's input, or the input itself if that is a video. */
+export function videoOf(record: StudyJob | undefined): RecordedInput | undefined {
+  const input = inputOf(record);
+  return input && isPoseFile(input.path) ? record?.request.videos.files[0] : input;
+}
+
 /** Returns whether a job has predicted nothing, and has only given existing poses their tracks. */
 export function isTrackerOnly(record: StudyJob | undefined): boolean {
   const { models, model_job, model_name } = record?.request ?? {};
   return models?.files.length === 0 && model_job === undefined && model_name === undefined;
 }
 
-/** Identifies the video of predictions, or the poses that were tracked without it. */
-export function videoFingerprint(record: StudyJob | undefined): string | undefined {
-  return (record?.request.videos.files[0] ?? inputOf(record))?.fingerprint;
+/** Returns what a job's poses cover, as far as its record shows. Tracking partial ones does not complete them. */
+export function scopeOf({ outcome, request }: StudyJob): RunScope {
+  const { kind, frame_filter: filter } = request.options;
+  if (kindTraits(kind).trains || filter !== undefined) return "selected_frames";
+  const input = request.inputs.files[0]?.path ?? "";
+  return outcome === "stopped_early" || isPartialPredictions(input) ? "partial" : "video";
 }

@@ -1,254 +1,142 @@
-/**
- * Decides which of a recording's files counts, and whether each export was made from it. Every command,
- * both APIs and the dashboard use this decision.
- *
- * - Content identifies a recording and a file. A path only says where to look, and a date decides nothing.
- * - Of two trackings or corrected versions that differ, neither counts, unless the user has chosen one,
- *   or a record shows that one was copied from the other.
- * - A file that may be a correction or not counts only once the user has chosen it.
- * - No file counts while one that could compete, or a record about it, is unknown.
- * - An export is current only if it has the bytes that were made from the poses that count.
- */
+/** Describes a recording as `results`, `review`, the dashboard and both APIs show it. */
 
-import { parentJobId } from "../../../protocol/job/task.ts";
 import type { Proofreading, VideoExport } from "../../../sleap/quality/core/proofreading.ts";
 import { foreignPathOf } from "../../../sleap/runner/foreign_path.ts";
-import { type Decision, type Inventory, remembered, type Unreadable } from "./inventory.ts";
-import { inputOf, taskOf } from "./job_record.ts";
-import { listFiles, type ReadVersion, type RecordingFiles } from "./recording_files.ts";
-import { judgeTables } from "./study_tables.ts";
-import { recordedFilesOf, type Tracking } from "./tracking.ts";
-import { ownedAround, trackingsOf } from "./tracking_lookup.ts";
-import { chooseVersion, type Version } from "./version_choice.ts";
-import { type InputJudge, judgeExports, type PlacedExport } from "./video_exports.ts";
-import { provenanceOf } from "./record_lookup.ts";
+import { inputOf, type StudyJob } from "./job_record.ts";
+import { predictionsOf, recordedPaths, type Run } from "./runs.ts";
+import type { Recording, Study } from "./study.ts";
+import type { Version } from "./verdict.ts";
 
-/** An `.slp` file of a recording that can be read. */
-export interface PoseFile extends ReadVersion {
-  /** Whether it is known to differ from the predictions. */
-  readonly isCorrected: boolean;
-  /** Whether it has the poses that count. */
-  readonly counts: boolean;
-  /** Whether the user has chosen another version. */
-  readonly isRejected: boolean;
+/** The names of one `.slp` file's exports in one folder. */
+export interface ExportNames {
+  /** The file that is exported. */
+  readonly predictions: string;
+  /** The common prefix of the exports' paths. */
+  readonly stem: string;
+  /** The path of their provenance record. */
+  readonly record: string;
+  readonly isBesideSource: boolean;
+  usualPathOf(path: string): string;
+  mayOwn(name: string): boolean;
 }
 
-/** Which file of a recording counts. As a `Tracking`, it is the first of its trackings. */
-export interface RecordingVersions
-  extends Pick<Proofreading, "state" | "file" | "versions">, Omit<Tracking, "saved" | "taken"> {
-  /** Whether only doubtful files cause its conflict. */
-  readonly isInDoubt: boolean;
-  readonly trackings: readonly Tracking[];
-  readonly files: readonly PoseFile[];
-  /** The files that would count, had the corrected or chosen one not been moved away. */
-  readonly superseded: readonly string[];
-  /** The files and folders that could change the decision. */
-  readonly unreadable: readonly Unreadable[];
-  readonly judge: InputJudge;
+/** An export that a job has saved of one of a recording's files. */
+export interface PlacedExport extends VideoExport {
+  readonly place: ExportNames;
+  /** The digest of the file that it shows. Absent unless a job has saved exactly these bytes. */
+  readonly input: string | undefined;
+  /** Whether it may be wrong even for that file. */
+  readonly isOutdated: boolean;
 }
 
-/** Everything that a study's folders say about one recording. */
-export interface RecordingState extends RecordingVersions {
+/** A recording, seen from one of its files. */
+export interface RecordingView
+  extends Recording, Pick<Proofreading, "state" | "file" | "versions"> {
+  /** The run of that file, its job, and where its predictions belong. */
+  readonly run: Run;
+  readonly provenance: StudyJob | undefined;
+  readonly predictions: string | undefined;
+}
+
+export interface RecordingState extends RecordingView {
   /** Those that `track` has saved. */
   readonly exports: readonly PlacedExport[];
   /** Those that `export` has written. */
   readonly tables: readonly VideoExport[];
 }
 
-/** A corrected or chosen file that has left the study. */
-interface LostFile {
-  readonly file: string;
-  readonly sha256?: string | undefined;
-}
-
-type Verdict =
-  | { readonly type: "counts"; readonly state: Proofreading["state"]; readonly version: Version }
-  | { readonly type: "conflict"; readonly versions: readonly Version[]; readonly isDoubt: boolean }
-  | { readonly type: "lost"; readonly lost: LostFile; readonly superseded: readonly Version[] }
-  /** It has no file, or an unknown one could decide. */
-  | { readonly type: "undecided"; readonly state: Proofreading["state"] };
-
-/** Returns the state of the recording that a file belongs to, whichever of its versions that is. */
-export const recordingOf = remembered(
-  function* (inventory, file: string): Decision<RecordingState> {
-    const trackings = yield* trackingsOf(inventory, file);
-    return yield* withExports(inventory, yield* judgeVersions(inventory, trackings));
-  },
-);
-
-/**
- * Like {@linkcode recordingOf}, for the results of one job. People compare models by tracking a video
- * twice, and each job's results stand for themselves until a file is corrected or chosen, or one command
- * exports both.
- */
-export const jobResultOf = remembered(
-  function* (inventory, file: string): Decision<RecordingState> {
-    const [own, ...others] = yield* trackingsOf(inventory, file);
-    const areBothExported = others.flatMap(recordedFilesOf)
-      .some((path) => inventory.exportPlaces.has(path));
-    if (own === undefined || others.length === 0 || areBothExported) {
-      return yield* recordingOf(inventory, file);
+/** Returns a function that finds the recording and the run of a file, or of a recorded path. */
+export function recordingFinder(
+  { recordings, outliers }: Study,
+): (path: string) => RecordingView | undefined {
+  const owners = new Map<string, { recording: Recording; run: Run }>();
+  for (const pathsOf of [recordedPaths, ({ files }: Run) => files.map(({ path }) => path)]) {
+    for (const recording of [...recordings, ...outliers]) {
+      for (const run of recording.runs) {
+        for (const path of pathsOf(run)) owners.set(path, { recording, run });
+      }
     }
-    const alone = yield* judgeVersions(inventory, [own]);
-    let arePlain = isPlain(alone);
-    for (const other of others) arePlain &&= isPlain(yield* judgeVersions(inventory, [other]));
-    return yield* arePlain ? withExports(inventory, alone) : recordingOf(inventory, file);
-  },
-);
-
-function isPlain({ state, files, unreadable }: RecordingVersions): boolean {
-  return (state === "untouched" || state === "unrecorded") && unreadable.length === 0 &&
-    !files.some(({ isRejected }) => isRejected);
-}
-
-export function* judgeVersions(
-  inventory: Inventory,
-  trackings: readonly Tracking[],
-): Decision<RecordingVersions> {
-  const files = yield* listFiles(inventory, trackings);
-  const posesOf = (sha256: string) => files.poses.get(sha256) ?? sha256;
-  const uncorrected = new Set(trackings.flatMap(uncorrectedDigests).map(posesOf));
-  const verdict = reachVerdict(files, uncorrected, yield* correctionSeen(inventory, files));
-  const current = verdict.type === "counts" ? verdict.version : undefined;
-  const lost = verdict.type === "lost" ? verdict.lost : undefined;
-  const judge: InputJudge = {
-    members: lost ? [...new Set([...files.members, lost.file])] : files.members,
-    current,
-    counts: (sha256) => sha256 === lost?.sha256 || posesOf(sha256) === current?.poses,
-    isCorrected: (sha256) => uncorrected.size === 0 ? undefined : !uncorrected.has(posesOf(sha256)),
-  };
-  const [first] = trackings;
-  return {
-    ...describeVerdict(verdict),
-    isInDoubt: verdict.type === "conflict" && verdict.isDoubt,
-    predictions: first?.predictions,
-    provenance: first?.provenance,
-    downloaded: first?.downloaded,
-    copies: first?.copies ?? [],
-    trackings,
-    files: files.versions.map((version) => ({
-      ...version,
-      counts: judge.counts(version.sha256),
-      isCorrected: judge.isCorrected(version.sha256) === true,
-      isRejected: isRejected(version, files),
-    })),
-    unreadable: files.unreadable,
-    judge,
+  }
+  return (path) => {
+    const owner = owners.get(path);
+    return owner && viewOf(owner.recording, owner.run, path);
   };
 }
 
-export function* withExports(
-  inventory: Inventory,
-  versions: RecordingVersions,
-): Decision<RecordingState> {
-  return {
-    ...versions,
-    exports: yield* judgeExports(inventory, versions.judge),
-    tables: yield* judgeTables(inventory, versions.judge, versions.trackings),
+export function viewOf(recording: Recording, run: Run, path?: string): RecordingView {
+  const isResult = run.results.some((one) => one.path === path && one.state === "current");
+  const predictions = isResult ? path : predictionsOf(run);
+  return { ...recording, ...stateOf(recording, run), run, provenance: run.job, predictions };
+}
+
+function stateOf(
+  { verdict, files, runs }: Recording,
+  run: Run,
+): Pick<Proofreading, "state" | "file" | "versions"> {
+  const counting = ({ path, isCorrected }: Version) => {
+    const isRecorded = runs.some(({ untouched }) => untouched.size > 0);
+    const state = isCorrected ? "corrected" : isRecorded ? "untouched" : "unrecorded";
+    return { state, file: path, versions: [] } as const;
   };
-}
-
-/** @param seen A correction that this computer has seen elsewhere. */
-function reachVerdict(
-  files: RecordingFiles,
-  uncorrected: ReadonlySet<string>,
-  seen: LostFile | undefined,
-): Verdict {
-  const { versions, corrections, rejections: [rejection] } = files;
-  if (files.unreadable.length > 0) {
-    return { type: "undecided", state: corrections.size > 0 ? "corrected" : "unrecorded" };
-  }
-  const candidates = versions.filter((version) => !isRejected(version, files));
-  const { state, chosen } = chooseVersion(candidates, uncorrected);
-  if (state === "conflict" || chosen.some(({ isDoubtful }) => isDoubtful)) {
-    const certain = candidates.filter(({ isDoubtful }) => !isDoubtful);
-    const isDoubt = chooseVersion(certain, uncorrected).state !== "conflict";
-    return { type: "conflict", versions: chosen, isDoubt };
-  }
-  const [version] = chosen;
-  if (version === undefined) {
-    if (versions.length === 0 || !rejection) return { type: "undecided", state: "unrecorded" };
-    return { type: "lost", lost: { file: rejection.chosen }, superseded: versions };
-  }
-  const correctionOf = (one: Version) => lostCorrection(one, files) ?? seen;
-  const superseded = candidates.filter((one) => one.poses === version.poses && correctionOf(one));
-  const [lost] = superseded.map(correctionOf);
-  return lost ? { type: "lost", lost, superseded } : { type: "counts", state, version };
-}
-
-function describeVerdict(
-  verdict: Verdict,
-): Pick<RecordingVersions, "state" | "file" | "versions" | "superseded"> {
-  const pathsOf = (versions: readonly Version[]) => versions.map(({ path }) => path);
   switch (verdict.type) {
     case "counts":
-      return { state: verdict.state, file: verdict.version.path, versions: [], superseded: [] };
-    case "conflict":
-      return { state: "conflict", file: null, versions: pathsOf(verdict.versions), superseded: [] };
+      return counting(verdict.file);
+    case "conflict": {
+      const [only, other] = files;
+      // A file that no job has made stands for itself, although an export would ask about its video.
+      if (only && !other && !run.video && !run.job) return counting(only);
+      return { state: "conflict", file: null, versions: verdict.versions.map(({ path }) => path) };
+    }
     case "lost":
-      return {
-        state: "corrected",
-        file: null,
-        versions: [verdict.lost.file],
-        superseded: pathsOf(verdict.superseded),
-      };
-    case "undecided":
-      return { state: verdict.state, file: null, versions: [], superseded: [] };
+      if (verdict.isCorrected) return { state: "corrected", file: null, versions: [verdict.path] };
+      // Predictions that have gone concern only the table that was made from them.
+      return verdict.left
+        ? counting(verdict.left)
+        : { state: "unrecorded", file: null, versions: [] };
+    case "unreadable":
+      return { state: "unrecorded", file: null, versions: [] };
     default:
       return verdict satisfies never;
   }
 }
 
-function isRejected({ path, poses }: Version, { rejections }: RecordingFiles): boolean {
-  return rejections.some((one) => one.poses === poses) &&
-    !rejections.some(({ chosen }) => chosen === path);
+/**
+ * People compare models by tracking a video twice, so each job's results stand for themselves until a
+ * file is corrected or chosen.
+ */
+export function jobResultOf(view: RecordingView, study: Study): RecordingView {
+  const { verdict, files, runs, run, predictions } = view;
+  const isPlain = (verdict.type === "conflict" || verdict.type === "counts") &&
+    !files.some(({ isCorrected, isAside }) => isCorrected || isAside);
+  return isPlain && runs.length > 1 ? viewOf(study.judgeAlone(view, run), run, predictions) : view;
 }
 
-/** Returns the file with a version's corrections, if that is no longer among the recording's files. */
-function lostCorrection({ path, poses }: Version, files: RecordingFiles): LostFile | undefined {
-  const mark = files.corrections.get(path);
-  if (mark?.poses !== poses) return undefined;
-  const corrected = files.versions.find((one) => one.path === mark.corrected_in);
-  if (corrected && !corrected.copy?.record.lacks_corrections) return undefined;
-  return { file: mark.corrected_in, sha256: mark.sha256 };
+/** Returns the version that counts. */
+export function currentOf({ files, file }: RecordingView): Version | undefined {
+  return files.find(({ path }) => path === file);
 }
 
-/** Predictions that were downloaded once more have no record of what happened to the first ones. */
-function* correctionSeen(
-  inventory: Inventory,
-  { members, versions: [only], corrections }: RecordingFiles,
-): Decision<LostFile | undefined> {
-  if (members.length > 1 || corrections.size > 0 || only === undefined) return undefined;
-  const task = taskOf(only.tracking.provenance);
-  if (task === undefined || only.sha256 !== only.tracking.downloaded) return undefined;
-  const seen = (yield* inventory.ifPresent("seenResults", parentJobId(task)))?.[task];
-  if (!seen?.corrected || seen.predictions === only.path) return undefined;
-  // A copy of the video within the study is another recording, with corrections of its own.
-  if ((yield* ownedAround(inventory, only.path)).ownerOf.has(seen.predictions)) return undefined;
-  // A file that is now the result of another task was not a correction of this one.
-  const maker = taskOf(yield* provenanceOf(inventory, seen.corrected.file));
-  return maker === undefined || maker === task ? seen.corrected : undefined;
-}
-
-/** Returns the digests of a tracking's files that are known to have had no corrections. */
-function uncorrectedDigests({ downloaded, copies }: Tracking): string[] {
-  const copied = copies.flatMap(({ record: { base, origin_sha256 } }) => [
-    origin_sha256,
-    base?.is_corrected === false ? base.sha256 : undefined,
-  ]);
-  return [downloaded, ...copied].filter((sha256) => sha256 !== undefined);
+/** Returns whether the file that had this digest has the poses that count, or that are missed. */
+export function counts(view: RecordingView, sha256: string): boolean {
+  const { files, runs, verdict } = view;
+  const current = currentOf(view);
+  if (current === undefined) return verdict.type === "lost" && verdict.sha256 === sha256;
+  const copied = runs.flatMap(({ copies }) => copies).map(({ record }) => record)
+    .find(({ base, sha256: own }) => own === sha256 || base?.sha256 === sha256);
+  const poses = files.find((one) => one.sha256 === sha256)?.poses ?? copied?.base?.poses;
+  return poses === current.poses || !current.isCorrected && current.run.untouched.has(sha256);
 }
 
 /** Returns the part of a recording's state that programs get. */
 export function proofreadingOf(recording: RecordingState): Proofreading {
-  const { state, file, versions, exports, tables, unreadable } = recording;
-  const input = recording.copies.length > 0 ? inputOf(recording.provenance) : undefined;
+  const { state, file, versions, exports, tables, verdict, run } = recording;
+  const input = run.copies.length > 0 ? inputOf(run.job) : undefined;
   return {
     state,
     file,
     versions,
     exports: [...exports.map(({ file, state }) => ({ file, state })), ...tables],
     ...input && { recording: foreignPathOf(input.path).parts.slice(-2).join("/") },
-    ...unreadable.length > 0 && { unreadable: unreadable.map(({ path }) => path) },
+    ...verdict.type === "unreadable" && { unreadable: [verdict.fault.path] },
   };
 }

@@ -4,16 +4,13 @@
  */
 
 import type { JobId } from "../../../base/id.ts";
+import type { ReadResult } from "../../../base/read_result.ts";
 import { foreignPathOf, nameOf, sharedTail } from "../../../sleap/runner/foreign_path.ts";
-import { QUALITY_TABLE } from "../../../sleap/runner/result_files.ts";
 import type { LocalState } from "../../local/core/local_state.ts";
-import type { Decision, Inventory, Unreadable } from "../../study/core/inventory.ts";
+import { isPoseFile } from "../../study/core/file_names.ts";
 import { inputOf, type StudyJob } from "../../study/core/job_record.ts";
-import { isPoseFile } from "../../study/core/pose_files.ts";
-import type { TrackedVideo } from "../../study/core/recording_groups.ts";
-import { isListed } from "../../study/core/study_folders.ts";
-import type { StudyRecording, SurveyedStudy } from "../../study/core/study_survey.ts";
-import { locate } from "../../study/core/video_search.ts";
+import type { PlacedVideo } from "../../study/core/recordings.ts";
+import type { Recording, Study } from "../../study/core/study.ts";
 
 /** A video that this computer has submitted, and whose task has no results in the study. */
 export interface SubmittedVideo {
@@ -23,15 +20,17 @@ export interface SubmittedVideo {
   readonly isBatch: boolean;
   /** In the form that a provenance record has, which sorts by time. */
   readonly submittedAt: string;
-  readonly outputFolder: string;
+  readonly videoState: ReadResult<unknown>["state"];
+  /** Whether the folder for its results has gone. */
+  readonly isFolderGone: boolean;
   /** Absent if that folder cannot be read. It may well have the results. */
   readonly progress: Pick<LocalState, "state" | "download"> | undefined;
 }
 
 /** A video without predictions. */
 export interface UntrackedVideo {
-  readonly video: TrackedVideo;
-  readonly kind: "failed" | "unfinished" | "stopped" | "lost";
+  readonly video: PlacedVideo;
+  readonly kind: "failed" | "unfinished" | "stopped" | "undelivered";
   /** The job that was to track it, if it was submitted from this computer. */
   readonly job: string | undefined;
 }
@@ -62,65 +61,53 @@ interface TrackedIndex {
  *
  * @param submitted The latest first.
  */
-export function* findUntrackedVideos(
-  inventory: Inventory,
-  study: SurveyedStudy,
+export function findUntrackedVideos(
+  study: Study,
   submitted: readonly SubmittedVideo[],
-): Decision<{ videos: UntrackedVideo[]; unreadable: Unreadable[] }> {
-  const fates = submitted.length > 0 ? yield* fatesOf(inventory, study, submitted) : [];
-  const known = fates.flatMap(({ kind, video }) => kind === "removed" ? [] : video.recorded);
-  const stopped = stoppedVideos(study);
-  const { videos, unreadable } = yield* amongQualityTables(inventory, study, [
-    ...known,
-    ...stopped.keys(),
-  ]);
+): UntrackedVideo[] {
+  const stopped = study.outliers.filter(({ reason, run }) => reason === "partial" && run.job);
+  if (submitted.length + stopped.length + study.scan.failedVideos.length === 0) return [];
+  const index = indexVideos(study.recordings);
+  const fates = fatesOf(submitted, index);
+  const partial = new Map<string, UntrackedVideo>();
+  for (const { video, run } of stopped) {
+    const { place, path, fingerprint } = video;
+    const isTracked = fingerprint
+      ? index.contents.has(fingerprint)
+      : index.identities.has(place ?? path);
+    if (!isTracked) partial.set(path, { video, kind: "stopped", job: run.jobId });
+  }
+  const known = fates.flatMap(({ kind, video }) => kind === "removed" ? [] : video.path);
+  const failed = amongQualityTables(study, [...known, ...partial.keys()]);
   // The job of partial results has succeeded, but has lost nothing. A later job may complete them.
   const missed = fates.filter(isMissed)
-    .filter(({ kind, video }) => kind !== "lost" || !stopped.has(video.recorded));
-  for (const { video } of missed) stopped.delete(video.recorded);
-  return { videos: [...missed, ...stopped.values(), ...videos], unreadable };
-}
-
-/** Returns the videos that have only partial results, by their recorded paths. */
-function stoppedVideos({ stopped, recordings }: SurveyedStudy): Map<string, UntrackedVideo> {
-  const { identities, contents } = indexVideos(recordings);
-  const isTracked = ({ place, recorded, fingerprint }: TrackedVideo) =>
-    fingerprint === undefined ? identities.has(place ?? recorded) : contents.has(fingerprint);
-  return new Map(
-    stopped.filter(({ video }) => !isTracked(video))
-      .map(({ video, job }) => [video.recorded, { video, kind: "stopped", job }]),
-  );
+    .filter(({ kind, video }) => kind !== "undelivered" || !partial.has(video.path));
+  for (const { video } of missed) partial.delete(video.path);
+  return [...missed, ...partial.values(), ...failed];
 }
 
 function isMissed(one: Fate): one is UntrackedVideo {
-  return one.kind === "failed" || one.kind === "unfinished" || one.kind === "lost";
+  return one.kind === "failed" || one.kind === "unfinished" || one.kind === "undelivered";
 }
 
-function* fatesOf(
-  inventory: Inventory,
-  { recordings }: SurveyedStudy,
-  submitted: readonly SubmittedVideo[],
-): Decision<Fate[]> {
-  const index = indexVideos(recordings);
+function fatesOf(submitted: readonly SubmittedVideo[], index: TrackedIndex): Fate[] {
   const fates = new Map<string, Fate[]>();
   for (const one of submitted) {
     const { path, fingerprint, job } = one;
     const later = fates.get(path) ?? [];
     if (later.some(({ video }) => video.fingerprint === fingerprint)) continue;
-    const match = yield* matchVideo(inventory, one, index);
+    const match = matchVideo(one, index);
     const isReplaced = match === "replaced" || later.length > 0;
     // A repair that is unfinished or has failed is missed in its place, but a cancelled one is not.
     const isRepaired = match === "replaced" || later.some(({ kind }) => kind !== "cancelled");
-    const video = { recorded: path, place: isReplaced ? undefined : path, fingerprint };
-    const kind = match === "same"
-      ? "tracked"
-      : yield* absenceOf(inventory, one, { isReplaced, isRepaired });
+    const video = { path, place: isReplaced ? undefined : path, fingerprint };
+    const kind = match === "same" ? "tracked" : absenceOf(one, { isReplaced, isRepaired });
     fates.set(path, [...later, { video, kind, job }]);
   }
   return [...fates.values()].flat();
 }
 
-function indexVideos(recordings: readonly StudyRecording[]): TrackedIndex {
+function indexVideos(recordings: readonly Recording[]): TrackedIndex {
   const index: TrackedIndex = {
     identities: new Set(),
     contents: new Set(),
@@ -128,12 +115,12 @@ function indexVideos(recordings: readonly StudyRecording[]): TrackedIndex {
     recordsAt: new Map(),
   };
   for (const recording of recordings) {
-    const { video, state } = recording;
+    const { video, files, runs } = recording;
     index.identities.add(video.place ?? video.fingerprint);
     index.contents.add(video.fingerprint);
     if (video.place && video.fingerprint) index.contentAt.set(video.place, video.fingerprint);
-    for (const { path } of state.files) index.identities.add(path);
-    for (const { provenance } of state.trackings) {
+    for (const { path } of files) index.identities.add(path);
+    for (const { job: provenance } of runs) {
       const input = inputOf(provenance);
       if (input && isPoseFile(input.path)) index.identities.add(input.fingerprint);
       for (const stem of videoPathsOf(recording).map(withoutExtension)) {
@@ -145,29 +132,26 @@ function indexVideos(recordings: readonly StudyRecording[]): TrackedIndex {
 }
 
 /** Returns how a study knows a submitted video: with the same content, or with other content in its place. */
-function* matchVideo(
-  inventory: Inventory,
-  { path, fingerprint, submittedAt }: SubmittedVideo,
+function matchVideo(
+  { path, fingerprint, submittedAt, videoState }: SubmittedVideo,
   { identities, contents, contentAt, recordsAt }: TrackedIndex,
-): Decision<"same" | "replaced" | "none"> {
+): "same" | "replaced" | "none" {
   if (fingerprint !== undefined && contentAt.has(path) && contentAt.get(path) !== fingerprint) {
     return contents.has(fingerprint) ? "same" : "replaced";
   }
   if (identities.has(path) || identities.has(fingerprint ?? "")) return "same";
-  if (yield* inventory.ifPresent("file", path)) return "none";
+  if (videoState === "present") return "none";
   if (contents.has(fingerprint ?? "")) return "same";
-  if (yield* inventory.ifPresent("folder", path)) return "none";
   // An earlier tracking at that path may be of another video, because cameras reuse their names.
   const isTrackedSince = recordsAt.get(withoutExtension(path))
     ?.some((record) => record === undefined || record.request.submitted_at > submittedAt);
   return isTrackedSince ? "replaced" : "none";
 }
 
-function* absenceOf(
-  inventory: Inventory,
-  { path, isBatch, outputFolder, progress }: SubmittedVideo,
+function absenceOf(
+  { isBatch, videoState, isFolderGone, progress }: SubmittedVideo,
   { isReplaced, isRepaired }: { readonly isReplaced: boolean; readonly isRepaired: boolean },
-): Decision<Fate["kind"]> {
+): Fate["kind"] {
   if (progress === undefined) return "hidden";
   const { state, download } = progress;
   if (state === "cancelled") return state;
@@ -175,55 +159,36 @@ function* absenceOf(
   // Other content in a failed video's place is its repair. An expired result was of a sound video.
   if (state === "failed" ? isRepaired : isReplaced && download !== "missing") return "tracked";
   // A user who deletes the folder of a finished batch has given it up.
-  if (isBatch && (yield* isAbsent(inventory, outputFolder))) return "removed";
+  if (isBatch && isFolderGone) return "removed";
   if (state === "failed") return state;
-  return download === "missing" || isBatch && !(yield* isAbsent(inventory, path))
-    ? "lost"
-    : "removed";
-}
-
-function* isAbsent(inventory: Inventory, path: string): Decision<boolean> {
-  return (yield* inventory.fact("folder", path)).state === "absent" &&
-    (yield* inventory.fact("file", path)).state === "absent";
+  return download === "missing" || isBatch && videoState !== "absent" ? "undelivered" : "removed";
 }
 
 /** @param submitted The videos that this computer's own jobs account for. */
-function* amongQualityTables(
-  inventory: Inventory,
-  { folders, recordings }: SurveyedStudy,
+function amongQualityTables(
+  { scan: { paths, failedVideos }, recordings }: Study,
   submitted: readonly string[],
-): Decision<{ videos: UntrackedVideo[]; unreadable: Unreadable[] }> {
-  const { paths } = inventory;
+): UntrackedVideo[] {
   const tracked = recordings.flatMap(videoPathsOf);
   const known = new Set([...tracked, ...submitted]);
   const videos: UntrackedVideo[] = [];
-  const unreadable: Unreadable[] = [];
-  for (const folder of folders) {
-    const table = paths.join(folder, QUALITY_TABLE);
-    if (!(yield* isListed(inventory, table))) continue;
-    const fault = yield* inventory.ifUnknown("failedVideos", table);
-    if (fault !== undefined) unreadable.push(fault);
-    const failed = (yield* inventory.ifPresent("failedVideos", table)) ?? [];
-    if (failed.length === 0) continue;
+  for (const [table, failed] of Map.groupBy(failedVideos, ({ table }) => table)) {
     const neighbours = recordings
-      .filter(({ state }) => state.files.some(({ path }) => paths.isWithin(folder, path)))
+      .filter(({ files }) => files.some(({ path }) => paths.isWithin(paths.dirname(table), path)))
       .flatMap(videoPathsOf).map((path) => foreignPathOf(path).parts);
     const isNear = (base: readonly string[]) =>
       neighbours.some((parts) => base.every((part, at) => part === parts[at]));
-    for (const typed of failed) {
-      const { place, unreadAt } = yield* locate(inventory, { path: typed }, folder);
-      if (known.has(place ?? typed) || isPoseFile(typed)) continue;
+    for (const { typed, place } of failed) {
       // Without the video, only the end of a path that was typed elsewhere can be compared. A namesake
       // from another day differs in its beginning from the other videos of this table.
       const isKnown = place === undefined &&
         (basesOf(typed, submitted).length > 0 || basesOf(typed, tracked).some(isNear));
-      if (isKnown) continue;
+      if (isKnown || known.has(place ?? typed)) continue;
       known.add(place ?? typed);
-      const video = { recorded: typed, place, unreadAt, fingerprint: undefined };
-      videos.push({ video, kind: "failed", job: undefined });
+      videos.push({ video: { path: typed, place }, kind: "failed", job: undefined });
     }
   }
-  return { videos, unreadable };
+  return videos;
 }
 
 /** Returns the folders, split into their parts, from which `typed` would name one of `paths`. */
@@ -235,8 +200,8 @@ function basesOf(typed: string, paths: readonly string[]): string[][] {
     .map((parts) => parts.slice(0, -tail.length));
 }
 
-function videoPathsOf({ video }: StudyRecording): string[] {
-  return [video.recorded, video.place ?? video.unreadAt ?? video.recorded];
+function videoPathsOf({ video }: Recording): string[] {
+  return [video.path, video.place ?? video.path];
 }
 
 function withoutExtension(path: string): string {

@@ -50,8 +50,8 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
   const freeVideo = `${one(places)}/${one(VIDEO_NAMES)}.mp4`;
   const video = one(existing(".mp4"));
   const file = one(existing(".slp"));
-  if (video === undefined && file === undefined) return `record ${freeVideo}`;
   if (habits === "common") return drawCommonAction(world, random);
+  if (video === undefined && file === undefined) return `record ${freeVideo}`;
   const folders = places.filter((name) => name !== "." && existsSync(world.at(name)));
   const folder = one(folders);
   const target = `${below(3, random) ? one(places) : posix.dirname(file ?? ".")}/${
@@ -75,6 +75,7 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
     [5, below(3, random) ? "track" : "predict", video, output, below(3, random) && 1],
     [2, "batch", video && posix.dirname(video), output, below(2, random)],
     [1, "watch", video, output],
+    [1, "shards", video, output, below(2, random)],
     [1, "stop", video, output],
     [1, "track-arena", video, one(places)],
     [3, "track-poses", editable, below(2, random) ? posix.dirname(file ?? ".") : one(places)],
@@ -109,11 +110,13 @@ export function drawAction(world: StudyWorld, random: Random, habits: Habits): s
 /** Each video is tracked once, and corrected in one file, or saved once under a new name beside it. */
 function drawCommonAction(world: StudyWorld, random: Random): string {
   const videos = world.files(".mp4");
+  if (videos.length === 0) return "record Day1/cage0.mp4";
   const files = Map.groupBy(world.files(".slp"), (path) => posesIn(path).video);
   const untracked = videos.find((path) => !files.has(world.videoAt(path) ?? ""));
   if (untracked !== undefined) {
     const video = world.nameOf(untracked);
-    return `${pick([`track ${video}`, `watch ${video}`, "batch Day1"], random)} Day1/predictions`;
+    const ways = [`track ${video}`, `watch ${video}`, `shards ${video}`, "batch Day1"];
+    return `${pick(ways, random)} Day1/predictions`;
   }
   const own = pick([...files.values()], random) ?? [];
   const edited = own.find((path) => posesIn(path).edits.length > 0);

@@ -1,7 +1,6 @@
 /** Plays one seeded sequence of an owner's actions, under the referee. */
 
 import { ok } from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { errorMessage } from "../../../../lib/base/error_message.ts";
 import { below, SeededRandom } from "../../../../lib/base/random.ts";
 import { UsageError } from "../../../../lib/base/usage_error.ts";
@@ -50,8 +49,10 @@ export async function playSequence(
     ok(report !== undefined);
     if (report instanceof UsageError) {
       const isEmpty = /has no results|only separate studies/.test(report.message);
-      const isAway = /seems to be unmounted/.test(report.message) && existsSync(world.at("AWAY"));
-      ok(isEmpty || isAway, report.message);
+      ok(
+        isEmpty || command.includes(" without ") && /damaged/.test(report.message),
+        report.message,
+      );
       return [];
     }
     history.push(...[...report.warnings, ...report.problems].map((line) => `    ${line}`));

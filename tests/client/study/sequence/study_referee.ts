@@ -83,7 +83,7 @@ export class StudyReferee {
     if (verb === "delete" && statSync(source).isDirectory() && this.#hasLinks(source)) {
       this.#reviewFolders = [];
     }
-    const isByProgram = /^(review|track|predict|batch|watch|stop)/.test(command);
+    const isByProgram = /^(review|track|predict|batch|watch|shards|stop)/.test(command);
     const before = this.#world.files(".slp");
     await this.#world.run(command);
     this.#asWritten = this.#asWritten.filter((path) => !isBelow(target, path) || isByProgram);
@@ -205,14 +205,8 @@ export class StudyReferee {
   answer(report: ExportReport): string[] {
     const world = this.#world;
     const command = `export ${world.nameOf(dirname(report.folder)) || "."}`;
-    if (report.problems.some((line) => line.includes("seems to be unmounted"))) {
-      if (world.mayPlug()) return ["plug", command];
-      const place = report.files.find(({ reason }) => reason === "unreadable")?.file ?? "";
-      this.#reviewFolders = this.#reviewFolders.filter(({ now }) =>
-        isBelow(dirname(report.folder), now)
-      );
-      return [`${command} --drop ${relative(dirname(report.folder), place)}`];
-    }
+    const hasGone = /has gone|have gone|no longer/.test(report.problems.join());
+    if (hasGone && world.mayPlug()) return ["plug", command];
     const row = report.recordings.find(({ problem }) => problem && problem !== "unfinished");
     if (row === undefined) return this.#settleFile(report, command);
     const own = report.files.filter(({ recording }) => recording === row.name).map(({ file }) =>
@@ -221,30 +215,13 @@ export class StudyReferee {
     const listed = own.filter((path) => path.endsWith(".slp"));
     const versions = [...listed, ...listed.flatMap((path) => this.#offeredBeside(path, report))];
     const said = report.problems.join("\n");
-    const lacksVideo = report.problems.some((line) =>
-      /^(.*): Its poses were tracked without/.exec(line)?.[1]?.split(/, | and /).includes(row.name)
-    );
-    if (lacksVideo) {
-      for (const path of listed) this.#rejected.add(keyOf(posesIn(path)));
-      return [`${command} --drop ${row.name}`];
-    }
     if (row.problem === "other_video") {
       const video = own.findLast((path) =>
         path.endsWith(".mp4") && said.includes(`${basename(path)} is not the video`)
       );
-      if (video) {
-        return [
-          `track ${world.nameOf(video)} ${
-            world.nameOf(join(dirname(report.folder), `again${++this.#retracked}`))
-          }`,
-          command,
-        ];
-      }
-      const foreign = report.problems.flatMap((line) =>
-        /(\S+\.slp) has the poses of another/.exec(line)?.[1] ?? []
-      );
-      ok(foreign[0] !== undefined, `the owner cannot settle: ${said}`);
-      return [`delete ${world.nameOf(resolve(foreign[0]))}`, command];
+      ok(video !== undefined, `the owner cannot settle: ${said}`);
+      const output = join(dirname(report.folder), `again${++this.#retracked}`);
+      return [`track ${world.nameOf(video)} ${world.nameOf(output)}`, command];
     }
     const rank = (path: string) => {
       const poses = posesIn(path);
@@ -280,9 +257,13 @@ export class StudyReferee {
       .filter((one) => areRivals(one, poses));
     const isLatest =
       Math.max(0, ...poses.edits) > Math.max(0, ...others.flatMap((one) => one.edits));
-    const mayUse = problems.some((line) =>
+    const offer = problems.findIndex((line) =>
       line.replaceAll("'", "").endsWith(`--use ${shownPath(stray)}`)
     );
+    // The question names a video, and the owner knows whether the poses come from it.
+    const named = /names the video (.*), but no record/.exec(problems[offer - 1] ?? "")?.[1];
+    const mayUse = named !== undefined &&
+      (world.videoAt(resolve(named)) ?? poses.video) === poses.video;
     const isWanted = mayUse && isLatest && !isSmoothed(poses) && !poses.isPartial &&
       !this.#offered.has(keyOf(poses));
     this.#offered.add(keyOf(poses));

@@ -115,6 +115,9 @@ export class StudyWorld {
     track: (video, folder, model) => this.#track(video, folder, { model }),
     predict: (video, folder, model) => this.#track(video, folder, { model, hasTracks: false }),
     "track-arena": (video, folder) => this.#track(video, folder, ARENA),
+    /** The last task of the job merges the others' results. */
+    shards: (video, folder, model) =>
+      this.#track(video, folder, { model, isMerged: true, job: newJobId() }),
     batch: async (videos, folder, model) => {
       const job = newJobId();
       for (const video of this.files(".mp4", this.at(videos))) {

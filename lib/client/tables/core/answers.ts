@@ -1,0 +1,225 @@
+/** Writes the user's answers, `--use` and `--drop`, into the ledger. No answer changes a file. */
+
+import { UsageError } from "../../../base/usage_error.ts";
+import { isPoseFile } from "../../study/core/file_names.ts";
+import type { KnownRun, Ledger } from "../../study/core/ledger.ts";
+import type { Run } from "../../study/core/runs.ts";
+import { isInside, type Unreadable } from "../../study/core/scan.ts";
+import { decideStudy, dropKey, type Recording, type Study } from "../../study/core/study.ts";
+import {
+  asideKeys,
+  copiedFrom,
+  type Version,
+  withoutSuperseded,
+} from "../../study/core/verdict.ts";
+import { missingCopies, missingPaths, straysOf } from "./open_questions.ts";
+import { listRows, type Row, withHeldNames } from "./table_rows.ts";
+import type { UntrackedVideo } from "./untracked_videos.ts";
+
+/** Why a value of `--use` cannot be accepted. */
+export type RefusedChoice =
+  | { readonly type: "nothing"; readonly path: string }
+  | { readonly type: "no_video"; readonly path: string }
+  | { readonly type: "twice"; readonly path: string; readonly other: string }
+  | { readonly type: "unreadable"; readonly fault: Unreadable };
+
+export type Choices =
+  /** `overruled` has the files whose corrections no longer count. */
+  | { readonly type: "chosen"; readonly study: Study; readonly overruled: readonly string[] }
+  | RefusedChoice;
+
+/** Returns a copy of the ledger that also knows every run of the study, whatever becomes of its records. */
+export function ledgerWithRuns({ ledger, scan, recordings, outliers }: Study): Ledger {
+  const next = structuredClone(ledger);
+  const results = outliers.map(({ run }) => run)
+    .filter((run) => run.results.some(({ path }) => isInside(scan, path)));
+  for (const run of [...recordings.flatMap(({ runs }) => runs), ...results]) remember(next, run);
+  return next;
+}
+
+function remember(ledger: Ledger, run: Run): KnownRun {
+  const { key, jobId: job, origin, scope, video } = run;
+  const digests = { untouched: [...run.untouched].sort(), sample: [...run.sample] };
+  return ledger.runs[key] = { ...ledger.runs[key], job, origin, scope, video, ...digests };
+}
+
+/**
+ * Makes the named files count, or in the named folders one file of each recording.
+ *
+ * A folder answers one kind of question: which version counts, or else which video its files are of. So
+ * nobody accepts a video by following the advice for a conflict.
+ *
+ * @param use Absolute paths.
+ */
+export function withChoices(before: Study, use: readonly string[]): Choices {
+  const { scan } = before;
+  const { paths, home } = scan;
+  const filesIn = (path: string, { files }: Pick<Recording, "files">) =>
+    files.filter((file) => paths.isWithin(path, file.path));
+  const confirming = ledgerWithRuns(before);
+  const asked = listRows(before, []).rows;
+  for (const path of use) {
+    const isChoice = !isPoseFile(path) && before.recordings.some((one) => {
+      const file = meantIn(filesIn(path, one), one);
+      return file !== undefined && (file.isAside || one.verdict.type !== "counts");
+    });
+    const strays = before.outliers.filter((one) => filesIn(path, one).length > 0);
+    const confirmed = isChoice ? [] : strays.filter(({ mayConfirm }) => mayConfirm);
+    const rows = asked.filter(({ recording }) => recording && filesIn(path, recording).length > 0);
+    if (confirmed.length === 0 && !before.recordings.some((one) => filesIn(path, one).length > 0)) {
+      const lacksVideo = strays.some(({ reason }) => reason === "unlinked");
+      return { type: lacksVideo ? "no_video" : "nothing", path };
+    }
+    for (const { run, video } of confirmed) {
+      remember(confirming, run).video = { path: video.path, fingerprint: video.fingerprint };
+    }
+    for (const { recording, problem } of isChoice || confirmed.length > 0 ? [] : rows) {
+      if (problem?.type !== "video_replaced") continue;
+      for (const run of recording?.runs ?? []) {
+        remember(confirming, run).accepted = scan.videos.get(problem.video);
+      }
+    }
+  }
+  const study = decideStudy(scan, confirming);
+  const ledger = ledgerWithRuns(study);
+  const overruled: string[] = [];
+  for (const recording of study.recordings) {
+    const { files, runs, verdict, last } = recording;
+    const named = use.flatMap((path) => files.find((file) => file.path === path) ?? []);
+    const meant = use.filter((path) => !isPoseFile(path))
+      .flatMap((path) => meantIn(filesIn(path, recording), recording) ?? []);
+    const [file, ...others] = named.length > 0 ? named : meant;
+    if (file === undefined) continue;
+    // A choice would forget the corrections in a file that the user cannot look at.
+    if (verdict.type === "unreadable") return { type: "unreadable", fault: verdict.fault };
+    const other = others.find(({ poses }) => poses !== file.poses);
+    if (other !== undefined) return { type: "twice", path: file.path, other: other.path };
+    // A whole folder is not reason enough to give up corrections that have gone.
+    if (named.length === 0 && verdict.type === "lost" && verdict.isCorrected) continue;
+    const losers = files.filter(({ poses }) => poses !== file.poses);
+    setAside(ledger, losers, files.filter((one) => !losers.includes(one)));
+    overruled.push(
+      ...losers.filter((one) => one.isCorrected && !one.isAside).map(({ path }) => path),
+    );
+    for (const run of runs) {
+      remember(ledger, run).chosen = run === file.run
+        ? paths.recordedPath(home, file.path)
+        : undefined;
+    }
+    if (last && (named.length > 0 || !last.entry.corrected)) giveUpSource(ledger, recording);
+    if (named.length > 0) dropCopies(ledger, study, { recording });
+  }
+  return { type: "chosen", study: decideStudy(scan, ledger), overruled };
+}
+
+/** The predictions in a folder stand for their corrections too, wherever those are. */
+function meantIn(named: readonly Version[], { files, verdict }: Recording): Version | undefined {
+  const runs = new Set(named.map(({ run }) => run));
+  const family = files.filter((one) => named.includes(one) || one.isExpected && runs.has(one.run));
+  const edited = named.filter((one) => !copiedFrom(one));
+  const file = [family, named, edited].map(withoutSuperseded)
+    .find((live) => new Set(live.map(({ poses }) => poses)).size === 1)?.[0];
+  if (file === undefined || verdict.type !== "counts" || file.isAside) return file;
+  // Nothing is in question. Two models may find the same poses, however, and the index names one.
+  const isRival = file.poses === verdict.file.poses && !runs.has(verdict.file.run);
+  return isRival ? file : undefined;
+}
+
+function setAside(ledger: Ledger, losers: readonly Version[], winners: readonly Version[] = []) {
+  const keysOf = (files: readonly Version[]) =>
+    new Set(files.flatMap((file) => asideKeys(file.run, file)));
+  ledger.aside = [...new Set(ledger.aside).union(keysOf(losers)).difference(keysOf(winners))];
+}
+
+function giveUpSource(ledger: Ledger, { last }: Recording): void {
+  const entry = last && ledger.recordings[last.name];
+  if (entry !== undefined) entry.is_overruled = true;
+}
+
+/** A decision about a recording is also one against its copies that have gone. */
+function dropCopies(ledger: Ledger, { scan }: Study, row: Pick<Row, "recording">): void {
+  ledger.dropped_paths.push(...missingCopies(row).map((copy) => dropKey(copy, scan)));
+}
+
+/** Returns whether a value of `--drop` names a recording or a path, or a folder above it. */
+function isNamedBy(typed: string, name: string): boolean {
+  const wanted = typed.replaceAll("\\", "/").replace(/^\.\/|\/$/g, "").normalize();
+  const found = name.normalize();
+  const isVideo = !isPoseFile(wanted) && found === wanted.replace(/\.\w+$/, "");
+  return found === wanted || isVideo || found.startsWith(`${wanted}/`);
+}
+
+/** A recording that has a sound file is part of the study until that file is moved out. */
+export function mayBeDropped({ recording, problem }: Row): boolean {
+  return problem !== undefined && problem.type !== "unreadable" &&
+    !recording?.files.some(({ isExpected, isAside }) => isExpected && !isAside);
+}
+
+/** Returns the folders without videos and jobs' results, which can be dropped with their later files. */
+export function isDroppableFolder({ scan, recordings }: Study): (folder: string) => boolean {
+  const expected = recordings.flatMap(({ files }) => files.filter(({ isExpected }) => isExpected));
+  const used = [...scan.videos.keys(), ...[...scan.results, ...expected].map(({ path }) => path)];
+  return (folder) =>
+    folder !== scan.home && scan.folders.has(folder) &&
+    !used.some((path) => scan.paths.isWithin(folder, path));
+}
+
+/**
+ * Leaves out the recordings, files and folders that the values name.
+ *
+ * @throws {UsageError} If one names nothing that can be dropped.
+ */
+export function withDrops(
+  study: Study,
+  untracked: readonly UntrackedVideo[],
+  typed: readonly string[],
+): Study {
+  const { scan, recordings } = study;
+  const { paths, home } = scan;
+  const ledger = ledgerWithRuns(study);
+  const listed = listRows(study, untracked);
+  const rows = withHeldNames(listed.rows, ({ problem }) => problem !== undefined);
+  for (const text of typed) {
+    const isNamed = ({ path }: { path: string }) => isNamedBy(text, paths.recordedPath(home, path));
+    const path = paths.resolve(home, text);
+    const named = rows.filter(({ name }) => isNamedBy(text, name));
+    const gone = named.filter(mayBeDropped);
+    for (const row of gone) dropRow(ledger, study, row);
+    const files = [
+      ...straysOf(study).map(({ file }) => file),
+      ...recordings.flatMap(({ files, verdict }) =>
+        files.filter((file) =>
+          !file.isExpected || verdict.type === "conflict" && file.path === path
+        )
+      ),
+    ].filter(isNamed);
+    setAside(ledger, files);
+    const absent = [...scan.unreadable, ...missingPaths(study, rows)].filter(isNamed);
+    ledger.dropped_paths.push(...absent.map((one) => dropKey(one, scan)));
+    const name = paths.recordedPath(home, path);
+    if (files.length > 0 && isDroppableFolder(study)(path)) ledger.dropped_folders.push(name);
+    // A script may repeat its answers.
+    const isRepeated = [...Object.keys(ledger.dropped_videos), ...ledger.dropped_folders]
+      .some((one) => isNamedBy(text, one)) ||
+      recordings.some(({ files }) => files.some((file) => file.isAside && isNamed(file)));
+    if (gone.length + files.length + absent.length > 0 || isRepeated) continue;
+    throw new UsageError(
+      named.length > 0
+        ? `${text} has predictions, so it cannot be dropped. Move its .slp files out of the study first.`
+        : `The study has nothing to drop at ${text}. Give --drop a name that \`sleap-rtc export\` prints.`,
+    );
+  }
+  ledger.dropped_folders = [...new Set(ledger.dropped_folders)];
+  return decideStudy(scan, ledger);
+}
+
+function dropRow(ledger: Ledger, study: Study, row: Row): void {
+  const { name, video: { fingerprint }, recording, last, problem } = row;
+  const job = problem && "job" in problem ? problem.job : undefined;
+  ledger.dropped_videos[name] = { fingerprint, job };
+  const entry = last && ledger.recordings[last.name];
+  if (entry !== undefined) entry.is_dropped = true;
+  setAside(ledger, recording?.files ?? []);
+  for (const run of recording?.runs ?? []) remember(ledger, run).chosen = undefined;
+  dropCopies(ledger, study, row);
+}

@@ -1,0 +1,64 @@
+/** Finds what stops an export, although it is the problem of no single recording. */
+
+import { inputOf } from "../../study/core/job_record.ts";
+import { isInside, type Missing, type Unreadable } from "../../study/core/scan.ts";
+import { isDropped, type Outlier, type Study } from "../../study/core/study.ts";
+import type { Version } from "../../study/core/verdict.ts";
+import type { Row } from "./table_rows.ts";
+
+/** A file whose poses are in no table, and belong to no recording. */
+export interface Stray {
+  readonly file: Version;
+  readonly outlier: Outlier;
+}
+
+export interface OpenQuestions {
+  readonly strays: readonly Stray[];
+  /** The proofreading copies and their folders that have gone. They may have had corrections. */
+  readonly missing: readonly Missing[];
+  readonly faults: readonly Unreadable[];
+}
+
+export function openQuestions(study: Study, rows: readonly Row[]): OpenQuestions {
+  const { scan, ledger, faults } = study;
+  const missing = missingPaths(study, rows).filter((one) => !isDropped(one, scan, ledger));
+  return { strays: straysOf(study).filter(({ file }) => !file.isAside), missing, faults };
+}
+
+export function hasOpenQuestions({ strays, missing, faults }: OpenQuestions): boolean {
+  return strays.length + missing.length + faults.length > 0;
+}
+
+/** Includes those that the user has dropped. */
+export function straysOf({ scan, recordings, outliers }: Study): Stray[] {
+  const { dirname } = scan.paths;
+  const results = [...recordings, ...outliers.filter(({ reason }) => reason === "unlinked")]
+    .flatMap(({ files }) => files.filter(({ isAside }) => !isAside));
+  const inputs = new Set(results.map(({ run }) => inputOf(run.job)?.sha256));
+  const isStray = ({ path, sha256, isCorrected }: Version, { reason, run }: Outlier) => {
+    // The result of a tracker stands for its unchanged input.
+    if (reason === "unlinked") return !inputs.has(sha256);
+    // The results of a stopped job get no table, but somebody may have proofread them.
+    if (reason === "partial") return isCorrected || !run.jobId && run.results.length === 0;
+    return reason === "other_study" &&
+      !run.copies.some((one) => dirname(one.path) === dirname(path));
+  };
+  return outliers.flatMap((outlier) =>
+    outlier.files.filter((file) => isInside(scan, file.path) && isStray(file, outlier))
+      .map((file) => ({ file, outlier }))
+  ).sort((one, other) => one.file.path < other.file.path ? -1 : 1);
+}
+
+/** Includes those that the user has dropped. */
+export function missingPaths({ scan }: Study, rows: readonly Row[]): Missing[] {
+  return [...scan.missingFolders, ...rows.flatMap(missingCopies)];
+}
+
+export function missingCopies({ recording }: Pick<Row, "recording">): Missing[] {
+  if (recording === undefined || recording.verdict.type === "unreadable") return [];
+  const { runs, files } = recording;
+  // A record without a base is of a file that the user has only chosen.
+  return runs.flatMap(({ copies }) => copies)
+    .filter(({ path, record }) => record.base && !files.some((file) => file.path === path))
+    .map(({ path, record }) => ({ path, id: record.sha256 ?? "" }));
+}
