@@ -14,9 +14,9 @@ export async function referencePages(): Promise<{ file: URL; text: string }[]> {
   const parts = {
     "commands.md": await commandReference(),
     "settings.md": `${settingsReference()}\n\n${variableReference()}`,
-    "protocol.md": propertyReference(),
+    "dev/protocol.md": propertyReference(),
     "api_reference.md": messageReference(),
-    "reference/json.md": outputReference(),
+    "json.md": outputReference(),
   };
   return await Promise.all(
     Object.entries(parts).map(async ([name, generated]) => {

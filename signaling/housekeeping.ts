@@ -1,5 +1,5 @@
 /**
- * Renews the rooms in use, and deletes expired rooms from the store (docs/design/security.md#rooms).
+ * Renews the rooms in use, and deletes expired rooms from the store (docs/dev/security.md#rooms).
  *
  * Invariants:
  * 1. A room with workers is renewed at intervals, and when its last worker leaves.

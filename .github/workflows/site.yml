@@ -1,4 +1,4 @@
-# Publishes the manual on GitHub Pages (docs/testing.md#the-manuals-site).
+# Publishes the manual on GitHub Pages (docs/dev/testing.md#the-manuals-site).
 name: Site
 
 on:

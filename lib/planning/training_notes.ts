@@ -15,7 +15,7 @@ import type { TrainedModels } from "./result_place.ts";
 import { type CompleteOptions, localPathsOf, type ModelConfig } from "./training_inputs.ts";
 import type { TrainingPlan } from "./training_plan.ts";
 
-/** The user's API key is never sent to a worker (docs/design/runs.md#running-sleap-nn). */
+/** The user's API key is never sent to a worker (docs/dev/runs.md#running-sleap-nn). */
 const REPORTED_LATER =
   "Weights & Biases: the run is logged offline and downloaded with the results. " +
   "Upload it afterwards with `wandb sync`.";

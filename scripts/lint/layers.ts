@@ -1,4 +1,4 @@
-/** Decides which layer may import which, from file paths. See docs/architecture.md. */
+/** Decides which layer may import which, from file paths. See docs/dev/architecture.md. */
 
 import { folderFault } from "./folders.ts";
 import { type Fault, rule } from "./rule.ts";

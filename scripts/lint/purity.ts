@@ -1,6 +1,6 @@
 /**
  * Lint rule that keeps clocks, randomness, async code and I/O out of the pure folders
- * (docs/architecture.md). It matches names without scopes, so a variable there may not share a
+ * (docs/dev/architecture.md). It matches names without scopes, so a variable there may not share a
  * forbidden global's name.
  */
 

@@ -9,9 +9,16 @@ import { join, posix } from "node:path";
 import { MERMAID_SCRIPT, siteMarkdown } from "./site_markdown.ts";
 
 const INDEX = "docs/README.md";
+const FOLDER_INDEX = /^docs\/[^/]+\/README\.md$/;
 /** Files that a browser shows or downloads as they are. */
 const ASSET = /\.(ipynb|png|svg|webp)$/;
 const SOURCE_FRONT_MATTER = "---\nsearch:\n  exclude: true\nhide: [navigation, toc]\n---";
+
+/** A page that an index lists, by its path in the repository. */
+interface IndexEntry {
+  readonly title: string;
+  readonly path: string;
+}
 
 /** A title with its page or its entries, as in Zensical's `nav`. */
 interface NavigationEntry {
@@ -33,7 +40,7 @@ export interface SiteContents {
  * @throws {Error} If a link leads to no file, or to a page that the index does not list.
  */
 export function collectSite(root: string): SiteContents {
-  const sections = indexSections(readFileSync(join(root, INDEX), "utf8"));
+  const sections = indexSections(root);
   const pages = [INDEX, ...sections.flatMap(({ entries }) => entries.map(({ path }) => path))];
   const reached = new Set(pages);
 
@@ -74,15 +81,22 @@ export function collectSite(root: string): SiteContents {
   return { pages, files, navigation: [{ Home: sitePath(INDEX) }, ...tabs] };
 }
 
-/** Returns each section of the index, with the pages whose links start its list items. */
-function indexSections(
-  index: string,
-): { heading: string; entries: { title: string; path: string }[] }[] {
-  return index.split(/^## /m).slice(1).map((section) => ({
+/** Returns each section of the manual's index, with its pages. */
+function indexSections(root: string): { heading: string; entries: IndexEntry[] }[] {
+  return readFileSync(join(root, INDEX), "utf8").split(/^## /m).slice(1).map((section) => ({
     heading: section.slice(0, section.indexOf("\n")),
-    entries: [...section.matchAll(/^- \[([^\]]+)\]\((\S+?\.md)\)/gm)]
-      .map(([, title = "", href = ""]) => ({ title, path: posix.join("docs", href) })),
+    entries: listedPages(root, INDEX, section),
   }));
+}
+
+/** Returns the pages whose links start list items of `text`. A folder's index adds its own pages. */
+function listedPages(root: string, index: string, text: string): IndexEntry[] {
+  const links = [...text.matchAll(/^- \[([^\]]+)\]\((\S+?\.md)\)/gm)];
+  return links.flatMap(([, title = "", href = ""]) => {
+    const path = posix.join(posix.dirname(index), href);
+    if (!FOLDER_INDEX.test(path)) return [{ title, path }];
+    return [{ title, path }, ...listedPages(root, path, readFileSync(join(root, path), "utf8"))];
+  });
 }
 
 /** Puts docs/ at the top of the site, and all other files in repository/. */

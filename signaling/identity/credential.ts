@@ -8,7 +8,7 @@ import { isRoomId, type RoomId } from "../../lib/base/id.ts";
 export type RandomBytes = (length: number) => Uint8Array;
 
 const ROOM_ID_LENGTH = 12;
-/** 128 bits (docs/design/security.md#rooms); 26 characters of base32. */
+/** 128 bits (docs/dev/security.md#rooms); 26 characters of base32. */
 const TOKEN_BYTES = 16;
 
 /** Generates a public room ID with 60 random bits. */

@@ -148,7 +148,7 @@ export class LegacyPeers implements LegacyAdapter {
     if ((api_key ?? jwt ?? null) !== null) {
       refuse(
         "This server does not support releases of the Python sleap-rtc that use GitHub sign-in " +
-          "or API keys. See docs/upgrading.md for how to forward their jobs.",
+          "or API keys. See docs/migration.md for how to forward their jobs.",
       );
     } else if (!registration.ok) refuse(`register: ${registration.reason}`);
     else if (!this.#ports.isEnabled) {

@@ -1,7 +1,7 @@
 /**
  * Limits the unread bytes that each room has on the bus. Pub/sub has no backpressure, so one room's
  * flood could otherwise delay lease renewals and overflow Redis's output buffers
- * (docs/design/connections.md#server-clusters).
+ * (docs/dev/connections.md#server-clusters).
  */
 
 import type { RoomId } from "../../lib/base/id.ts";

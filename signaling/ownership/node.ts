@@ -1,6 +1,6 @@
 /**
  * Tracks the rooms that one server owns during a session, and routes their inputs and outputs
- * (docs/design/connections.md#server-clusters). This is a pure state machine.
+ * (docs/dev/connections.md#server-clusters). This is a pure state machine.
  */
 
 import type { z } from "zod";

@@ -1,6 +1,6 @@
 /**
  * Decides whether an admin that a worker has reported as unreachable is silent to the server too
- * (docs/design/mesh.md#partitions). It needs no timer, because the worker asks every second.
+ * (docs/dev/mesh.md#partitions). It needs no timer, because the worker asks every second.
  */
 
 import { FAR_PAST, type Instant, msBetween } from "../../lib/base/time.ts";

@@ -243,7 +243,7 @@ export class Rooms {
 
   /**
    * A room with workers never expires. With only clients, it closes at its stored expiry
-   * (docs/design/security.md#rooms).
+   * (docs/dev/security.md#rooms).
    */
   #expire(room: ServerRoom, now: Instant): RoomsEffect[] {
     if (room.workerCount > 0) return [];

@@ -35,7 +35,10 @@ for (const [name, [github, site]] of Object.entries(CONVERSIONS)) {
 async function writeRepository(root: string, guide: string): Promise<void> {
   const files = {
     "docs/README.md":
-      "# Manual\n\n## Reference\n\n- [Guide](jobs.md): a\n- [News](../NEWS.md): b\n",
+      "# Manual\n\n## Reference\n\n- [Guide](jobs.md): a\n- [News](../NEWS.md): b\n" +
+      "\n## Code\n\n- [Index](dev/README.md): c\n",
+    "docs/dev/README.md": "# Code\n\n## Design\n\n- [Mesh](mesh.md): d\n",
+    "docs/dev/mesh.md": "",
     "docs/jobs.md": guide,
     "UNLISTED.md": "",
     "NEWS.md": "[a](docs/README.md#reference)",
@@ -47,13 +50,14 @@ async function writeRepository(root: string, guide: string): Promise<void> {
   }
 }
 
-Deno.test("site: the index gives the navigation, and linked sources become pages", () =>
+Deno.test("site: the indexes give the navigation, and linked sources become pages", () =>
   withFolder(async (root) => {
     await writeRepository(root, "[a](../.hidden/) [b](https://example.org)");
     const { files, navigation } = collectSite(root);
     deepEqual(navigation, [
       { Home: "index.md" },
       { Reference: [{ Guide: "jobs.md" }, { News: "repository/NEWS.md" }] },
+      { Code: [{ Index: "dev/README.md" }, { Mesh: "dev/mesh.md" }] },
     ]);
     const text = (path: string) => String(files.get(path));
     equal(text("jobs.md"), "[a](repository/_hidden.md) [b](https://example.org)\n");

@@ -1,6 +1,6 @@
 /**
  * Decides which tasks are followed at once on a slow line, where each further link takes a large share
- * for its handshake and its pings (invariant 4 in docs/design/liveness.md).
+ * for its handshake and its pings (invariant 4 in docs/dev/liveness.md).
  */
 
 import { newestRun, type Task } from "../../keeper/core/task_record.ts";

@@ -1,6 +1,6 @@
 /**
  * Decides which of a computer's transfers in one direction may move. On a slow line they take turns, so
- * that a batch finishes one file after another (invariant 4 in docs/design/liveness.md).
+ * that a batch finishes one file after another (invariant 4 in docs/dev/liveness.md).
  *
  * 1. Every transfer moves for at least one measurement, because its worker may be on a faster route.
  * 2. If the line is slow, all but the oldest are then held.

@@ -3,7 +3,7 @@
  *
  * To a laptop without a network, every worker looks dead. So a failed attempt counts against a
  * worker only if the room was answering all the while, and only until the next sign of life
- * (invariant 3 in docs/design/liveness.md).
+ * (invariant 3 in docs/dev/liveness.md).
  */
 
 import { setNewest } from "../../base/bounded_map.ts";

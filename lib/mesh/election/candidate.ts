@@ -13,7 +13,7 @@ export interface Candidate {
 
 /**
  * Orders candidates best first: GPU memory descending, then peer ID ascending
- * (docs/design/mesh.md#elections). The queue uses the same order when two workers hold a slot for
+ * (docs/dev/mesh.md#elections). The queue uses the same order when two workers hold a slot for
  * one request.
  *
  * @example

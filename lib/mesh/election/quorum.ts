@@ -1,4 +1,4 @@
-/** Quorum arithmetic (docs/design/mesh.md#partitions). */
+/** Quorum arithmetic (docs/dev/mesh.md#partitions). */
 
 import type { PeerId } from "../../base/id.ts";
 import { addMs, type Instant } from "../../base/time.ts";

@@ -1,6 +1,6 @@
 /**
  * Tracks the current term, and bounds the terms accepted from other workers
- * (docs/design/mesh.md#elections).
+ * (docs/dev/mesh.md#elections).
  */
 
 import { TERM_JUMP_MAX } from "../../protocol/signal/signal_message.ts";

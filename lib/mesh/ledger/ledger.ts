@@ -1,6 +1,6 @@
 /**
  * One replica of a room's ledger: a set of signed, last-writer-wins records. Any worker may forward
- * them, so they outlive their authors (docs/design/mesh.md#ledger).
+ * them, so they outlive their authors (docs/dev/mesh.md#ledger).
  *
  * Invariants:
  * 1. A run or a hold is signed by the worker that it names. Limits are signed with the room key.

@@ -11,7 +11,7 @@
  *    banned, and everything that it wrote is dropped.
  * 4. A rejected change leaves the documents unchanged.
  * 5. The log holds exactly the changes that are in the documents.
- * 6. Only each author's highest generation is stored (docs/design/mesh.md#compaction), up to
+ * 6. Only each author's highest generation is stored (docs/dev/mesh.md#compaction), up to
  *    the limits in `state_limits.ts`.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Limits the memory and time that other workers' changes can cost
- * (docs/design/mesh.md#limits-of-the-room-state). All limits apply before a change is decoded.
+ * (docs/dev/mesh.md#limits-of-the-room-state). All limits apply before a change is decoded.
  */
 
 import type { PeerId } from "../../base/id.ts";

@@ -49,7 +49,7 @@ export interface MeshTiming {
   readonly hearsayMs: number;
 }
 
-/** The production values (docs/design/mesh.md#failure-detection). */
+/** The production values (docs/dev/mesh.md#failure-detection). */
 export const MESH_TIMING: MeshTiming = {
   heartbeatMs: 1_000,
   turnMs: 3_000,

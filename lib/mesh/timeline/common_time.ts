@@ -1,6 +1,6 @@
 /**
  * Estimates a common time for several workers' clocks, from the comparisons in their timelines
- * (docs/design/mesh.md#timelines).
+ * (docs/dev/mesh.md#timelines).
  *
  * The comparisons are replayed in order. One between two unconnected groups of clocks shifts a
  * group onto the other, retroactively. One within a group measures drift, and each of its two

@@ -63,7 +63,7 @@ export class Keepalive {
 
   #tick(receivedBytes: number, addresses: string): void {
     // On a slow line, one frame takes longer than the limit, and answers queue behind it (invariant
-    // 4 in docs/design/liveness.md).
+    // 4 in docs/dev/liveness.md).
     if (receivedBytes !== this.#receivedBytes) this.#hear(receivedBytes, { isWhole: false });
     // A change of the network can break a connection without any error.
     if (addresses !== this.#addresses) this.#isSuspect = true;

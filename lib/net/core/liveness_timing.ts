@@ -1,6 +1,6 @@
 /**
  * The timeouts that decide whether a server, a link or a worker is alive, and the order that they
- * must have. docs/design/liveness.md states the invariants that comments cite by number.
+ * must have. docs/dev/liveness.md states the invariants that comments cite by number.
  */
 
 import type { Backoff } from "../../base/backoff.ts";

@@ -4,7 +4,7 @@
  *
  * A TCP connection whose other end has lost power, or which a firewall has forgotten, reports no
  * error while nothing is sent. So a quiet socket is pinged, and every ping has a deadline
- * (invariant 2 in docs/design/liveness.md).
+ * (invariant 2 in docs/dev/liveness.md).
  */
 
 import { fullJitterMs } from "../../base/backoff.ts";

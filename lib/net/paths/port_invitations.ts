@@ -1,5 +1,5 @@
 /**
- * Decides which links a worker announces its port on, and when (docs/design/connections.md#paths).
+ * Decides which links a worker announces its port on, and when (docs/dev/connections.md#paths).
  */
 
 import { SECOND_MS } from "../../base/time.ts";

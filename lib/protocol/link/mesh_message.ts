@@ -28,7 +28,7 @@ export const heldSchema: z.ZodType<Record<string, number>, Record<string, number
   `Must have at most ${HELD_ACTORS_MAX} actors`,
 );
 
-/** One change to the room state, signed by the worker that made it (docs/design/mesh.md#room-state). */
+/** One change to the room state, signed by the worker that made it (docs/dev/mesh.md#room-state). */
 export const signedChangeSchema = z.object({
   author: peerIdSchema,
   incarnation: z.int().min(0),

@@ -1,6 +1,6 @@
 /**
  * Plans the removals for `room kick` and `room rotate`. The invariants are in
- * docs/design/security.md#removals.
+ * docs/dev/security.md#removals.
  */
 
 import { Failure } from "../../base/failure.ts";

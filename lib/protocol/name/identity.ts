@@ -1,6 +1,6 @@
 /**
  * Self-certifying peer IDs. An ID ends in its binding, a digest of the public key that owns it
- * (docs/design/security.md#identity).
+ * (docs/dev/security.md#identity).
  */
 
 import { createHash, createPublicKey, type KeyObject, verify } from "node:crypto";

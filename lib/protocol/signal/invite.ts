@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes invites: single strings with everything needed to join a room
- * (docs/design/security.md#rooms).
+ * (docs/dev/security.md#rooms).
  */
 
 import { Buffer } from "node:buffer";

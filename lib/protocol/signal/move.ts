@@ -1,6 +1,6 @@
 /**
  * Constants for moving a peer to another server of a cluster without leaving its room
- * (docs/design/connections.md#server-clusters). The server sends `move`, the peer answers `moving`,
+ * (docs/dev/connections.md#server-clusters). The server sends `move`, the peer answers `moving`,
  * and the server closes the socket. The peer then registers with `resumes` and receives `resumed`.
  */
 

@@ -47,7 +47,7 @@ const counted = z.int().min(0).max(COUNTED_MAX).default(0);
  * How far a claim may exceed the room's term. The server forgets terms when it restarts, so it must
  * accept a jump; this allows one election a minute for two years. Higher: a hostile worker gets
  * closer to the largest safe integer, beyond which nobody could claim
- * (docs/design/mesh.md#elections). Lower: a long-lived mesh is refused after a server restart.
+ * (docs/dev/mesh.md#elections). Lower: a long-lived mesh is refused after a server restart.
  */
 export const TERM_JUMP_MAX = 2 ** 20;
 

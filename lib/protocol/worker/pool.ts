@@ -1,6 +1,6 @@
 /**
  * The properties that announce a pool. A pool is listed as a worker in permanent maintenance, so
- * jobs wait for it, and none is sent to it (docs/design/jobs.md#pools).
+ * jobs wait for it, and none is sent to it (docs/dev/jobs.md#pools).
  */
 
 import { z } from "zod";

@@ -1,6 +1,6 @@
 /**
  * Declares the properties that a worker publishes. Their types for readers and writers, their
- * comparisons in `condition.ts` and their reference in docs/protocol.md all come from this table.
+ * comparisons in `condition.ts` and their reference in docs/dev/protocol.md all come from this table.
  * Peers of other versions may send other properties, which are passed on unchanged.
  */
 

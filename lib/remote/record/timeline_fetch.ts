@@ -9,7 +9,7 @@ import { type LinkedOptions, LinkedSession } from "../room/linked_session.ts";
 import type { WorkerClient } from "../room/worker_client.ts";
 import { withWorker } from "../room/worker_request.ts";
 
-/** Links that are dialled at once. Higher: handshakes start to fail (docs/design/connections.md#dialling). */
+/** Links that are dialled at once. Higher: handshakes start to fail (docs/dev/connections.md#dialling). */
 const DIALS_MAX = 3;
 
 /**

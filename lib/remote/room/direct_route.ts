@@ -1,6 +1,6 @@
 /**
  * Serves a session from the workers' remembered ports, for as long as it needs no registration with
- * the server (docs/design/connections.md#workers-first).
+ * the server (docs/dev/connections.md#workers-first).
  */
 
 import { Failure } from "../../base/failure.ts";

@@ -1,6 +1,6 @@
 /**
  * Times a worker's reply. A link delivers in order, so on a slow line the reply waits behind the request,
- * and behind whatever the worker sent before it (invariant 4 in docs/design/liveness.md).
+ * and behind whatever the worker sent before it (invariant 4 in docs/dev/liveness.md).
  */
 
 import { slowestLineMs } from "../../net/core/liveness_timing.ts";

@@ -1,6 +1,6 @@
 /**
  * Handles a configuration's Weights & Biases settings. On a worker, the run is recorded offline and
- * without an API key (docs/design/runs.md#running-sleap-nn).
+ * without an API key (docs/dev/runs.md#running-sleap-nn).
  */
 
 import { z } from "zod";

@@ -1,6 +1,6 @@
 /**
  * Limits how often a GPU's status is published, because the room state keeps every update forever
- * (docs/design/mesh.md#room-state).
+ * (docs/dev/mesh.md#room-state).
  */
 
 import { type Instant, MINUTE_MS, msBetween } from "../../base/time.ts";

@@ -45,7 +45,7 @@ export class CheckedInputs {
     if (code !== undefined) {
       throw new Error(
         `A checkpoint may hold only weights, but ${code}. Use another model, or save the file ` +
-          "again (see docs/reference/training.md#weights-only).",
+          "again (see docs/training.md#weights-only).",
       );
     }
     if (this.#passed.size > REMEMBERED_MAX) this.#passed.clear();

@@ -1,6 +1,6 @@
 /**
  * Records a worker's log in its timeline, with its clock offsets from the other workers
- * (docs/design/mesh.md#timelines).
+ * (docs/dev/mesh.md#timelines).
  */
 
 import type { LinkId, PeerId, RequestId } from "../../base/id.ts";

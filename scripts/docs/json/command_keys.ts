@@ -141,7 +141,7 @@ export const COMMAND_OUTPUT = {
     },
   },
   "Publication": {
-    about: "A [published model](../tracking.md#share-a-model) has these keys in `published`.",
+    about: "A [published model](tracking.md#share-a-model) has these keys in `published`.",
     keys: {
       by: ["text", "Who published it"],
       at_ms: ["number", "When it was published"],

@@ -27,7 +27,7 @@ export const EVENTS = {
       waiting: ["number", "The number of queued jobs, apart from those that are `away`"],
       rank: ["optional text", "A reason for its place besides fair share, such as `high priority`"],
       turn_at: ["text or null", "The ID of the worker that is reserved for it"],
-      cut_off: ["boolean", "The list of workers is [stale](../api_reference.md#worker-lists)."],
+      cut_off: ["boolean", "The list of workers is [stale](api_reference.md#worker-lists)."],
       workers: ["list", "Each worker's [reason](#wait-reason) for not running it"],
       trouble: [
         "optional text",
@@ -38,7 +38,7 @@ export const EVENTS = {
   worker_chosen: {
     about: "The command tries a worker.",
     keys: {
-      worker: ["object", "The worker, as in a [worker list](../api_reference.md#worker-lists)"],
+      worker: ["object", "The worker, as in a [worker list](api_reference.md#worker-lists)"],
       available: ["number", "The number of workers that it was chosen from"],
     },
   },
@@ -235,7 +235,7 @@ export const EVENTS = {
       reason: ["optional text or null", "Why some tasks are not safe. Null if all are."],
       keepers: [
         "optional list",
-        "The IDs of the [workers that store them](../design/jobs.md#keepers)",
+        "The IDs of the [workers that store them](dev/jobs.md#keepers)",
       ],
       not_submitted: ["optional number", "The videos of a batch that could not be submitted"],
       log: ["optional text", "The file that receives the job's further output"],
@@ -292,7 +292,7 @@ export const EVENTS = {
       ok: ["boolean", "False"],
       error: ["text", "The category, such as `mistake`, `no_worker` or `job_failed`"],
       message: ["text", "The problem and the next step, for people"],
-      exit_code: ["number", "The command's [exit code](../commands.md#exit-codes)"],
+      exit_code: ["number", "The command's [exit code](commands.md#exit-codes)"],
       job_id: ["optional text", "The job's ID, if it was submitted"],
       is_queued: ["optional boolean", "The room still intends to run that job."],
     },

@@ -83,7 +83,7 @@ export const RESULTS = {
     },
   },
   "Metrics": {
-    about: "Each row has one model's [quality figures](../files.md#model-quality) on one " +
+    about: "Each row has one model's [quality figures](files.md#model-quality) on one " +
       "validation set.",
     keys: {
       model: ["text", "The model's folder within the job's `folder`, or `.` for that folder"],
@@ -111,7 +111,7 @@ export const RESULTS = {
     } satisfies KeysOf<Omit<Accuracy, keyof typeof FIGURES>>,
   },
   "Accuracy": {
-    about: "A [prediction on labelled frames](../training.md#measure-a-model) has all keys of " +
+    about: "A [prediction on labelled frames](training.md#measure-a-model) has all keys of " +
       "the [test figures](#test-figures), and these. In Python, the object is `result.accuracy`, " +
       "and in TypeScript `results.predictions[0].accuracy`.",
     keys: {
@@ -152,8 +152,7 @@ export const RESULTS = {
     } satisfies KeysOf<SweepRow>,
   },
   "Quality row": {
-    about:
-      "Each row describes one video, as in the [quality table](formats.md#the-quality-table). " +
+    about: "Each row describes one video, as in the [quality table](files.md#the-quality-table). " +
       "A figure is null if it was not measured or does not apply. Shares are from 0 to 1.",
     keys: {
       video: ["text", "The input. For labels with several videos, the video's name follows."],
@@ -193,7 +192,7 @@ export const RESULTS = {
     } satisfies KeysOf<QualityFlag>,
   },
   "Possible swap": {
-    about: "Identities [may have swapped](../proofreading.md#find-the-swaps) in this place. " +
+    about: "Identities [may have swapped](proofreading.md#find-the-swaps) in this place. " +
       "Workers before 0.3.0 record only `kind` and `range`.",
     keys: {
       kind: ["text", "`contact`, `crossing` or `reappearance`"],

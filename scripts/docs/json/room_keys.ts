@@ -47,7 +47,7 @@ export const ROOM_OUTPUT = {
       gpus: ["number", "Their GPUs"],
       free_gpus: ["list", "The [GPUs that could start a training now](#free-gpu)"],
       queued: ["number", "The waiting jobs of all members"],
-      stale: ["boolean", "The list of workers is [stale](../api_reference.md#worker-lists)."],
+      stale: ["boolean", "The list of workers is [stale](api_reference.md#worker-lists)."],
       jobs: ["list", "Your active [jobs](#listed-job), then up to five finished ones"],
       single_copies: ["list", "The [data that only one online worker has](#single-copy)"],
     } satisfies KeysOf<Omit<StatusJson, keyof JoinedRoomJson>>,
@@ -112,7 +112,7 @@ export const ROOM_OUTPUT = {
     keys: {
       workers: [
         "list",
-        "The matching workers, as in a [worker list](../api_reference.md#worker-lists)",
+        "The matching workers, as in a [worker list](api_reference.md#worker-lists)",
       ],
       left_out: ["optional number", "The workers that are missing from an incomplete list"],
       total_count: ["number", "The workers that have not left, before the filters"],
@@ -141,7 +141,7 @@ export const ROOM_OUTPUT = {
       stale_ms: ["number", "How long its source has been partitioned, or 0"],
       worker: [
         "optional object",
-        "The worker that came, changed or left, as in a [worker list](../api_reference.md#worker-lists)",
+        "The worker that came, changed or left, as in a [worker list](api_reference.md#worker-lists)",
       ],
       before: [
         "optional object",

@@ -27,7 +27,7 @@ export const SERVER_MESSAGES: Readonly<Record<string, KeyTable>> = {
       signature: ["text", "By the machine key. It proves that the peer owns its ID."],
       member_key: ["text", "The public key that is [derived from the token](#authentication)"],
       member_signature: ["text", "By that key. It proves that the peer has the invite."],
-      metadata: ["object", "Its `tags` and [`properties`](protocol.md#worker-properties)"],
+      metadata: ["object", "Its `tags` and [`properties`](dev/protocol.md#worker-properties)"],
       version: ["optional text", "Its version of sleap-rtc. Other programs leave it out."],
       id_token: ["optional text", "Its sign-in. The server keeps that user while it is connected."],
       sponsor: [
@@ -58,9 +58,12 @@ export const SERVER_MESSAGES: Readonly<Record<string, KeyTable>> = {
       registry: ["optional boolean", "False if the room or this peer does not use the mesh"],
       has_standalone: ["optional boolean", "A worker is outside the mesh."],
       room_name: ["optional text", "The room's name, if it has one"],
-      pass: ["optional object", "The invite's [pass](protocol.md#handshake). The owner has none."],
+      pass: [
+        "optional object",
+        "The invite's [pass](dev/protocol.md#handshake). The owner has none.",
+      ],
       room_key: ["optional text", "The room's public key, which has signed `pass`"],
-      removals: ["optional list", "The room's signed [removals](protocol.md#handshake)"],
+      removals: ["optional list", "The room's signed [removals](dev/protocol.md#handshake)"],
       link_help: ["optional object", "[Settings](#link_help) for links across networks"],
       version: ["optional text", "The server's version of sleap-rtc"],
     } satisfies Fields<FromServer, "registered_auth">,
@@ -77,7 +80,7 @@ export const SERVER_MESSAGES: Readonly<Record<string, KeyTable>> = {
     } satisfies KeysOf<RegisteredPeer>,
   },
   "`link_help`": {
-    about: "These settings help peers to [connect](reference/servers.md#relays) across networks.",
+    about: "These settings help peers to [connect](server_deployment.md#relays) across networks.",
     keys: {
       stun_port: ["optional number", "The UDP port of the server's own STUN service"],
       ice_servers: [

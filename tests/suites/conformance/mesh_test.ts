@@ -1,6 +1,6 @@
 /**
  * Checks the specification's mesh, election and room state examples on real nodes in simulated
- * time. Differences are listed in docs/deviations.md.
+ * time. Differences are listed in docs/dev/deviations.md.
  */
 
 import assert from "node:assert/strict";

@@ -1,6 +1,6 @@
 /**
  * The specification's HTTP and WebSocket examples, against a real server. Differences are listed in
- * docs/deviations.md.
+ * docs/dev/deviations.md.
  */
 
 import assert from "node:assert/strict";

@@ -5,7 +5,7 @@ import { LIVENESS_TIMING } from "../../../lib/net/core/liveness_timing.ts";
 
 Deno.test("docs: the design shows every timeout of servers and links, with its value", async () => {
   const page = await Deno.readTextFile(
-    new URL("../../../docs/design/liveness.md", import.meta.url),
+    new URL("../../../docs/dev/liveness.md", import.meta.url),
   );
   const shown = [...page.matchAll(/^\| `(\w+)` +\| (.+?) +\|/gm)].map((row) => row.slice(1));
   const { slowestBytesPerSecond: _rate, slowLineFactor: _factor, ...timeouts } = LIVENESS_TIMING;

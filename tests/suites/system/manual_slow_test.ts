@@ -125,7 +125,7 @@ async function sampleScene(lab: Terminals, laptop: Terminals): Promise<Reader> {
 async function startRealLab(lab: Terminals, laptop: Terminals): Promise<string> {
   const trainer = `--sleap-nn "${programPath("SLEAP_NN")}" --untried`;
   await startLab(lab, laptop, `${trainer} --name gpu-1 --gpu-memory 0 --no-direct`);
-  return `"${programPath("SLEAP_PYTHON")}" "${join(ROOT, "tests/suites/docs/mouse_study.py")}"`;
+  return `"${programPath("SLEAP_PYTHON")}" "${join(ROOT, "docs/mouse_study.py")}"`;
 }
 
 /** A laptop that has the drawn study and the tutorial's scripts. */

@@ -36,7 +36,7 @@ const LOSSES = [
   },
 ];
 
-/** The files that docs/design/runs.md does not list as flushed. */
+/** The files that docs/dev/runs.md does not list as flushed. */
 function unflushedFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -61,5 +61,5 @@ export function upgradeAdvice(
     lines.push(`Add its configuration keys: python3 scripts/sleap_nn_keys.py ${trainer}`);
     lines.push("List its new options and heads in lib/sleap/runner/sleap_nn_version.ts.");
   }
-  return [...lines, "To make it the tested release, see docs/design/sleap_nn.md."];
+  return [...lines, "To make it the tested release, see docs/dev/sleap_nn.md."];
 }

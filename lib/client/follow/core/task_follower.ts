@@ -8,7 +8,7 @@
  * 3. A source that has refused is not asked again. One that was unreachable is asked again once the
  *    room has had time to declare it dead, or as soon as it or this computer is back. Unless retries
  *    are turned off, a worker is given up only just after a failed attempt that counts against it
- *    (invariant 3 in docs/design/liveness.md).
+ *    (invariant 3 in docs/dev/liveness.md).
  * 4. Once faults end, it reaches an outcome, which agrees with the record. If they never end, it stops
  *    at the deadline of the task's next step.
  * 5. It never waits for the events of a run whose last event it has received.

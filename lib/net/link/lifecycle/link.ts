@@ -6,7 +6,7 @@
 import type { LinkId, Sha256 } from "../../../base/id.ts";
 import type { LinkSignal } from "../../../protocol/signal/link_signal.ts";
 
-/** A WebRTC implementation (docs/design/connections.md#webrtc-backends). */
+/** A WebRTC implementation (docs/dev/connections.md#webrtc-backends). */
 export type WebRtcName = "native" | "werift";
 /**
  * A transport: WebRTC, a WebSocket relayed by the server, a relay through another worker, or TLS to

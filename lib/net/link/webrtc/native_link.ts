@@ -80,7 +80,7 @@ export class NativeLink implements Link {
    * The offerer's candidates, which the answerer does not try until `LEAD_MS` has passed. The
    * answerer starts DTLS as soon as its own ICE connects. If the offerer is not ready by then, it
    * either loses the first flight, which is resent after a second, or fails and leaves the answerer
-   * waiting for half a minute (docs/design/connections.md#webrtc-backends).
+   * waiting for half a minute (docs/dev/connections.md#webrtc-backends).
    */
   #untried: CandidateSignal[] | undefined;
   #lead: ReturnType<typeof setTimeout> | undefined;

@@ -96,7 +96,7 @@ export function findCodeInCheckpoints(files: readonly InputFile[]): Promise<stri
 /** Words the refusal of a publication in which {@linkcode findCode} has found `code`. */
 export function publishingRefusal(code: string): string {
   return `A published model may hold only weights, but ${code}. Publish it without that file, or ` +
-    "save the file again (see docs/reference/training.md#weights-only).";
+    "save the file again (see docs/training.md#weights-only).";
 }
 
 async function firstFault(

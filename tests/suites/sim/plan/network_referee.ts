@@ -1,5 +1,5 @@
 /**
- * Checks the invariants of docs/design/liveness.md against what the simulated network really did. The
+ * Checks the invariants of docs/dev/liveness.md against what the simulated network really did. The
  * numbers continue those of `plan_referee.ts`.
  *
  * 13. While no host or route changes, a task gets at most one run for each group of workers, plus one

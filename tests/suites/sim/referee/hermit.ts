@@ -8,7 +8,7 @@ import type { WorkerLife } from "../world/worker_life.ts";
  * A room's first worker that is cut off before it learns of any other is a majority by itself. It
  * cannot detect this, because isolation looks like an empty room. It may lead as long as no worker
  * follows it, because it then decides only for itself, as every worker does
- * (docs/design/runs.md#ownership). Requiring the server's confirmation instead would make a
+ * (docs/dev/runs.md#ownership). Requiring the server's confirmation instead would make a
  * one-worker lab read-only whenever the server is down.
  */
 export function isHermit(life: WorkerLife, lives: readonly WorkerLife[]): boolean {

@@ -1,4 +1,4 @@
-/** Checks invariant 2 of docs/design/liveness.md against what the simulated network really did. */
+/** Checks invariant 2 of docs/dev/liveness.md against what the simulated network really did. */
 
 import { SERVER } from "../network/signal_server.ts";
 import type { SimTime } from "../base/timeline.ts";

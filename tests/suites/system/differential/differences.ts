@@ -1,6 +1,6 @@
 /** The deliberate differences from sleap-nn that the comparison allows. The manual lists the same. */
 
-/** Each is named as in `docs/reference/sleap.md`. */
+/** Each is named as in `docs/sleap.md`. */
 export const DIFFERENCES = [
   "Frame numbers",
   "Video length",

@@ -5,7 +5,7 @@ import { DIFFERENCES } from "./differences.ts";
 
 Deno.test("the manual lists every allowed difference from sleap-nn, and no other", async () => {
   const page = await Deno.readTextFile(
-    new URL("../../../../docs/reference/sleap.md", import.meta.url),
+    new URL("../../../../docs/sleap.md", import.meta.url),
   );
   deepEqual([...page.matchAll(/^- \*\*(.+?)\.\*\*/gm)].map(([, name]) => name), [...DIFFERENCES]);
 });

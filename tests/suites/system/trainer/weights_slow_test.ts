@@ -71,7 +71,7 @@ Deno.test("sleap-nn: best.ckpt is the best of several, and predicts even with sa
   equal((await publishing.exited(LONG_HANG_MS)).code, EXIT.usage);
   match(publishing.text.stderr, /would import "omegaconf/);
   const manual = await Deno.readTextFile(
-    new URL("../../../../docs/reference/training.md", import.meta.url),
+    new URL("../../../../docs/training.md", import.meta.url),
   );
   const [, snippet = ""] = /```python\n(import torch[^`]+)```/.exec(manual) ?? [];
   await lab.runPython("-c", snippet.replaceAll("best.ckpt", best));
