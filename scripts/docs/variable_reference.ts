@@ -6,7 +6,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   SLEAP_RTC_LOG: "The log format, `json` or `pretty`",
   SLEAP_RTC_NOTIFY: "The default for [`--notify`](jobs.md#background-jobs-and-notifications)",
   SLEAP_RTC_LOCAL: "If `1`, SLEAP's GUI and scripts run their jobs on this computer",
-  SLEAP_RTC_OPTIONS: "[Options](sleap.md#options-and-limits) for the jobs of the GUI and scripts",
+  SLEAP_RTC_OPTIONS: "[Options](sleap.md#options) for the jobs of the GUI and scripts",
   SLEAP_RTC_REDIS_PASSWORD: "The password for `signal --cluster`",
   SLEAP_RTC_DYNAMODB_TABLE: "The default for `signal --dynamodb-table`",
   COGNITO_USER_POOL_ID: "The server's [Cognito pool](server_deployment.md#cognito)",
