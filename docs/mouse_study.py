@@ -73,7 +73,7 @@ def locate(
     ahead, right = np.array(offsets, dtype=float).T
     right += 0.01 * np.sin(7.1 * moment + mouse) * np.minimum(ahead + 22, 0) ** 2
     turn = np.array([[np.cos(heading), np.sin(heading)], [-np.sin(heading), np.cos(heading)]])
-    return centre + np.stack([ahead, right], axis=1) @ turn
+    return np.asarray(centre + np.stack([ahead, right], axis=1) @ turn)
 
 
 def draw(moment: float, is_white: bool, walk: Walk = placement) -> np.ndarray:
@@ -97,7 +97,7 @@ def draw(moment: float, is_white: bool, walk: Walk = placement) -> np.ndarray:
         for offset, size, surface in ovals:
             box = (tuple(locate(mouse, moment, [offset], walk)[0]), size, degrees)
             cv2.ellipse(picture, box, shades[surface], -1, cv2.LINE_AA)
-    return cv2.GaussianBlur(picture, (0, 0), 0.7)
+    return np.asarray(cv2.GaussianBlur(picture, (0, 0), 0.7))
 
 
 def film(path: Path, pictures: list[np.ndarray]) -> None:

@@ -21,8 +21,7 @@ from numpy.testing import assert_allclose, assert_array_equal
 
 Pose = dict[str, Any]
 MANUAL = "".join(
-    Path(sys.argv[1], page).read_text("utf-8")
-    for page in ("files.md", "first_model.md")
+    Path(sys.argv[1], page).read_text("utf-8") for page in ("files.md", "first_model.md")
 )
 RECIPES = re.findall(r"```python\n(.*?)```", MANUAL, re.DOTALL)
 unused_recipes = set(RECIPES)

@@ -9,7 +9,7 @@ import { PAGES, ROOT } from "./pages.ts";
 const SOURCES = [
   "{lib,signaling,scripts,tests}/**/*.{ts,tsx,py,sh}",
   "deploy/*",
-  "docs/**/*.md",
+  "docs/**/*.{md,py}",
   "*.md",
 ];
 /** References to documents that are not in this repository. */
