@@ -84,7 +84,8 @@ const parser = merge(
 
 export const trainCommand = defineCommand({
   examples: [
-    "sleap-rtc train labels.slp --type bottomup",
+    "sleap-rtc train labels.slp",
+    "sleap-rtc train labels.slp --type bottomup --epochs 20 --predict",
     "sleap-rtc train labels.slp --write-config configs",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --config centered_instance.yaml",
@@ -92,7 +93,6 @@ export const trainCommand = defineCommand({
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --detach --notify desktop",
     "sleap-rtc train labels.pkg.slp --config bottomup.yaml --sweep learning-rate=0.001,0.0001",
     "sleap-rtc train monday.slp tuesday.slp --config bottomup.yaml",
-    "sleap-rtc train labels.pkg.slp --runner demo --epochs 20 --predict",
     "sleap-rtc train labels.pkg.slp --config centroid.yaml --min-gpu-memory 16000 --json",
   ],
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],

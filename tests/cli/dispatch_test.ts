@@ -1,7 +1,8 @@
 /** Tests command selection, help, usage errors, and the refusal of secrets on the command line. */
 
-import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { COMMON_OPTIONS } from "../../lib/cli/command/help_page.ts";
+import { extractOptionNames } from "@optique/core/usage";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { ADVANCED_OPTIONS, COMMON_OPTIONS } from "../../lib/cli/command/help_page.ts";
 import { chooseCommand, COMMAND_ALIASES, COMMANDS } from "../../lib/cli/command_list.ts";
 import { completionCommand } from "../../lib/cli/completion.ts";
 import { enter } from "../../lib/cli/dispatch.ts";
@@ -83,14 +84,44 @@ Deno.test("help lists arguments and common options first, and each option once",
   }
 });
 
+function listedFlags(help: string): string[] {
+  return help.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm) ?? [];
+}
+
+Deno.test("train and track leave their advanced options to help --all", async () => {
+  for (const name of ["train", "track"]) {
+    const usual = await helpOf(name);
+    const complete = await helpOf("--all", name);
+    const omitted = new Set(listedFlags(complete)).difference(new Set(listedFlags(usual)));
+    deepEqual(omitted, new Set(ADVANCED_OPTIONS[name]));
+    for (const flag of omitted) doesNotMatch(usual, new RegExp(`${flag}(?![\\w-])`));
+    doesNotMatch(usual, /--rtc|--legacy|--token-file|--secret-file|--model-digest|--export/);
+    ok(usual.includes(`Run \`sleap-rtc help --all ${name}\``));
+    for (const args of [["help", "--all", name], ["help", name, "--all"], [name, "-h", "--all"]]) {
+      const io = fakeIo({ columns: 80 });
+      equal(await enter(args, io), 0);
+      equal(io.outLines.join("\n"), complete, args.join(" "));
+    }
+  }
+  match(await helpOf("track"), /run `sleap-rtc export`/);
+});
+
+Deno.test("the complete help of a command lists all its options", async () => {
+  for (const { name, load } of COMMANDS.filter((entry) => entry.name !== "completion")) {
+    const flags = [...extractOptionNames((await load()).parser.usage)];
+    const listed = listedFlags(await helpOf(name, "--all"));
+    deepEqual(flags.filter((flag) => flag.startsWith("--") && !listed.includes(flag)), [], name);
+  }
+});
+
 Deno.test("help wraps between words, and states defaults in words", async () => {
   for (const { name } of COMMANDS.filter((entry) => entry.name !== "completion")) {
-    const [options = ""] = (await helpOf(name)).split("\nExamples:");
+    const [options = ""] = (await helpOf(name, "--all")).split("\nExamples:");
     for (const line of options.split("\n").slice(2)) {
       ok(line.length <= 80 && !/^ *,|\["/.test(line), `${name}: ${line}`);
     }
   }
-  match(await helpOf("train"), /retries\)\s+\(default:\s+10\)/);
+  match(await helpOf("train", "--all"), /retries\)\s+\(default:\s+10\)/);
 });
 
 Deno.test("an alias runs its command, unless the line has a command", async () => {

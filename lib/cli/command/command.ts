@@ -18,7 +18,7 @@ import {
 import type { Io } from "../terminal/io.ts";
 import { errorObject, printUsageErrorJson } from "./error_object.ts";
 import { type FailureReport, failureReportOf } from "./failure_report.ts";
-import { COMMON_OPTIONS, optionLines } from "./help_page.ts";
+import { type HelpLevel, helpLevel, optionLines } from "./help_page.ts";
 import { packArguments, unpackArguments } from "./long_line.ts";
 import { withRoomFlags } from "./room_hint.ts";
 
@@ -46,6 +46,8 @@ const PARSER_ERROR_REWRITES: readonly (readonly [RegExp, string])[] = [
 export interface CommandDefinition<T extends object> {
   /** Complete command lines. */
   readonly examples: readonly string[];
+  /** A sentence after the examples, which names the command that usually follows. */
+  readonly nextStep?: string;
   /** Exit codes besides those that all commands share. */
   readonly exits: readonly ExitName[];
   readonly parser: Parser<"sync", T, unknown>;
@@ -125,8 +127,8 @@ async function execute<T extends object>(
     help: {
       option: { names: ["--help", "-h"] },
       onShow: (_exitCode, page) => {
-        const isBrief = definition.name in COMMON_OPTIONS && !words.includes("--help");
-        for (const line of helpLines(definition, page, io, isBrief)) io.out(line);
+        const level = helpLevel(definition.name, words);
+        for (const line of helpLines(definition, page, io, level)) io.out(line);
         ended = EXIT.ok;
       },
     },
@@ -218,11 +220,13 @@ function shortUsage(usage: Usage): Usage {
 }
 
 function helpLines(
-  { name, purpose, parser, examples, exits }: CommandTitle & Omit<CommandDefinition<object>, "run">,
+  definition: CommandTitle & Omit<CommandDefinition<object>, "run">,
   page: DocPage,
   { columns, isColored }: Io,
-  isBrief: boolean,
+  level: HelpLevel,
 ): string[] {
+  const { name, purpose, parser, examples, nextStep, exits } = definition;
+  const isBrief = level === "brief";
   const codes = [...new Set([...COMMON_EXITS, ...exits])]
     .sort((one, other) => EXIT[one] - EXIT[other])
     .map((name) => `  ${String(EXIT[name]).padStart(3)}  ${EXIT_MEANINGS[name]}`);
@@ -232,15 +236,19 @@ function helpLines(
     ...optionLines(name, page, {
       columns: Math.max(HELP_COLUMNS_MIN, columns),
       isColored,
-      isBrief,
+      level,
     }),
     "",
     "Examples:",
     ...examples.slice(0, isBrief ? BRIEF_EXAMPLES : undefined).map((example) => `  ${example}`),
     "",
+    ...nextStep === undefined ? [] : [nextStep, ""],
     ...isBrief
-      ? [`Run \`sleap-rtc ${name} --help\` for all options and the exit codes.`]
+      ? [`Run \`sleap-rtc ${name} --help\` for more options and the exit codes.`]
       : ["Exit codes:", ...codes],
+    ...level === "usual"
+      ? ["", `Run \`sleap-rtc help --all ${name}\` for connection and administration options.`]
+      : [],
   ];
 }
 

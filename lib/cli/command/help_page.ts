@@ -16,9 +16,9 @@ export const COMMON_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     "--after",
     "--tracking",
     "--max-tracks",
-    "--export",
     "--frames",
     "--resume",
+    "--replace",
     ...JOB_OPTIONS,
   ],
   run: JOB_OPTIONS,
@@ -27,39 +27,64 @@ export const COMMON_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   signal: ["--port", "--host", "--public-url", "--data"],
 };
 
+const ADVANCED_JOB_OPTIONS = [
+  ...["--server", "--ca", "--invite-file", "--room-id", "--token-file", "--secret-file"],
+  ...["--rtc", "--legacy", "--reattach", "--failover-after", "--no-failover", "--log-level"],
+  ...["--runner", "--trainer-version", "--no-cache", "--wait", "--no-wait", "--time"],
+];
+
+/**
+ * The options that a command's help lists only with `--all`. They concern connections and
+ * administration, or have a simpler alternative, as `--export` has in the command `export`.
+ */
+export const ADVANCED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  train: ADVANCED_JOB_OPTIONS,
+  track: [...ADVANCED_JOB_OPTIONS, "--shards", "--model-digest", "--export"],
+};
+
+/** `brief` has only the common options, `usual` all but the advanced ones, and `complete` all. */
+export type HelpLevel = "brief" | "usual" | "complete";
+
+/** Returns how much help the arguments `words` of the command `name` ask for. */
+export function helpLevel(name: string, words: readonly string[]): HelpLevel {
+  if (words.includes("--all")) return "complete";
+  if (name in COMMON_OPTIONS && !words.includes("--help")) return "brief";
+  return name in ADVANCED_OPTIONS ? "usual" : "complete";
+}
+
 /** A longer option gets a line of its own, so that it does not narrow every description. */
 const TERM_COLUMNS_MAX = 24;
 
 interface HelpLayout {
   readonly columns: number;
   readonly isColored: boolean;
-  readonly isBrief: boolean;
+  readonly level: HelpLevel;
 }
 
-/**
- * Returns the sections of the help of the command `name`, each after an empty line. A brief help has
- * only the arguments and the common options.
- */
+/** Returns the sections of the help of the command `name`, each after an empty line. */
 export function optionLines(
   name: string,
   page: DocPage,
-  { columns, isColored, isBrief }: HelpLayout,
+  { columns, isColored, level }: HelpLayout,
 ): string[] {
   const entries = page.sections.flatMap(({ entries }) => entries);
   const positional = entries.filter(({ term }) => term.type !== "option");
-  const common = (COMMON_OPTIONS[name] ?? []).flatMap((flag) => entries.filter(named(flag)));
-  const help = entries.filter(named("--help"));
-  const moved = new Set([...positional, ...common, ...help]);
+  const entriesOf = (flags: readonly string[] = []) =>
+    flags.flatMap((flag) => entries.filter(named(flag)));
+  const common = entriesOf(COMMON_OPTIONS[name]);
+  const help = entriesOf(["--help"]);
+  const omitted = level === "complete" ? [] : entriesOf(ADVANCED_OPTIONS[name]);
+  const taken = new Set([...positional, ...common, ...help, ...omitted]);
   const others = page.sections
     .toSorted((one, other) => Number(one.title !== undefined) - Number(other.title !== undefined))
     .map(({ title = "Options", entries }) => ({
       title,
-      entries: entries.filter((entry) => !moved.has(entry)),
+      entries: entries.filter((entry) => !taken.has(entry)),
     }));
   const sections = [
     { title: "Arguments", entries: positional },
     { title: "Common options", entries: common },
-    ...isBrief ? [] : [...others, { title: "Help", entries: help }],
+    ...level === "brief" ? [] : [...others, { title: "Help", entries: help }],
   ].filter(({ entries }) => entries.length > 0);
   const lengths = sections.flatMap(({ entries }) => entries.map((entry) => termOf(entry).length));
   const width = Math.max(0, ...lengths.filter((length) => length <= TERM_COLUMNS_MAX));

@@ -32,7 +32,7 @@ class Room:
         program: ``sleap-rtc``, where it is not on ``PATH``; or the words that call it.
 
     Other arguments of its methods are the program's options: ``min_gpu_memory=16000`` is
-    ``--min-gpu-memory 16000``, as ``sleap-rtc train --help`` explains it.
+    ``--min-gpu-memory 16000``, as ``sleap-rtc help --all train`` explains it.
     """
 
     def __init__(
