@@ -4,12 +4,12 @@ import { Failure } from "../../base/failure.ts";
 import type { PeerId } from "../../base/id.ts";
 import type { Log } from "../../base/log.ts";
 import { missingMembers } from "../../protocol/member/member_list.ts";
-import { bindingIn } from "../../protocol/name/identity.ts";
+import { bindingIn, type PublicKey } from "../../protocol/name/identity.ts";
 import { fetchMembers, sendMembers } from "./member_api.ts";
 import type { RoomMemory } from "./room_memory.ts";
 import type { RoomCredentials } from "./server_api_call.ts";
 
-/** Machines that cause no further request. Higher: more memory. */
+/** Pairs of a machine and an invite that cause no further request. Higher: more memory. */
 const SEEN_MAX = 1_000;
 
 /** One worker's requests for the member list, one at a time. */
@@ -29,11 +29,15 @@ export class MemberSync {
     this.#log = log;
   }
 
-  /** The server has admitted a peer. A new machine has changed the list. */
-  joined(peerId: PeerId): void {
-    if (this.#seen.has(bindingIn(peerId))) return;
+  /**
+   * The server has admitted a peer. The list has changed if its machine is new, or has another
+   * invite than before.
+   */
+  joined(peerId: PeerId, memberKey: PublicKey | undefined): void {
+    const admission = [bindingIn(peerId), memberKey].join();
+    if (this.#seen.has(admission)) return;
     if (this.#seen.size >= SEEN_MAX) this.#seen.clear();
-    this.#seen.add(bindingIn(peerId));
+    this.#seen.add(admission);
     this.request();
   }
 

@@ -315,7 +315,7 @@ export class MeshPeer {
       case "link_relayed":
         return this.#hub.relayed(message.link_id, message.ticket);
       case "peer_joined":
-        this.#memberSync.joined(message.peer.peer_id);
+        this.#memberSync.joined(message.peer.peer_id, message.member_key);
         break;
       case "server_draining":
         // A server that names a time to retry is not down, so a first start keeps waiting for it.

@@ -197,7 +197,12 @@ export const fromServerSchema = z.discriminatedUnion("type", [
   }),
   /** Updates `has_standalone`. Sent only to workers with the capability `room_queries`. */
   z.object({ type: z.literal("standalone_changed"), has_standalone: z.boolean() }),
-  z.object({ type: z.literal("peer_joined"), peer: registeredPeerSchema }),
+  z.object({
+    type: z.literal("peer_joined"),
+    peer: registeredPeerSchema,
+    /** The key of its invite, as `/members` lists it. A server of 0.7.0 omits it. */
+    member_key: publicKeySchema.optional(),
+  }),
   z.object({
     type: z.literal("peer_left"),
     peer_id: peerIdSchema,

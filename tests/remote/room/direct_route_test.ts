@@ -4,6 +4,7 @@ import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { SILENT_LOG } from "../../../lib/base/log.ts";
 import { deleteRoom } from "../../../lib/remote/room/room_api.ts";
+import { FOR_EVERYONE, RoomOwner } from "../../../lib/remote/room/room_owner.ts";
 import { Session, type SessionOptions } from "../../../lib/remote/room/session.ts";
 import { WorkerClient } from "../../../lib/remote/room/worker_client.ts";
 import { DirectPort } from "../../../lib/net/paths/direct_port.ts";
@@ -61,7 +62,7 @@ class Scene {
     const leave = () => left ??= worker.peer.leave();
     this.held.defer(leave);
     await until(name, () => worker.isRegistered);
-    return { peerId: identity.peerIdOf(name), leave };
+    return { peerId: identity.peerIdOf(name), peer: worker.peer, leave };
   }
 
   async open(more: Partial<SessionOptions> = {}): Promise<Session> {
@@ -126,6 +127,32 @@ Deno.test("workers first: a known admin answers as the server would, and links s
       const text = await (await fetch(new URL("/metrics", scene.options.room.server))).text();
       return /discovery_seconds_count\{way="direct"\} [1-9]/.test(text) || undefined;
     });
+  }));
+
+Deno.test("workers first: a worker admits a known computer that has changed to a personal invite", () =>
+  Scene.with(async (scene) => {
+    const { room, identity } = scene.options;
+    const second = await scene.worker("second", room, { hasPort: true });
+    await scene.untilListed(2);
+    const owner = new RoomOwner(room, SIGNAL);
+    for (const invitation of [FOR_EVERYONE, { ...FOR_EVERYONE, name: "ann", uses: 2 }]) {
+      const invited = { room: { ...room, token: (await owner.invite(invitation)).token } };
+      await scene.discover(invited);
+      await until(
+        `the laptop on the invite for ${invitation.name}`,
+        () =>
+          second.peer.members.passes.some(({ pass, machines }) =>
+            pass.name === invitation.name && machines.some(({ key }) => key === identity.publicKey)
+          ),
+      );
+      await using link = await WorkerClient.open(second.peerId, {
+        session: await scene.open(invited),
+        backend: scene.backend,
+        options: { ...scene.options, ...invited, iceServers: [] },
+      });
+      equal(link.backend, "tls");
+      equal((await link.discover({})).workers.length, 2);
+    }
   }));
 
 Deno.test("workers first: an invalid proxy setting does not end a session whose link stalls", () =>

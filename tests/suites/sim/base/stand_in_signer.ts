@@ -30,3 +30,6 @@ export function createStandInSigner(self: PeerId): Signer {
 function signatureOf(publicKey: string, bytes: Uint8Array): string {
   return new Digest().add(publicKey).addBytes(bytes).hex;
 }
+
+/** The key of the invite with which all simulated peers register. */
+export const INVITE_KEY = "A".repeat(43);

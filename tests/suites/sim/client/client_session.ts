@@ -4,6 +4,7 @@ import type { RoomId } from "../../../../lib/base/id.ts";
 import type { Random } from "../../../../lib/base/random.ts";
 import { Reconnection } from "../../../../lib/net/core/reconnection.ts";
 import type { FromServer } from "../../../../lib/protocol/signal/signal_message.ts";
+import { INVITE_KEY } from "../base/stand_in_signer.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { LinkUser } from "../network/link_layer.ts";
 import { ServerLine } from "../network/server_line.ts";
@@ -34,7 +35,7 @@ export class ClientSession {
       registration: () => ({
         type: "register",
         room_id: roomId,
-        member_key: "not looked at",
+        member_key: INVITE_KEY,
         member_signature: "not looked at",
         peer_id: client.peerId,
         role: client.role,

@@ -140,6 +140,7 @@ export class Transcript {
     const text = JSON.stringify(message, (key, value: unknown) => {
       if (key === "link_id" || key === "heads" || key === "wants") return this.#rename(value);
       if (key === "sdp" || key === "version") return "…";
+      if (key === "member_key") return undefined;
       if (["peer_list", "peer_ids", "peer_metadata", "metadata", "connected_at"].includes(key)) {
         return undefined;
       }

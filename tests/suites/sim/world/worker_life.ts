@@ -21,7 +21,7 @@ import type {
 import type { Registration } from "../../../../signaling/rooms/room_event.ts";
 import { decodeOnce } from "../base/shared_decoder.ts";
 import { dateAt } from "../base/sim_clock.ts";
-import { createStandInSigner, standInKey } from "../base/stand_in_signer.ts";
+import { createStandInSigner, INVITE_KEY, standInKey } from "../base/stand_in_signer.ts";
 import type { SimTime } from "../base/timeline.ts";
 import type { SimulatedJobService } from "../job/job_service.ts";
 import type { Shown } from "../job/job_watcher.ts";
@@ -231,7 +231,7 @@ export class WorkerLife implements LinkUser {
     return {
       type: "register",
       room_id: this.#around.roomId,
-      member_key: "not looked at",
+      member_key: INVITE_KEY,
       member_signature: "not looked at",
       peer_id: this.peerId,
       role: "worker",
