@@ -1,11 +1,13 @@
 /** Tests how `why` and `jobs` explain a queued job. */
 
 import assert from "node:assert/strict";
+import { DAY_MS } from "../../lib/base/time.ts";
 import { whyAnswer } from "../../lib/client/tasks/job_explanation.ts";
 import { type JobView, stateLabel } from "../../lib/client/view/task_view.ts";
 import { jobLines } from "../../lib/cli/view/job_table.ts";
 import { waitingText } from "../../lib/cli/view/queue_text.ts";
 import { whyLines } from "../../lib/cli/view/why_text.ts";
+import type { NextStep } from "../../lib/keeper/core/next_step.ts";
 import { queueStatusOf } from "../../lib/remote/run/queue_status.ts";
 import { taskIdIn } from "../../lib/protocol/job/task.ts";
 import { jobIdSchema } from "../../lib/protocol/name/name.ts";
@@ -116,6 +118,22 @@ Deno.test("why does not blame the GPUs for a wait that a disk quota causes", () 
     .join();
   assert.match(evicted, /reached its disk quota and removed its inputs.*sleap-rtc follow job-/);
   assert.doesNotMatch(evicted, /stored it yet/);
+});
+
+Deno.test("why gives a deadline only for a wait that somebody has to end", () => {
+  const room = list([view("w1", serving("busy", "b"))], [waiting("a")]);
+  const job = untaskedViews(room, self).find(({ jobId }) => jobId === jobOf("a"));
+  assert.ok(job);
+  const wait = { untilMs: Date.now() + 60 * DAY_MS, waitsFor: [] };
+  const added = (next: NextStep, state = job.state) =>
+    explained(room, "a", { tasks: [{ ...job, state, next }] }).slice(explained(room, "a").length);
+  const kept = { actor: "keeper", worker: peer("w1"), ...wait } as const;
+  assert.deepEqual(added(kept), []);
+  assert.deepEqual(added(kept, "unknown"), ["  w1 starts it when a suitable GPU is free."]);
+  assert.match(
+    added({ actor: "offline_workers", workers: [peer("w2")], have: "inputs", ...wait }).join(),
+    /Its inputs are on w2, .* The wait ends in (59d 23h|60d.*) at the latest\.$/,
+  );
 });
 
 Deno.test("the job list includes queued jobs with their positions", () => {

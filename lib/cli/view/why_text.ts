@@ -67,14 +67,20 @@ export function whyLines(explanation: Explanation, nowMs = Date.now()): string[]
 
 /**
  * Says who has to act next. Of a job's tasks, one that needs an offline worker matters most. The other
- * lines already tell of a task that only its submitter has.
+ * lines already tell of a task that only its submitter has, or that only waits for its turn.
  */
 function nextStepLines({ tasks }: JobView, nowMs: number): string[] {
-  const needs = (actor: NextStep["actor"]) => tasks.find(({ next }) => next?.actor === actor);
+  const unexplained = tasks.filter((task) => !awaitsOnlyTurn(task));
+  const needs = (actor: NextStep["actor"]) => unexplained.find(({ next }) => next?.actor === actor);
   const { jobId, next, trouble } = needs("offline_workers") ?? needs("keeper") ?? {};
   const text = jobId && next &&
     nextStepText(jobId, next, nowMs, { hasFault: trouble !== undefined });
   return text ? [`  ${text}`] : [];
+}
+
+function awaitsOnlyTurn({ state, next, trouble }: TaskView): boolean {
+  return state === "queued" && next?.actor === "keeper" && next.waitsFor.length === 0 &&
+    trouble === undefined;
 }
 
 function setbackLines({ tasks, counts }: JobView): string[] {

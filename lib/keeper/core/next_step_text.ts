@@ -32,6 +32,8 @@ export function nextStepText(
     case "owner":
       return undefined;
     case "keeper":
+      // The deadline is weeks away, and would read as an estimate of the wait for a GPU.
+      return startText(id, step, hasFault);
     case "submitter":
       return startText(id, step, hasFault) + limitText(step, wallMs);
     case "offline_workers":
