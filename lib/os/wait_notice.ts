@@ -7,7 +7,8 @@ import { formatDuration, SECOND_MS } from "../base/time.ts";
 export const NOTICE_AFTER_MS = 5 * SECOND_MS;
 
 /**
- * Logs one line unless it is disposed of in time. A wait that is about to end anyway is not reported.
+ * Logs one line unless it is disposed of in time. A wait that is at least half over by then is not
+ * reported, because it ends before the user can act.
  *
  * @param subject Completes the sentence "Waiting for …".
  * @param limitMs The time after which the caller stops waiting.
@@ -15,7 +16,7 @@ export const NOTICE_AFTER_MS = 5 * SECOND_MS;
 export function noticeWait(log: Log, subject: string, limitMs: number): Disposable {
   const leftMs = limitMs - NOTICE_AFTER_MS;
   const message = `Waiting for ${subject}, for up to ${formatDuration(Math.max(0, leftMs))} more`;
-  const timer = leftMs < SECOND_MS ? undefined : setTimeout(
+  const timer = leftMs <= NOTICE_AFTER_MS ? undefined : setTimeout(
     () => log.write("warning", message, { event: "command_waiting" }),
     NOTICE_AFTER_MS,
   );

@@ -8,7 +8,7 @@ for (
   const [name, limitMs, isOver, expected] of [
     ["a long wait is explained", 20_000, false, ["Waiting for the workers, for up to 15s more"]],
     ["a wait that has ended is not explained", 20_000, true, []],
-    ["a wait that is about to end is not explained", NOTICE_AFTER_MS + 2, false, []],
+    ["a wait that is about to end is not explained", 10_000, false, []],
   ] as const
 ) {
   Deno.test(name, () => {
