@@ -61,6 +61,7 @@ class Project {
         env: (name) => name === "PATH" ? this.folder : undefined,
         signal: new AbortController().signal,
         tell: (sentence) => told.push(sentence),
+        isDryRun: false,
         ...room,
       }),
     );
@@ -89,6 +90,12 @@ test("small videos are uploaded once, and only named", async (project) => {
   const { spec, uploads, told } = await project.deliver({ file, valLabels });
   deepEqual([spec.videos, spec.video_sources, uploads], [["v.mp4"], undefined, ["v.mp4"]]);
   equal(told, "Uploading 1 video (8.0 kB)");
+});
+
+test("a dry run says what it would upload", async (project) => {
+  const file = await project.labels("train.slp", ["v.mp4"]);
+  const { told } = await project.deliver({ file }, undefined, { isDryRun: true });
+  equal(told, "Would upload 1 video (8.0 kB)");
 });
 
 test("videos with the same name stay distinct", async (project) => {

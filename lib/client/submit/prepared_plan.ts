@@ -103,7 +103,7 @@ export async function preparePlan(
     const name = job.unpacked ? basename(job.packagePath) : job.packagePath;
     tellAll(await retrackingWarnings(job, name), context.tell);
   }
-  const given = { ...context, earlyDigest, ...place };
+  const given = { ...context, earlyDigest, ...place, isDryRun };
   await warnOfLinkedInputs(buildRequest(options, job, given), context.tell);
   await using made = new AsyncDisposableStack();
   const { request } = made.use(await requestWithVideos(options, job, given, connection.options));
@@ -240,11 +240,11 @@ export async function requestOfInput(
 async function requestWithVideos(
   given: JobOptions,
   job: PreparedJob,
-  context: RequestPlace & Pick<PlanContext, "env" | "tell">,
+  context: RequestPlace & Pick<PlanContext, "env" | "tell"> & { readonly isDryRun?: boolean },
   options: LinkedOptions,
 ): Promise<PreparedRequest> {
   const { videos = [], videoNotes = [] } = job;
-  const { env, tell } = context;
+  const { env, tell, isDryRun = false } = context;
   const requestFor = (sent: SentJob) => buildRequest(given, job, context, sent);
   if (videos.length === 0) return planOfRequest(requestFor(job));
   videoNotes.forEach((note) => tell(note));
@@ -253,7 +253,8 @@ async function requestWithVideos(
   const room = await inquireVideoSupport(requestFor(job), { ...options, watch: () => {} });
   const ask = (sent: SentJob) => room.ask(requestFor(sent));
   const workerVideosDigest = await askWorkerVideoDigest(job, requestFor, options);
-  const sent = await deliverVideos(job, { ...room, ask, env, signal: options.signal, tell });
+  const { signal } = options;
+  const sent = await deliverVideos(job, { ...room, ask, env, signal, tell, isDryRun });
   const request = { ...requestFor(sent), original: { ...job, workerVideosDigest } };
   return { request, [Symbol.asyncDispose]: () => sent[Symbol.asyncDispose]() };
 }
