@@ -7,6 +7,7 @@
 import { Failure } from "../../base/failure.ts";
 import type { JobId, PeerId, RoomId } from "../../base/id.ts";
 import { msBetween, SECOND_MS } from "../../base/time.ts";
+import { LedgerCopy } from "../../remote/record/ledger_copy.ts";
 import type { ProgressWatcher } from "../../remote/run/event.ts";
 import { holderOf, newestRunIn, waitingJob } from "../../remote/run/queue_status.ts";
 import { linkedEvent } from "../../remote/run/worker_session.ts";
@@ -14,15 +15,16 @@ import { EMPTY_RECORD, mergeRecords, runChange, type Task } from "../../keeper/c
 import { headerOf } from "../../keeper/task_order.ts";
 import { systemClock } from "../../os/clock.ts";
 import { jobOfRunId, runNumberOf } from "../../protocol/job/run.ts";
-import type { Run, TaskInfo } from "../../protocol/job/task.ts";
+import { parentJobId, type Run, type TaskInfo } from "../../protocol/job/task.ts";
 import { shownPass } from "../../protocol/member/pass.ts";
+import { personOf } from "../../protocol/member/person.ts";
 import { currentPeerId } from "../../protocol/name/identity.ts";
-import { workerName } from "../../protocol/name/peer_name.ts";
 import type { WorkerList } from "../../protocol/worker/query.ts";
 import { jobsOf } from "../../protocol/worker/slots.ts";
 import type { WorkerView } from "../../protocol/worker/worker.ts";
 import type { JobContext } from "../connection/job_context.ts";
 import type { FollowedLocalTask, LocalTask, SavedRun } from "../local/local_tasks.ts";
+import { missingJobFailure, type WorkerRefusal } from "../view/missing_job.ts";
 import type { SubmittedTask } from "../view/submission_record.ts";
 import type { TaskView } from "../view/task_view.ts";
 
@@ -171,10 +173,12 @@ export function placesToAsk(workers: readonly WorkerView[], runId: JobId): PeerI
 
 async function findHolder(
   runId: JobId,
-  { keeper, options }: JobContext,
+  context: JobContext,
   watch: ProgressWatcher | undefined,
 ): Promise<PeerId> {
-  const refusals: Failure[] = [];
+  const { keeper, options } = context;
+  const refusals: WorkerRefusal[] = [];
+  let denier: PeerId | undefined;
   for (const worker of placesToAsk(keeper.list.workers, runId)) {
     const found = new AbortController();
     const startedAt = systemClock.now();
@@ -198,18 +202,41 @@ async function findHolder(
       );
       if (answer.type !== "job_refused" || answer.code === "over") return worker;
       watch?.(linked);
-      refusals.push(
-        new Failure("job_refused", `${workerName(worker)}: ${runId}: ${answer.reason}`),
-      );
+      if (answer.code === "unknown_job") denier ??= worker;
+      refusals.push({ worker, kind: "job_refused", text: answer.reason });
     } catch (error) {
       options.signal.throwIfAborted();
       if (found.signal.aborted) return worker;
       if (!(error instanceof Failure)) throw error;
-      refusals.push(new Failure(error.kind, `${workerName(worker)}: ${error.message}`));
+      refusals.push({ worker, kind: error.kind, text: error.message });
     }
   }
-  const [only, ...others] = refusals;
-  if (only !== undefined && others.length === 0) throw only;
-  const reasons = refusals.map(({ message }) => message).join("; ") || "no worker is responding";
-  throw new Failure("no_worker", `Cannot find ${runId} on any worker: ${reasons}`);
+  const owner = denier && await otherOwner(runId, denier, context);
+  throw missingJobFailure(runId, refusals, owner);
+}
+
+/**
+ * Returns the person under whom `history` lists a job that has left its worker's slot, unless that is
+ * this client's user or computer. A worker denies somebody else's job just as one that it lacks.
+ */
+async function otherOwner(
+  runId: JobId,
+  worker: PeerId,
+  { keeper, store, options }: JobContext,
+): Promise<string | undefined> {
+  const jobId = parentJobId(runId);
+  if (holderOf(keeper.list, runId) !== undefined) return undefined;
+  if (await store.submission(jobId) !== undefined) return undefined;
+  const history = new LedgerCopy(options);
+  try {
+    await keeper.sessions.withLink(worker, options.signal, (link) => history.pull(link));
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    options.log.write("debug", `Cannot look up the owner of ${jobId}: ${error.message}`);
+  }
+  const runs = history.records.filter((record) => record.kind === "run");
+  const owner = runs.find(({ job_id }) => parentJobId(job_id) === jobId)?.person;
+  const { peerId: client_id, membership: { pass } } = keeper.session;
+  const isOurs = owner === personOf({ client_id, pass }) || owner === personOf({ client_id });
+  return isOurs ? undefined : owner;
 }
