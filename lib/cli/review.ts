@@ -8,6 +8,7 @@ import { argument, option } from "@optique/core/primitives";
 import { integer } from "@optique/core/valueparser";
 import { path } from "@optique/run/valueparser";
 import type { Review, ReviewCopy } from "../api/contract.ts";
+import { UsageError } from "../base/usage_error.ts";
 import { REVIEW_FRAMES } from "../client/review/review_size.ts";
 import { exportCommand } from "../client/view/export_command.ts";
 import { inForeground } from "../downloader/launch.ts";
@@ -77,6 +78,12 @@ export const reviewCommand = defineCommand({
     const last = job === undefined ? await jobs.lastJob(Deno.cwd(), "prediction", io.err) : {};
     if (last.home !== undefined && last.job === undefined) {
       return print(null, await jobs.reviewFolder(last.home, { output, frames, swaps }));
+    }
+    if (job === undefined && last.job === undefined && (await jobs.list(() => {})).length > 0) {
+      throw new UsageError(
+        "This folder and this computer's jobs have no predictions to review. " +
+          "Name a `track` job or a results folder.",
+      );
     }
     const jobId = last.job ?? await resolveJobId(flags, io);
     using _foreground = await inForeground([jobId], io.env);
