@@ -67,7 +67,8 @@ export const trackParser = merge(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description: [text(
           `Also export the predictions as ${exportChoices()}; may be repeated. ` +
-            "Without a model or --tracking, exports .slp files as they are",
+            "Without a model or --tracking, exports .slp files as they are. " +
+            "For a study's tables, use sleap-rtc export instead",
         )],
       }),
     ),
