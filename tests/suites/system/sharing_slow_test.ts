@@ -124,6 +124,10 @@ Deno.test("e2e: people share a GPU by the rules, and the record outlives the wor
         "ann-2 ann false",
       ],
     );
+    match(
+      await ben.run(`results ${jobs[0].job_id} --output theirs`, 6),
+      /^Error: job-\w+ belongs to someone else\. Only cat can download it\.$/m,
+    );
     await first.run("support-bundle --offline --output first.json");
     await ann.run("support-bundle --output ann.json");
     const bundle = await Deno.readTextFile(join(stage.folder, "ann.json"));
