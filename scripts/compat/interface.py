@@ -27,7 +27,7 @@ class Interface:
 
     def help(self, command: str) -> Process:
         if command not in self._help:
-            self._help[command] = self.bare.run(command, "--help")
+            self._help[command] = self.bare.run(command, "--help", "--all")
         return self._help[command]
 
     def terms(self, command: str) -> Terms:
