@@ -67,7 +67,8 @@ export const trackParser = merge(
       option("--export", wordValue(EXPORT_FORMATS, { metavar: "FORMAT" }), {
         description: [text(
           `Also export the predictions as ${exportChoices()}; may be repeated. ` +
-            "Without a model or --tracking, exports .slp files as they are",
+            "Without a model or --tracking, exports .slp files as they are. " +
+            "For a study's tables, use sleap-rtc export instead",
         )],
       }),
     ),
@@ -105,19 +106,17 @@ export type TrackFlags = InferValue<typeof trackParser>;
 export const trackCommand = defineCommand({
   examples: [
     "sleap-rtc track day1 --model latest",
-    "sleap-rtc track day1/*.mp4 day2 --model run --resume",
+    "sleap-rtc track day1 --model latest --tracking --max-tracks 2",
     "sleap-rtc track day1 --model latest --replace",
+    "sleap-rtc track day1/*.mp4 day2 --model run --resume",
     "sleap-rtc track study --recursive --model run --output results",
     "sleap-rtc track recordings --model run --watch",
     "sleap-rtc track clip.mp4 --model centroid-run --model centered-run --frames 0-999",
-    "sleap-rtc track clip.mp4 --model run --tracking --max-instances 2 --max-tracks 2",
     "sleap-rtc track day1 --after job-abcdefghijkl --detach",
     "sleap-rtc track predictions.slp --tracking",
-    "sleap-rtc track clip.mp4 --model run --export csv --export h5",
-    "sleap-rtc track predictions.slp --export csv",
-    "sleap-rtc track labels.pkg.slp --runner demo --model demo-run",
     "sleap-rtc track labels.slp --model run --only suggested --dry-run",
   ],
+  nextStep: "After tracking, run `sleap-rtc export` to write a table for each video.",
   exits: ["jobFailed", "badInput", ...WORKER_EXITS],
   parser: trackParser,
   isLongRunning: (args) => args.includes("--watch"),
